@@ -23,6 +23,7 @@ import type { Engine } from "./engine.ts";
 import { engineOf } from "./engine_of.ts";
 import type { ClusterEventMap, Rebalance } from "./seen/events.ts";
 import type { ClusterHealth } from "./seen/health.ts";
+import { defineInternals } from "./internals.ts";
 import { joinBy, type JoinOptions } from "./join.ts";
 import type { Held } from "./leaderships.ts";
 import {
@@ -61,6 +62,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   readonly #transport: Http2Transport | undefined;
   #addr: string;
   #engine: Engine | undefined;
+  readonly #attaching: ((engine: Engine) => void)[] = [];
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #partitioner: Partitioner | undefined;
@@ -90,6 +92,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       view: () => this.#view,
       decider: () => this.#engine?.strategy.decider,
       hooks: () => this.#engine?.holdings.waiting ?? 0,
+    });
+    defineInternals(this, {
+      withEngine: (attach) =>
+        this.#engine ? attach(this.#engine) : void this.#attaching.push(attach),
+      running: (action) => this.#running(action),
+      waiting: (promise) => this.#waiting(promise),
+      assertAgrees: (action) => this.#assertAgrees(action),
     });
   }
 
@@ -403,6 +412,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       },
     });
     try {
+      for (const attach of this.#attaching.splice(0)) attach(engine);
       await engine.strategy.start(signal);
       await served(engine, signal);
     } catch (error) {

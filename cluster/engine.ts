@@ -18,19 +18,18 @@ import { RequestIds } from "./store/asking_leaders.ts";
 import { Data } from "./store/data.ts";
 import type { DataQuestion } from "./store/questions.ts";
 import type { ResolvedOptions } from "./options.ts";
-import type { Strategy, StrategyOptions } from "./strategy.ts";
+import type { Strategy, StrategyOptions, Surroundings } from "./strategy.ts";
+import { isTopicQuestion, Topics } from "./wire/topics.ts";
 import { Views } from "./seen/view.ts";
 
 /** Options of {@link Engine}. */
-export interface EngineOptions {
+export interface EngineOptions extends Surroundings {
   readonly options: ResolvedOptions;
   readonly name: string;
   /** Makes the strategy, which is told whom to call. */
   readonly strategy: (
     calls: Pick<StrategyOptions, "changed" | "sessionChanged" | "answer">,
   ) => Strategy;
-  readonly clock: StrategyOptions["clock"];
-  readonly wallMs: StrategyOptions["wallMs"];
   /** Names this process to the stores: unique. */
   readonly writer: string;
   /** Gets or deletes the data of a partition. */
@@ -50,6 +49,10 @@ export class Engine {
   readonly calls: Calls = new Calls();
   readonly requests: RequestIds;
   readonly clock: StrategyOptions["clock"];
+  readonly surroundings: Surroundings;
+  /** As they were at the start. */
+  readonly options: ResolvedOptions;
+  readonly topics: Topics = new Topics((addr, question) => this.strategy.ask(addr, question));
   readonly watchers: Watchers = new Watchers();
   /** What the application sees. */
   seen: Seen;
@@ -65,6 +68,8 @@ export class Engine {
     const { logger, drainTimeoutMs } = options.options;
     this.#options = options;
     this.clock = clock;
+    this.surroundings = options;
+    this.options = options.options;
     this.requests = new RequestIds(options.writer);
     this.#views = new Views(options.name);
     this.seen = { state: NO_STATE, view: this.#views.of(NO_STATE) };
@@ -72,7 +77,9 @@ export class Engine {
       changed: (state) => this.#changed(state),
       sessionChanged: () => this.#sessionChanged(),
       answer: (question) =>
-        isPageQuestion(question)
+        isTopicQuestion(question)
+          ? this.topics.answer(question)
+          : isPageQuestion(question)
           ? this.giving.answer(question)
           : this.data.answer(question as DataQuestion),
     });
@@ -114,7 +121,7 @@ export class Engine {
       member: () => this.strategy.member,
       ask: (addr, question) => this.strategy.ask(addr, question),
       commit: async (command) => (await this.send(command)).done,
-      leads: (partition) => this.leaderships.of(partition)?.token,
+      leads: (partition) => this.leaderships.tokenOf(partition),
       isCarried: (partition, added) => !carries || this.holdings.isWhole(partition, added),
     });
     this.#health = this.health;

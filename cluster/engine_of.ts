@@ -37,6 +37,8 @@ export function engineOf(
     name,
     clock,
     wallMs,
+    random,
+    defer,
     writer,
     strategy: (calls) =>
       create({

@@ -39,7 +39,7 @@ export class GossipStrategy implements Strategy {
   readonly hasVote = false;
   readonly decider = undefined;
   readonly #options: StrategyOptions;
-  readonly #protocols: Protocols;
+  readonly protocols: Protocols;
   readonly #states: States;
   readonly #closing = new AbortController();
   /** Resolves when it is to begin whoever is missing. */
@@ -60,7 +60,7 @@ export class GossipStrategy implements Strategy {
     const { name, transport, partitions = 64, hash = "xxh64", evictAfterMs } = options;
     this.#options = options;
     this.member = idOf(name);
-    this.#protocols = new Protocols(transport);
+    this.protocols = new Protocols(transport);
     this.#states = new States(name);
     this.#roster = new Roster(evictAfterMs);
     this.#layout = { partitions, hash };
@@ -109,7 +109,7 @@ export class GossipStrategy implements Strategy {
         warnValueBytes: 16_384,
         downExpiryMs: Math.max(900_000, evictAfterMs),
       }),
-      transport: withPackets(this.#protocols, (error) => {
+      transport: withPackets(this.protocols, (error) => {
         if (error instanceof SecretError) this.#denied = error;
       }),
       ...(discovery !== undefined && { discovery: withPort(discovery, advertiseAddr!) }),
@@ -160,7 +160,7 @@ export class GossipStrategy implements Strategy {
     this.#started = false;
     this.#cancel();
     await this.#node?.stop();
-    await this.#protocols.close();
+    await this.protocols.close();
   }
 
   /** Resolves when somebody else is heard, or nobody else has to be. */

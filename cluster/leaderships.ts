@@ -67,6 +67,14 @@ export class Leaderships {
       : undefined;
   }
 
+  /** The token under which this member may write now: also while what works under a leadership that was asked back comes to its end. */
+  tokenOf(partition: number): number | undefined {
+    const leader = this.#state?.partitions[partition]?.leader;
+    if (leader === undefined || leader.session !== this.#options.session()) return undefined;
+    const isOwn = this.#led.has(partition) || this.#givenUp.get(partition)?.asked === false;
+    return isOwn ? leader.token : undefined;
+  }
+
   /** Adds work for every leadership: those that are held already, and all that come. Returns what takes it back. */
   add(work: LeaderWork): () => void {
     this.#work.add(work);

@@ -6,6 +6,7 @@
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { Prng } from "../kit/pure/prng.ts";
+import type { Protocols } from "../transport/protocols/protocols.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { Command, Outcome } from "./core/commands.ts";
@@ -70,6 +71,8 @@ export interface Strategy {
   send(command: Command, signal?: AbortSignal): Promise<Outcome>;
   /** Asks a member, as plain data. @throws {Error} When it does not answer within two leases. */
   ask(addr: string, question: unknown): Promise<unknown>;
+  /** Streams to other members by the name of a protocol; both ends have proved the secret. */
+  readonly protocols: Pick<Protocols, "transport">;
   /** For how long a member may lead without a word, at most. */
   readonly leaseMs: number;
   /** The own session; 0: none yet. */

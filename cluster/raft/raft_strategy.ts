@@ -30,7 +30,7 @@ export interface RaftStrategyOptions extends StrategyOptions {
 /** One member that decides together with the others. */
 export class RaftStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
-  readonly #protocols: Protocols;
+  readonly protocols: Protocols;
   readonly #asking: Asking;
   readonly #search: Search;
   readonly #belonging: Belonging;
@@ -50,8 +50,8 @@ export class RaftStrategy implements Strategy {
     const { clock, random, transport, leaseMs } = options;
     this.#start = Math.floor(random() * 2 ** 52).toString(36);
     this.#lease = new Lease(leaseMs);
-    this.#protocols = new Protocols(transport);
-    const asked = this.#protocols.transport("cluster");
+    this.protocols = new Protocols(transport);
+    const asked = this.protocols.transport("cluster");
     this.#asking = new Asking({
       transport: asked,
       clock,
@@ -63,7 +63,7 @@ export class RaftStrategy implements Strategy {
     });
     this.#belonging = new Belonging({
       ...options,
-      raftTransport: () => this.#protocols.transport("raft"),
+      raftTransport: () => this.protocols.transport("raft"),
       groupChanged: () => {
         this.#lease.forget();
         this.#heardMs = -Infinity;
@@ -196,7 +196,7 @@ export class RaftStrategy implements Strategy {
     this.#started.promise.catch(() => {});
     await this.#belonging.close();
     this.#asking.close();
-    await this.#protocols.close();
+    await this.protocols.close();
   }
 
   #now(): Instant {

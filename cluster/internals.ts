@@ -1,0 +1,43 @@
+/**
+ * What the rooms that stand on a member may use of it, and programs may not.
+ *
+ * @module
+ */
+import { misuse } from "../kit/pure/options.ts";
+import type { Engine } from "./engine.ts";
+
+/** The inside of a `Cluster`. */
+export interface Internals {
+  /** Calls back when the member begins to start, before it hears of anybody; at once if it has begun. */
+  readonly withEngine: (attach: (engine: Engine) => void) => void;
+  /** @throws {Error} Before the start. @throws {StoppedError} From `close()` on. */
+  readonly running: (action: string) => Engine;
+  /** In a simulated world, time passes while somebody waits for this. */
+  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+  /** @throws {ClusterError} `noAgreement`, where each member decides for itself. */
+  readonly assertAgrees: (action: string) => void;
+  /** What a room has once for each member: made when it is first asked for, and found again by `make`. */
+  readonly part: <T>(make: (internals: Internals) => T) => T;
+}
+
+const INTERNALS = Symbol("internals");
+
+/** Gives a member its inside. */
+export function defineInternals(cluster: object, own: Omit<Internals, "part">): void {
+  const parts = new Map<unknown, unknown>();
+  const internals: Internals = {
+    ...own,
+    part<T>(make: (internals: Internals) => T): T {
+      if (!parts.has(make)) parts.set(make, make(internals));
+      return parts.get(make) as T;
+    },
+  };
+  Object.defineProperty(cluster, INTERNALS, { value: internals });
+}
+
+/** The inside of a member. @throws {TypeError} When it is none, such as the promise of one. */
+export function internalsOf(cluster: object, action: string): Internals {
+  const internals = (cluster as { readonly [INTERNALS]?: Internals } | undefined)?.[INTERNALS];
+  if (internals !== undefined) return internals;
+  throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
+}
