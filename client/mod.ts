@@ -1,0 +1,6 @@
+/**
+ * Who leads a key, for programs that are no members.
+ *
+ * @module
+ */
+export {};

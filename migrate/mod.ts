@@ -1,0 +1,6 @@
+/**
+ * Partitions in and out of a member over gRPC.
+ *
+ * @module
+ */
+export {};

@@ -1,0 +1,6 @@
+/**
+ * One place for each key: objects, jobs, locks and duties.
+ *
+ * @module
+ */
+export {};
