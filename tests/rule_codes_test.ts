@@ -9,6 +9,7 @@ const page = "docs/rule-codes.md";
 /** Comments and texts, as these are where codes stand. */
 const PROSE = /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`/g;
 const CODE = /(?<![\w.#+/-])(?!V8\b)[A-Z]-?\d{1,3}(?![\w-])/g;
+const PROMISE = /^[MOE]\d/;
 
 /** Which part of the page is about a file. */
 function partOf(file: string): string {
@@ -37,6 +38,8 @@ describe("rule codes", needs("read"), () => {
     for (const file of sources()) {
       const prose = readFileSync(new URL(file, root), "utf8").match(PROSE)?.join("\n") ?? "";
       for (const [code] of prose.matchAll(CODE)) {
+        // The name of a test says in words which promise its number stands for.
+        if (PROMISE.test(code) && file.endsWith("_test.ts") && !file.startsWith("raft/")) continue;
         used.add(code);
         if (!known.get(partOf(file))?.includes(code)) missing.add(`${code} (${file})`);
       }
