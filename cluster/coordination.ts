@@ -12,6 +12,8 @@ import type { Strategy, StrategyOptions, Surroundings } from "./strategy.ts";
 export interface Inside {
   /** Whether a member that stops may come back with all that it had. */
   readonly durable: boolean;
+  /** Where the data of stores and objects lies: in the folder `data` of this directory, which has a lock of its own. */
+  readonly dir?: string | undefined;
   /** `false`: each member decides for itself, so that nothing is promised that all have to agree on. See {@link assertAgrees}. */
   readonly agrees?: false;
   /** Loads Raft, which whoever imports the front door for something else does without, and tells how the part of one member is made. */
@@ -103,6 +105,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
   }
   return coordination("raft", {
     durable: dir !== undefined,
+    dir,
     load: async () => {
       const { DiskStores, MemoryStores, RaftStrategy } = await import("./raft/mod.ts");
       return (around) => {

@@ -54,6 +54,8 @@ export class Engine {
   readonly options: ResolvedOptions;
   readonly topics: Topics = new Topics((addr, question) => this.strategy.ask(addr, question));
   readonly watchers: Watchers = new Watchers();
+  /** What `close()` waits for once all is handed on, such as calls under way. `signal` aborts when `drainTimeoutMs` is over. */
+  readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
   /** What the application sees. */
   seen: Seen;
   /** The latest that is committed; older than `seen` while the log is read anew. */

@@ -1,3 +1,4 @@
+import { abortable } from "../kit/abortable.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { PartitionRecord } from "./core/state.ts";
@@ -56,6 +57,8 @@ export async function handOn(engine: Engine, options: HandOnOptions): Promise<vo
   } catch (error) {
     if (!limit.signal.aborted) logger.warn("could not hand on everything", { error });
   } finally {
+    const drained = [...engine.drains].map(async (drain) => await drain(limit.signal));
+    await abortable(Promise.allSettled(drained), limit.signal).catch(() => {});
     cancel();
     signal?.removeEventListener("abort", stop);
   }

@@ -11,6 +11,7 @@ import type { Answer, Append, CopyId, Fill, Piece } from "./core/change.ts";
 import { Copy } from "./core/copy.ts";
 import type { Operation, Result } from "./core/operation.ts";
 import { Leading } from "./leading.ts";
+import type { LedData } from "./led_data.ts";
 import type { CopiesQuestion, DataQuestion, Held } from "./questions.ts";
 import { copyId, partsOf, rootOf, tableOf } from "./tables.ts";
 
@@ -103,6 +104,21 @@ export class Data {
     const leading = this.#leading.get(partition);
     if (leading?.token !== token) return { type: "elsewhere" };
     return await leading.serve(operation);
+  }
+
+  /** Whether anything was ever written to a partition. If not, there is nothing to read, and it moves without a copy. */
+  isStored(partition: number): boolean {
+    return this.#state.partitions[partition]?.stored !== undefined;
+  }
+
+  /** Waits until the data of a partition can be read and written here; it is stored from now on. `undefined`: that leadership is over. */
+  async lead(partition: number, token: number): Promise<LedData | undefined> {
+    if (this.#options.leads(partition) !== token) return undefined;
+    if (!this.isStored(partition)) await this.#begin(partition, token).catch(() => {});
+    const leading = this.#leading.get(partition);
+    if (leading?.token !== token) return undefined;
+    if (!leading.ready) await leading.settled();
+    return leading.ready ? leading : undefined;
   }
 
   /** Has it committed, once, that there will be entries. */

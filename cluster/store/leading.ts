@@ -11,6 +11,7 @@ import type { Copy } from "./core/copy.ts";
 import type { Operation, Result } from "./core/operation.ts";
 import { Reign, type ReignEffect } from "./core/reign.ts";
 import { fillCopy } from "./filling.ts";
+import type { LedData, Refusal } from "./led_data.ts";
 import { partsOf } from "./tables.ts";
 
 /** Options of {@link Leading}. */
@@ -36,7 +37,8 @@ const MOST_WAITING_BYTES = 32 * 1024 * 1024;
 const elsewhere: Result = Object.freeze({ type: "elsewhere" });
 
 /** Leads one partition's copies. */
-export class Leading {
+export class Leading implements LedData {
+  readonly isFull: boolean = false;
   readonly #options: LeadingOptions;
   readonly #reign: Reign;
   /** Copies that are being asked, and whether there is more to say by now. */
@@ -86,6 +88,26 @@ export class Leading {
     return operation.type === "look"
       ? await this.#look(operation.key)
       : await this.#write(operation);
+  }
+
+  get(key: string): string | undefined {
+    return this.copy.get(key)?.text;
+  }
+
+  entries(group: string): readonly (readonly [name: string, text: string])[] {
+    return this.copy.keys(group).map((key) => [key.slice(group.length), this.get(key)!]);
+  }
+
+  append(sets: Change["sets"]): Promise<boolean> | Refusal {
+    if (!this.ready) return "elsewhere";
+    this.#reign.append(sets, undefined, this.#options.clock.now());
+    this.#settle();
+    this.#sendAll();
+    return this.settled();
+  }
+
+  settled(): Promise<boolean> {
+    return this.#confirmed(this.copy.last);
   }
 
   /** The table has changed. */

@@ -8,13 +8,8 @@ import {
   type Mark,
   type Piece,
 } from "./change.ts";
+import { Entries, type Entry } from "./entries.ts";
 import { Writers } from "./writers.ts";
-
-/** A value, and the change that made it. */
-export interface Entry {
-  readonly text: string;
-  readonly position: number;
-}
 
 /** Bytes of a change, nearly: texts are mostly ASCII. */
 function sizeOf({ sets }: Change): number {
@@ -38,7 +33,7 @@ export class Copy {
   /** The first change that is still kept. */
   #first = 1;
   #keptBytes = 0;
-  readonly #data = new Map<string, Entry>();
+  readonly #data = new Entries();
   /** Which requests were carried out. */
   readonly writers: Writers = new Writers();
   readonly #pieces = new Set<number>();
@@ -70,8 +65,8 @@ export class Copy {
   }
 
   /** All keys with a confirmed value. */
-  keys(): readonly string[] {
-    return [...this.#data.keys()];
+  keys(group?: string): readonly string[] {
+    return this.#data.keys(group);
   }
 
   /** A change that is still kept. */
@@ -154,7 +149,7 @@ export class Copy {
     this.#pieces.add(index);
     if (isLast) this.#pieceCount = index + 1;
     this.#till = Math.max(this.#till, till);
-    for (const [key, text, position] of entries) this.#data.set(key, { text, position });
+    for (const [key, text, position] of entries) this.#data.set(key, text, position);
     for (const [writer, memory] of writers) this.writers.restore(writer, memory);
     this.#complete();
     return this.#answer(undefined);
@@ -167,10 +162,7 @@ export class Copy {
       const change = this.#log.get(++this.done)!;
       this.top = change.reign;
       this.timeMs = change.timeMs;
-      for (const [key, text] of change.sets) {
-        if (text === null) this.#data.delete(key);
-        else this.#data.set(key, { text, position: change.position });
-      }
+      for (const [key, text] of change.sets) this.#data.set(key, text, change.position);
       if (change.by !== undefined) {
         this.writers.add(change.by, change.sets[0]?.[1] ?? null, change.timeMs);
       }

@@ -1,0 +1,41 @@
+/**
+ * The data of a partition as its leader has it: what objects, jobs and locks stand on.
+ *
+ * @module
+ */
+import type { Change } from "./core/change.ts";
+
+export { groupOf } from "./core/entries.ts";
+
+/** Why a change was given no position. Nothing of it happens. */
+export type Refusal =
+  /** This member leads no more. */
+  | "elsewhere"
+  /** 32 MiB of the partition wait to be confirmed. */
+  | "overloaded"
+  /** The change has more than 16 MiB. */
+  | "tooLarge"
+  /** A holder has 1 GiB, and the change would add to that. */
+  | "full";
+
+/** One reign over one partition, from `engine.data.lead()`. A key is `groupOf(…) + name`. Reads show only what is confirmed. */
+export interface LedData {
+  readonly token: number;
+  /** Whether it leads at this moment. Looks at the clock. */
+  readonly ready: boolean;
+  /** Whether a holder has 1 GiB: changes that add to it are refused. */
+  readonly isFull: boolean;
+  /** The text under a key. */
+  get(key: string): string | undefined;
+  /** The entries of one group, without the group in their names, in no order. */
+  entries(group: string): readonly (readonly [name: string, text: string])[];
+  /**
+   * Adds a change behind all before, at once: all of it happens, or nothing. `null` deletes.
+   *
+   * @returns Why it is refused; else `true` once all holders have it, or `false` when the reign is over before and nobody knows yet. These
+   * resolve in the order of the changes, never reject, and have no time limit.
+   */
+  append(sets: Change["sets"]): Promise<boolean> | Refusal;
+  /** As {@link append} resolves, for all that was appended so far. */
+  settled(): Promise<boolean>;
+}
