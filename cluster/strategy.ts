@@ -5,6 +5,7 @@
  */
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
+import type { Durations } from "../kit/pure/durations.ts";
 import type { Prng } from "../kit/pure/prng.ts";
 import type { Protocols } from "../transport/protocols/protocols.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -57,6 +58,7 @@ export interface Decider {
   readonly state: string;
   readonly voters: number;
   readonly lastIndex: number;
+  readonly lastTerm?: number;
   readonly commitIndex: number;
   readonly appliedIndex: number;
 }
@@ -89,6 +91,17 @@ export interface Strategy {
   readonly decider: Decider | undefined;
   /** What this member waits for; one line each. */
   readonly waiting: readonly string[];
+  /** What is wrong while it does not work, if that is something else than a missing majority. */
+  readonly unheard?: string;
+  /** Whether nothing can be changed, though sessions go on; `waiting` says why. */
+  readonly stalled?: boolean;
+  /** How new the own state is (compare in order), and whom this member knows of, also while it has no majority. */
+  readonly remembered?: {
+    readonly position: readonly number[];
+    readonly members: readonly { readonly name: string; readonly addr: string }[];
+  } | undefined;
+  /** How long calls to etcd took, by their kind. */
+  readonly operations?: ReadonlyMap<string, Durations>;
   /** Founds a cluster without those that are gone for good. */
   recover(): Promise<void>;
   /** Ends. Everything of this member was handed on, as far as there was time. `returns`: it keeps its place. */
