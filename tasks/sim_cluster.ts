@@ -2,15 +2,13 @@
  * Plays whole clusters, as shipped, with faults: `deno task sim:cluster --seeds N [--from S] [--workers N] [--resume FILE]`, or one of them
  * again with all that happened: `deno task sim:cluster --seed S [--bug NAME]`, or plants bugs, each by itself, and counts the seeds until it is
  * found: `deno task sim:cluster --planted [--bug NAMES] [--seeds N] [--from S]`. Exit codes: 0 fine, 1 something was broken, or a planted bug
- * was not found, 2 usage.
+ * was not found, 2 usage. `--scenario NAME` chooses what runs on the members: a file in `sim/cluster/scenarios/`.
  */
 import { parseArgs } from "node:util";
 import process from "node:process";
 import { joinedClusters } from "../sim/cluster/campaign.ts";
-import { playCluster } from "../sim/cluster/play.ts";
-import { clusterBugs } from "../sim/planted/cluster.ts";
-import { plantInCluster } from "../sim/planted/load.ts";
-import { clusterBugOf, clusterJobs, type Job } from "./sim_jobs.ts";
+import { scenarioNamed } from "../sim/cluster/scenario.ts";
+import { clusterBugOf, clusterJobs, clusterPlayer, type Job } from "./sim_jobs.ts";
 import { doRest } from "./sim_kept.ts";
 import { help, understood, usage, whole } from "./usage.ts";
 
@@ -26,19 +24,23 @@ const { values } = understood(ACTION, () =>
       workers: { type: "string" },
       resume: { type: "string" },
       planted: { type: "boolean" },
+      scenario: { type: "string" },
       bug: { type: "string" },
     },
   }));
-const excess = Object.keys(values).find((name) => name !== "seed" && name !== "bug");
+const excess = Object.keys(values).find((name) => !["seed", "bug", "scenario"].includes(name));
 if (values.seed !== undefined && excess !== undefined) {
   usage(`Cannot ${ACTION} as 'seed' is one play: current value of '${excess}' says otherwise`);
 }
 if (values.bug !== undefined && values.seed === undefined && values.planted !== true) {
   usage(`Cannot ${ACTION} as 'bug' needs 'seed' or 'planted': current value is ${values.bug}`);
 }
+const scenario = await scenarioNamed(values.scenario).catch((error) => usage(error.message));
 const bugs = understood(
   ACTION,
-  () => values.bug?.split(",").map(clusterBugOf) ?? (values.planted === true ? clusterBugs : []),
+  () =>
+    values.bug?.split(",").map((name) => clusterBugOf(scenario, name)) ??
+      (values.planted === true ? scenario.bugs ?? [] : []),
 );
 const count = whole(ACTION, "seeds", values.seeds ?? "60", 1);
 const from = whole(ACTION, "from", values.from ?? "1");
@@ -56,7 +58,7 @@ process.exit(
 );
 
 async function replay(seed: number): Promise<number> {
-  const play = bugs[0] === undefined ? playCluster : await plantInCluster(bugs[0]);
+  const { play } = await clusterPlayer(values);
   const { violation, tookMs } = await play(seed, {
     log: (atMs, line) => console.log(`${atMs.toFixed(1).padStart(9)} ${line}`),
   });
@@ -69,7 +71,7 @@ async function replay(seed: number): Promise<number> {
 async function campaign(): Promise<number> {
   const began = performance.now();
   const say = (line: string) => console.log(line);
-  const results = await doRest(clusterJobs(from, count), { ...options, say });
+  const results = await doRest(clusterJobs(from, count, values.scenario), { ...options, say });
   const { seeds, broken, tookMs, counts } = joinedClusters(results.map((one) => one.clusters!));
   for (const [what, [times, inSeeds]] of Object.entries(counts).sort()) {
     console.log(`${what.padEnd(12)} ${String(times).padStart(8)} times in ${inSeeds} seeds`);
@@ -86,7 +88,13 @@ async function campaign(): Promise<number> {
 
 /** Looks for each bug until a seed shows it, then tells all as a table. */
 async function hunt(): Promise<number> {
-  const jobs = bugs.map(({ name }): Job => ({ kind: "clusters", from, count, bug: name }));
+  const jobs = bugs.map(({ name }): Job => ({
+    kind: "clusters",
+    scenario: values.scenario,
+    from,
+    count,
+    bug: name,
+  }));
   const results = await doRest(jobs, { ...options, say: (line) => console.log(line) });
   let found = 0;
   console.log("| planted bug | what is wrong | seeds | told by |\n| --- | --- | ---: | --- |");

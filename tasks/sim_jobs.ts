@@ -12,9 +12,11 @@ import {
   type ClusterCampaignOptions,
   playClusters,
 } from "../sim/cluster/campaign.ts";
+import { playCluster } from "../sim/cluster/play.ts";
+import { type Scenario, scenarioNamed } from "../sim/cluster/scenario.ts";
 import { describePlan, type Plan } from "../sim/plan.ts";
 import { plantedBugs } from "../sim/planted/all.ts";
-import { type ClusterBug, clusterBugs } from "../sim/planted/cluster.ts";
+import type { ClusterBug } from "../sim/planted/cluster.ts";
 import { type Caught, describeCaught, hunt } from "../sim/planted/hunt.ts";
 import { plant, plantInCluster } from "../sim/planted/load.ts";
 import type { PlantedBug } from "../sim/planted/patch.ts";
@@ -60,6 +62,8 @@ export type Job =
   | {
     /** Whole clusters, as shipped. */
     readonly kind: "clusters";
+    /** A file in `sim/cluster/scenarios/`. */
+    readonly scenario?: string | undefined;
     readonly from: number;
     readonly count: number;
     /** Planted, and the first failure ends it. */
@@ -84,9 +88,10 @@ export function seedJobs(
 }
 
 /** Shares successive seeds of whole clusters out into jobs. */
-export function clusterJobs(from: number, count: number): readonly Job[] {
+export function clusterJobs(from: number, count: number, scenario?: string): readonly Job[] {
   return Array.from({ length: Math.ceil(count / MOST_AT_A_TIME) }, (_, i) => ({
     kind: "clusters",
+    scenario,
     from: from + i * MOST_AT_A_TIME,
     count: Math.min(MOST_AT_A_TIME, count - i * MOST_AT_A_TIME),
   }));
@@ -165,7 +170,7 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
       return { caught };
     }
     case "clusters":
-      return { clusters: await playClusters({ ...job, say, ...await planted(job.bug) }) };
+      return { clusters: await playClusters({ ...job, say, ...await clusterPlayer(job) }) };
     case "names": {
       const { names } = job;
       try {
@@ -180,20 +185,33 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
   }
 }
 
-/** What plays whole clusters with a bug. */
-async function planted(name: string | undefined): Promise<Partial<ClusterCampaignOptions>> {
-  if (name === undefined) return {};
-  const play = await plantInCluster(clusterBugOf(name));
-  return { play, stopAtFailure: true, flags: ` --bug ${name}` };
+/** What plays a scenario of whole clusters, with a bug if one is named. */
+export async function clusterPlayer(
+  { scenario: name, bug }: {
+    readonly scenario?: string | undefined;
+    readonly bug?: string | undefined;
+  },
+): Promise<Required<Pick<ClusterCampaignOptions, "play" | "stopAtFailure" | "flags">>> {
+  const scenario = await scenarioNamed(name);
+  const flags = name === undefined ? "" : ` --scenario ${name}`;
+  if (bug === undefined) {
+    return {
+      play: (seed, options) => playCluster(seed, { ...options, scenario }),
+      stopAtFailure: false,
+      flags,
+    };
+  }
+  const play = await plantInCluster(clusterBugOf(scenario, bug), name);
+  return { play, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
 }
 
 /** @throws {RangeError} When there is none of the name. */
-export function clusterBugOf(name: string): ClusterBug {
-  const bug = clusterBugs.find((one) => one.name === name);
+export function clusterBugOf({ bugs = [] }: Scenario, name: string): ClusterBug {
+  const bug = bugs.find((one) => one.name === name);
   if (bug !== undefined) return bug;
   throw new RangeError(
     `Cannot plant the bug as 'bug' must be one of ${
-      clusterBugs.map((one) => one.name).join(", ")
+      bugs.map((one) => one.name).join(", ")
     }: current value is ${name}`,
   );
 }

@@ -77,7 +77,7 @@ export class Group {
       ...(founds && { bootstrap: [{ id, address: addr }] }),
       maxCommandBytes: 2 * 1024 * 1024,
       electionTimeoutMs,
-      heartbeatIntervalMs: Math.max(20, electionTimeoutMs / 5),
+      heartbeatIntervalMs: electionTimeoutMs / 3,
       clock,
       random,
       defer,

@@ -80,20 +80,28 @@ export class SimProcess {
   #setTimer(afterMs: number, fire: () => void): () => void {
     let cancelled = false;
     const due = this.#monotonicMs() + afterMs;
+    let cancel: () => void;
     const arm = (leftMs: number) => {
-      this.runAt(this.#time.nowMs + Math.max(0, leftMs) / this.#rate, () => {
-        if (cancelled) return;
-        const left = due - this.#monotonicMs();
-        if (left > 0) arm(Math.max(left, 0.001)); // never before its time, however small the rest
-        else fire();
-      });
+      cancel = this.runAt(
+        this.#time.nowMs + (leftMs > 0 ? leftMs / this.#rate + ROUNDING_MS : 0),
+        () => {
+          if (cancelled) return;
+          const left = due - this.#monotonicMs();
+          if (left > 0) arm(Math.max(left, 0.001)); // never before its time, however small the rest
+          else fire();
+        },
+      );
     };
     arm(afterMs);
     return () => {
       cancelled = true;
+      cancel();
     };
   }
 }
+
+/** Added to timers, so that rounding does not wake them just before their time. */
+const ROUNDING_MS = 1e-6;
 
 /** The wall time at which virtual time begins. */
 const EPOCH_MS = Date.UTC(2030, 0, 1);

@@ -1,16 +1,8 @@
 import type { Hooks, Member } from "../../cluster/mod.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { type Process, TIMES } from "./process.ts";
-
-/** Where an {@link Application} runs. */
-export interface ApplicationOptions {
-  readonly nowMs: () => number;
-  readonly living: () => readonly Process[];
-  /** Whether bytes go from one address to another, and back. */
-  readonly reaches: (from: string, to: string) => boolean;
-  readonly fail: (what: string) => void;
-  readonly log: (text: string) => void;
-}
+import type { Workload } from "./scenario.ts";
+import type { ClusterWorld } from "./world.ts";
 
 /** Work under a leadership. */
 interface Work {
@@ -24,26 +16,47 @@ interface Work {
 const CALM_MS = TIMES.evictAfterMs + 2_000;
 
 /** An application that copies its data from other members, slowly, and fails, hangs and works on now and then. */
-export class Application {
-  readonly #options: ApplicationOptions;
+export class Application implements Workload {
+  readonly #world: ClusterWorld;
   #beginnings = 0;
   /** Who works under the leadership of each partition. */
   readonly #works = new Map<number, Set<Work>>();
   /** Whether hooks do what they should by now. */
-  calm = false;
+  #calm = false;
 
-  constructor(options: ApplicationOptions) {
-    this.#options = options;
+  constructor(world: ClusterWorld) {
+    this.#world = world;
   }
 
-  /** The hooks of one process. */
-  hooks(of: () => Process, random: Prng): Hooks {
-    const { log, fail } = this.#options;
+  options(process: () => Process, random: Prng): { readonly hooks: Hooks } {
+    return { hooks: this.#hooks(process, random) };
+  }
+
+  calm(): void {
+    this.#calm = true;
+  }
+
+  unsettled(): string | undefined {
+    const living = [...this.#world.living.values()];
+    for (const process of living) {
+      const wrong = misplaced(process, living);
+      if (wrong !== undefined) return `${process.name} ${wrong}`;
+    }
+    return undefined;
+  }
+
+  #hooks(of: () => Process, random: Prng): Hooks {
+    const world = this.#world;
     const wait = (ms: number) =>
       new Promise<void>((resolve) => void of().sim.clock.setTimer(ms, resolve));
     const busy = new Set<number>();
     const alone = async (partition: number, act: () => unknown) => {
-      if (busy.has(partition)) fail(`${of().name} was called twice at a time for ${partition}`);
+      if (busy.has(partition)) {
+        world.fail(`${of().name} was called twice at a time for ${partition}`);
+      }
+      if (of().cluster.isLeader(partition as never)) {
+        world.fail(`${of().name} leads partition ${partition} and deletes its data`);
+      }
       busy.add(partition);
       try {
         await act();
@@ -54,23 +67,24 @@ export class Application {
     return {
       partitionAssigned: ({ partition, from, signal }) =>
         alone(partition, async () => {
-          log(`    ${of().name}: ${partition} from ${from.map(({ name }) => name)} begins`);
+          world.log(`    ${of().name}: ${partition} from ${from.map(({ name }) => name)} begins`);
           of().data.delete(partition);
           await wait(random() * 200);
-          if (!this.calm && random() < 0.05) throw new Error("the application failed");
-          if (!this.calm && random() < 0.02) await wait(2_000 + random() * 10_000);
+          if (!this.#calm && random() < 0.05) throw new Error("the application failed");
+          if (!this.#calm && random() < 0.02) await wait(2_000 + random() * 10_000);
           await this.#copy(of(), partition, { from, signal, wait });
         }),
       partitionUnassigned: ({ partition }) =>
         alone(partition, () => {
-          log(`    ${of().name}: ${partition} is deleted`);
+          world.log(`    ${of().name}: ${partition} is deleted`);
           of().data.delete(partition);
         }),
       leaderElected: async ({ partition, signal }) => {
         const work = this.#begun(partition, of(), signal);
-        while (!signal.aborted) await wait(50 + random() * 100);
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
+        await wait(random() * 100);
         if (random() < 0.3) await wait(random() * 300);
-        else if (!this.calm && random() < 0.03) await wait(random() * 8_000);
+        else if (!this.#calm && random() < 0.03) await wait(random() * 8_000);
         this.#works.get(partition)!.delete(work);
       },
     };
@@ -81,43 +95,51 @@ export class Application {
     readonly signal: AbortSignal;
     readonly wait: (ms: number) => Promise<void>;
   }): Promise<void> {
-    const { nowMs, living, reaches, fail, log } = this.#options;
+    const world = this.#world;
     const { name, addr, data } = process;
     const [source] = from;
     if (source === undefined) {
       if (signal.aborted) return;
-      const other = living().find((one) =>
+      const other = [...world.living.values()].find((one) =>
         one !== process && one.sim.awake && !one.closing &&
         one.cluster.isReplica(partition as never) &&
-        nowMs() - Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= CALM_MS
+        world.time.nowMs -
+              Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= CALM_MS
       );
-      if (other !== undefined) fail(`${name} begins ${partition} anew, and ${other.name} has it`);
-      data.set(partition, { beginning: ++this.#beginnings, sinceMs: nowMs() });
+      if (other !== undefined) {
+        world.fail(`${name} begins ${partition} anew, and ${other.name} has it`);
+      }
+      data.set(partition, { beginning: ++this.#beginnings, sinceMs: world.time.nowMs });
       return;
     }
-    const other = living().find((one) => one.addr === source.addr);
-    if (!reaches(addr, source.addr) || !other?.sim.awake) {
+    const other = [...world.living.values()].find((one) => one.addr === source.addr);
+    if (
+      !world.reaches(addr, source.addr) || !world.reaches(source.addr, addr) || !other?.sim.awake
+    ) {
       await wait(500);
       throw new Error("the source does not answer");
     }
     signal.throwIfAborted();
     const copy = other.data.get(partition);
     if (copy === undefined) throw new Error("the source has nothing"); // it may have begun anew
-    data.set(partition, { beginning: copy.beginning, sinceMs: nowMs() });
-    log(`    ${name}: ${partition} from ${source.name} is whole`);
+    data.set(partition, { beginning: copy.beginning, sinceMs: world.time.nowMs });
+    world.log(`    ${name}: ${partition} from ${source.name} is whole`);
   }
 
   /** A leadership that is handed on is waited for, as long as its session lives. */
   #begun(partition: number, process: Process, signal: AbortSignal): Work {
-    const { nowMs, fail } = this.#options;
+    const world = this.#world;
+    if (!process.data.has(partition)) {
+      world.fail(`${process.name} leads partition ${partition} without its data`);
+    }
     const works = this.#works.get(partition) ?? new Set<Work>();
     this.#works.set(partition, works);
     for (const { process: other, session, endedMs, signal: over } of works) {
       const { sim, strategy, name } = other;
-      const hangs = nowMs() - (endedMs ?? nowMs()) >= TIMES.drainTimeoutMs * 0.95;
+      const hangs = world.time.nowMs - (endedMs ?? world.time.nowMs) >= TIMES.drainTimeoutMs * 0.95;
       const ended = !sim.awake || sim.dead || !strategy?.holds || strategy.session !== session;
       if (ended || hangs) continue;
-      fail(
+      world.fail(
         `${process.name} begins to lead ${partition} while ${name} still works` +
           (over.aborted ? "" : ", and was not told to end"),
       );
@@ -128,8 +150,23 @@ export class Application {
       signal,
       endedMs: undefined,
     };
-    signal.addEventListener("abort", () => work.endedMs = nowMs());
+    signal.addEventListener("abort", () => work.endedMs = world.time.nowMs);
     works.add(work);
     return work;
   }
+}
+
+/** Data lies where the cluster says, and all copies are of one beginning. */
+function misplaced({ cluster, data }: Process, living: readonly Process[]): string | undefined {
+  for (const { id, replicas, leader } of cluster.partitions) {
+    const own = data.get(id);
+    if (replicas.some(({ self }) => self) !== (own !== undefined)) {
+      return own === undefined ? `lacks the data of ${id}` : `did not delete ${id}`;
+    }
+    const first = living.find(({ name }) => name === leader?.name)?.data.get(id);
+    if (own !== undefined && own.beginning !== first?.beginning) {
+      return `has other data of ${id} than its leader ${leader?.name}`;
+    }
+  }
+  return undefined;
 }

@@ -19,6 +19,11 @@ export class Foundings {
     this.#living = living;
   }
 
+  /** Whether two clusters worked at the last look. */
+  get overlap(): boolean {
+    return this.#sinceMs !== undefined;
+  }
+
   /** A member was told of a cluster. @returns What is wrong, if anything is. */
   heard({ name }: Process, cluster: string, nowMs: number): string | undefined {
     const root = rootOf(cluster);

@@ -8,8 +8,6 @@ import { Told } from "./told.ts";
 export interface JudgeOptions {
   readonly living: () => readonly Process[];
   readonly seeds: readonly string[];
-  /** Whether the application keeps data, which it copies by hooks. */
-  readonly withData: boolean;
 }
 
 /** Looks at all members after every instant. */
@@ -20,6 +18,9 @@ export class Judge {
   /** The latest leadership of each partition: its token, and whose it was. */
   readonly #latest: { readonly token: number; readonly holder: Process | undefined }[];
   readonly #told = new Map<Process, Told>();
+  /** The session that each process believed in at the last look; 0: none, or it did not run. */
+  readonly #believed = new Map<Process, number>();
+  #changed = false;
   #failure: string | undefined;
 
   constructor(options: JudgeOptions) {
@@ -48,11 +49,26 @@ export class Judge {
   committed(process: Process, state: State, nowMs: number): void {
     this.fail(this.#states.committed(process, state));
     process.state = state;
+    this.#changed = true;
     if (state.cluster !== "") this.fail(this.#foundings.heard(process, state.cluster, nowMs));
   }
 
   /** What must always hold. @throws {Error} When it does not. */
-  look(nowMs: number): void {
+  look(nowMs: number, living: Iterable<Process>): void {
+    for (const process of living) {
+      const { sim, strategy } = process;
+      const session = sim.awake && strategy?.holds ? strategy.session : 0;
+      if (session === this.#believed.get(process)) continue;
+      this.#believed.set(process, session);
+      this.#changed = true;
+    }
+    // Leaderships and views follow from states and beliefs, which most instants leave as they were.
+    if (this.#changed || this.#foundings.overlap) this.#lookAtAll(nowMs);
+    this.#changed = false;
+    if (this.#failure !== undefined) throw new Error(this.#failure);
+  }
+
+  #lookAtAll(nowMs: number): void {
     const awake = this.#options.living().filter(({ sim }) => sim.awake);
     for (let partition = 0; partition < PARTITIONS; partition++) this.#leader(partition, awake);
     for (const process of awake) {
@@ -61,13 +77,12 @@ export class Judge {
       this.fail(this.#states.look(process));
     }
     this.fail(this.#foundings.look(nowMs));
-    if (this.#failure !== undefined) throw new Error(this.#failure);
   }
 
   #leader(partition: number, awake: readonly Process[]): void {
     let leader: string | undefined;
     for (const process of awake) {
-      const { cluster, name, data } = process;
+      const { cluster, name } = process;
       const held = cluster.leadership(partition as never);
       if (held === undefined) continue;
       if (leader !== undefined) this.fail(`${leader} and ${name} lead partition ${partition}`);
@@ -77,9 +92,6 @@ export class Judge {
         this.fail(`${name} leads partition ${partition} with the old token ${held.token}`);
       }
       this.#latest[partition] = { token: held.token, holder: process };
-      if (this.#options.withData && !data.has(partition)) {
-        this.fail(`${name} leads partition ${partition} without its data`);
-      }
     }
   }
 }

@@ -4,7 +4,9 @@
  *
  * @module
  */
-import { TIMES } from "./process.ts";
+import { disturb } from "./faults.ts";
+import type { Scenario, Workload } from "./scenario.ts";
+import { scenario as members } from "./scenarios/members.ts";
 import { ClusterWorld } from "./world.ts";
 
 /** What became of a play. */
@@ -19,6 +21,8 @@ export interface Played {
 
 /** Options of {@link playCluster}. */
 export interface ClusterPlayOptions {
+  /** What runs on the members. @default {that of `scenarios/members.ts`} */
+  readonly scenario?: Scenario;
   /** Told what happens. */
   readonly log?: (atMs: number, text: string) => void;
   /** How long there are faults, virtual milliseconds. @default {12000} */
@@ -31,15 +35,15 @@ const RECOVERY_MS = 60_000;
 /** Plays one seed. */
 export async function playCluster(
   seed: number,
-  { log = () => {}, faultsMs = 12_000 }: ClusterPlayOptions = {},
+  { log, scenario = members, faultsMs = 12_000 }: ClusterPlayOptions = {},
 ): Promise<Played> {
-  const world = new ClusterWorld(seed, log);
+  const world = new ClusterWorld(seed, scenario, log);
   let violation: string | undefined;
   try {
     await play(world, faultsMs);
   } catch (error) {
     violation = error instanceof Error ? error.message : String(error);
-    log(world.time.nowMs, `VIOLATION ${violation}`);
+    world.log(`VIOLATION ${violation}`);
   }
   return { seed, violation, tookMs: world.time.nowMs, counts: world.counts };
 }
@@ -47,35 +51,36 @@ export async function playCluster(
 async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
   const { time } = world;
   world.startSome();
-  await time.advance(world.chance(0.3) ? 5_000 : 0);
+  await time.advance(world.chance(0.6) ? 3_000 : 0);
   const untilMs = time.nowMs + faultsMs;
   while (time.nowMs < untilMs) {
     await time.advance(world.random() ** 3 * 2_500);
-    world.disturb();
+    disturb(world);
   }
   // All comes back, and can talk: it must become one healthy cluster.
   world.calm();
-  await time.advance(TIMES.drainTimeoutMs + 1_000); // whoever was closing is closed
+  await until(world, () => [...world.living.values()].every(({ closing }) => !closing));
   world.startAll();
-  for (let waitedMs = 0; waitedMs < RECOVERY_MS; waitedMs += 2_000) {
-    await time.advance(2_000);
-    if (world.unsettled() === undefined) return await look(world);
+  if (!await until(world, () => world.unsettled() === undefined)) {
+    if (world.excused) return world.say("excused: all seeds had lost their memory");
+    throw new Error(`not one healthy cluster again: ${world.unsettled()}`);
   }
-  if (world.excused) return world.say("excused: all seeds had lost their memory");
-  throw new Error(`not one healthy cluster again: ${world.unsettled()}`);
+  for (const workload of world.workloads) await finish(world, workload);
 }
 
-/** What clients of the store were told must make sense, and all members must answer. */
-async function look({ clients, living, time, counts }: ClusterWorld): Promise<void> {
-  if (clients === undefined) return;
-  let answered = 0;
-  const all = [...living.values()];
-  for (const process of all) void clients.readAll(process).then(() => answered++);
-  await time.advance(10_000);
-  if (answered < all.length) {
-    throw new Error(`${all.length - answered} of ${all.length} members cannot read the store`);
+async function finish(world: ClusterWorld, workload: Workload): Promise<void> {
+  if (workload.finish === undefined) return;
+  let end: { readonly violation: string | undefined } | undefined;
+  Promise.resolve(workload.finish()).catch((error) => `the last checks failed: ${error}`)
+    .then((violation) => end = { violation });
+  if (!await until(world, () => end !== undefined)) throw new Error("the last checks do not end");
+  if (end!.violation !== undefined) throw new Error(end!.violation);
+}
+
+/** Lets time pass until something holds. @returns Whether it did in time. */
+async function until({ time }: ClusterWorld, holds: () => boolean): Promise<boolean> {
+  for (const endMs = time.nowMs + RECOVERY_MS; time.nowMs < endMs; await time.advance(250)) {
+    if (holds()) return true;
   }
-  counts["answers"] = clients.answers;
-  const violation = clients.violation();
-  if (violation !== undefined) throw new Error(violation);
+  return false;
 }

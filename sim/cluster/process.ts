@@ -37,7 +37,7 @@ export interface Copy {
 }
 
 /** Lease, eviction and other times of the clusters that are played, virtual milliseconds. */
-export const TIMES = Object.freeze({ leaseMs: 500, evictAfterMs: 4_000, drainTimeoutMs: 5_000 });
+export const TIMES = Object.freeze({ leaseMs: 1_000, evictAfterMs: 4_000, drainTimeoutMs: 5_000 });
 
 /** How many partitions they have. */
 export const PARTITIONS = 8;

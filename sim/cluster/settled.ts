@@ -1,16 +1,17 @@
 import { PARTITIONS, type Process, REPLICAS } from "./process.ts";
 
 /** What is not as it is to be once all is well; `undefined`: nothing. */
-export function unsettled(living: readonly Process[], withData: boolean): string | undefined {
+export function unsettled(living: readonly Process[]): string | undefined {
   const names = living.map(({ name }) => name).sort().join();
   for (const process of living) {
     const { cluster, name, calls } = process;
+    if (!process.sim.awake) return `${name} is paused`;
     const { status, ready, reasons } = cluster.health;
     if (status !== "healthy" || !ready) return `${name} is ${status}: ${reasons.join("; ")}`;
     const seen = cluster.members.map((member) => member.name).join();
     if (seen !== names) return `${name} sees ${seen} instead of ${names}`;
     if (calls.size > 0) return `${name} waits for ${[...calls].join(", ")}`;
-    const wrong = unbalanced(process) ?? (withData ? misplaced(process, living) : undefined);
+    const wrong = unbalanced(process);
     if (wrong !== undefined) return `${name} ${wrong}`;
   }
   return undefined;
@@ -32,20 +33,5 @@ function unbalanced({ cluster, drained, strategy }: Process): string | undefined
       : count >= Math.floor(all / holders) && count <= Math.ceil(all / holders);
   if (!isFair(led, PARTITIONS)) return `leads ${led} of ${PARTITIONS} partitions`;
   if (!isFair(held, PARTITIONS * Math.min(REPLICAS, holders))) return `holds ${held} copies`;
-  return undefined;
-}
-
-/** Data lies where the cluster says, and all copies are of one beginning. */
-function misplaced({ cluster, data }: Process, living: readonly Process[]): string | undefined {
-  for (const { id, replicas, leader } of cluster.partitions) {
-    const own = data.get(id);
-    if (replicas.some(({ self }) => self) !== (own !== undefined)) {
-      return own === undefined ? `lacks the data of ${id}` : `did not delete ${id}`;
-    }
-    const first = living.find(({ name }) => name === leader?.name)?.data.get(id);
-    if (own !== undefined && own.beginning !== first?.beginning) {
-      return `has other data of ${id} than its leader ${leader?.name}`;
-    }
-  }
   return undefined;
 }

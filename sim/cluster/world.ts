@@ -1,17 +1,14 @@
-import { coordination, type Place } from "../../cluster/coordination.ts";
-import { Cluster } from "../../cluster/mod.ts";
-import { RaftStrategy } from "../../cluster/raft/raft_strategy.ts";
-import { MemoryStores, type Stores } from "../../cluster/raft/stores.ts";
+import type { State } from "../../cluster/core/state.ts";
+import type { Cluster } from "../../cluster/mod.ts";
 import { SimNetwork } from "../../cluster/world/network.ts";
 import { SimProcess } from "../../cluster/world/process.ts";
 import { VirtualTime } from "../../cluster/world/virtual_time.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
-import { Application } from "./application.ts";
-import { Clients } from "./clients.ts";
-import { disturb } from "./faults.ts";
 import { Judge } from "./judge.ts";
-import { KeptStores } from "./kept_stores.ts";
-import { PARTITIONS, type Process, TIMES } from "./process.ts";
+import type { KeptStores } from "./kept_stores.ts";
+import { memberIn } from "./member.ts";
+import type { Process } from "./process.ts";
+import type { Scenario, Workload } from "./scenario.ts";
 import { unsettled } from "./settled.ts";
 
 /** Where a member runs, one process after the other. */
@@ -31,27 +28,26 @@ export class ClusterWorld {
   /** What each member keeps, by its address; `undefined`: nobody keeps anything. */
   readonly disks: Map<string, KeptStores> | undefined;
   readonly #streams: Streams;
-  readonly #network: SimNetwork;
-  readonly #log: (atMs: number, text: string) => void;
+  readonly network: SimNetwork;
+  readonly #log: ((atMs: number, text: string) => void) | undefined;
   readonly #cut = new Set<string>();
-  readonly #withHooks: boolean;
-  readonly #application: Application;
   readonly #judge: Judge;
-  /** Those of a store, if there is one. */
-  readonly clients: Clients | undefined;
+  readonly scenario: Scenario;
+  readonly workloads: readonly Workload[];
   #lives = 0;
 
-  constructor(seed: number, log: (atMs: number, text: string) => void) {
+  constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
+    this.scenario = scenario;
     this.#log = log;
     this.#streams = new Streams(seed);
     this.random = this.#streams.named("world");
-    this.#network = new SimNetwork(this.time, this.#streams.named("network"));
-    this.#network.reaches = (from, to) => !this.#cut.has(`${from} ${to}`);
+    this.network = new SimNetwork(this.time, this.#streams.named("network"));
+    this.network.reaches = (from, to) => this.reaches(from, to);
     if (this.chance(0.3)) {
       const latency = this.#streams.named("latency");
-      const mostMs = 1 + 24 * this.random();
-      this.#network.latencyMs = () => mostMs * (0.1 + 0.9 * latency());
-    }
+      const mostMs = 1 + 49 * this.random();
+      this.network.latencyMs = () => mostMs * (0.1 + 0.9 * latency());
+    } else this.network.latencyMs = () => 0.25; // what is sent together takes one instant
     const size = this.chance(0.05) ? 10 : 3 + this.int(4);
     const withIdle = this.chance(0.2);
     this.slots = Array.from({ length: size }, (_, i) => ({
@@ -59,22 +55,43 @@ export class ClusterWorld {
       addr: `10.0.0.${i + 1}:1`,
       weight: withIdle && i % 3 === 2 ? 0 : 1,
     }));
-    this.#withHooks = this.chance(0.5);
-    this.disks = this.chance(0.35) ? new Map() : undefined;
-    this.clients = this.chance(0.6) ? new Clients(() => this.time.nowMs) : undefined;
-    const living = () => [...this.living.values()];
-    this.#judge = new Judge({ living, seeds: this.#seeds, withData: this.#withHooks });
-    this.#application = new Application({
-      nowMs: () => this.time.nowMs,
-      living,
-      reaches: (from, to) => !this.#cut.has(`${from} ${to}`) && !this.#cut.has(`${to} ${from}`),
-      fail: (what) => this.#judge.fail(what),
-      log: (text) => this.#log(this.time.nowMs, text),
-    });
-    this.time.afterEach = () => this.#judge.look(this.time.nowMs);
+    this.disks = this.chance(scenario.diskChance ?? 0.35) ? new Map() : undefined;
+    this.#judge = new Judge({ living: () => [...this.living.values()], seeds: this.seeds });
+    this.workloads = scenario.workloads(this);
+    this.time.afterEach = () => {
+      for (const workload of this.workloads) this.fail(workload.look?.());
+      this.#judge.look(this.time.nowMs, this.living.values());
+    };
   }
 
-  get #seeds(): readonly string[] {
+  /** Whether anybody reads the log. */
+  get logs(): boolean {
+    return this.#log !== undefined;
+  }
+
+  /** Adds a line to the log of a replay. */
+  log(text: string): void {
+    this.#log?.(this.time.nowMs, text);
+  }
+
+  /** Ends the play with a violation, if there is one. */
+  fail(what: string | undefined): void {
+    this.#judge.fail(what);
+  }
+
+  /** A member was told of a state. */
+  committed(process: Process, state: State): void {
+    this.#judge.committed(process, state, this.time.nowMs);
+    for (const workload of this.workloads) workload.committed?.(state, process);
+  }
+
+  /** Whether bytes go from one address to another. */
+  reaches(from: string, to: string): boolean {
+    return this.#cut.size === 0 || !this.#cut.has(`${from} ${to}`);
+  }
+
+  /** The addresses that every member is started with. */
+  get seeds(): readonly string[] {
     return this.slots.slice(0, 3).map(({ addr }) => addr);
   }
 
@@ -97,17 +114,13 @@ export class ClusterWorld {
   say(text: string): void {
     const kind = text.split(/[ :]/, 1)[0]!;
     this.counts[kind] = (this.counts[kind] ?? 0) + 1;
-    this.#log(this.time.nowMs, text);
+    this.log(text);
   }
 
   /** What is not yet as it is to be. */
   unsettled(): string | undefined {
-    return unsettled([...this.living.values()], this.#withHooks);
-  }
-
-  /** Lets a fault happen, or an operation. */
-  disturb(): void {
-    disturb(this);
+    return unsettled([...this.living.values()]) ??
+      this.workloads.map((one) => one.unsettled?.()).find((wrong) => wrong !== undefined);
   }
 
   /** Starts most members. */
@@ -123,7 +136,7 @@ export class ClusterWorld {
   /** Ends all faults. */
   calm(): void {
     this.heal();
-    this.#application.calm = true;
+    for (const workload of this.workloads) workload.calm?.();
   }
 
   /** Keeps what one sends from another. */
@@ -139,7 +152,7 @@ export class ClusterWorld {
       for (const addr of pair.split(" ")) this.#trouble(addr, this.time.nowMs, true);
     }
     this.#cut.clear();
-    this.#network.changed();
+    this.network.changed();
     return true;
   }
 
@@ -168,7 +181,8 @@ export class ClusterWorld {
   /** Ends a process without a word. */
   kill(process: Process): void {
     this.living.delete(process.addr);
-    this.#network.kill(process.addr);
+    this.network.kill(process.addr);
+    for (const workload of this.workloads) workload.killed?.(process);
   }
 
   /** Asks a process to end. */
@@ -177,7 +191,7 @@ export class ClusterWorld {
     process.closing = true;
     process.cluster[how]().then(() => {
       if (this.living.get(process.addr) !== process) return;
-      this.#log(this.time.nowMs, `closed ${process.name}`);
+      this.log(`closed ${process.name}`);
       this.living.delete(process.addr);
     }, (error) => this.#judge.fail(`${how}() of ${process.name} failed: ${error}`));
   }
@@ -193,64 +207,17 @@ export class ClusterWorld {
       return String(error);
     }).then((outcome) => {
       process.calls.delete(name);
-      this.#log(this.time.nowMs, `  ${process.name}: ${name}: ${outcome}`);
+      this.log(`  ${process.name}: ${name}: ${outcome}`);
     });
   }
 
   /** Starts a process. */
-  start({ name, addr, weight }: Slot): void {
+  start(slot: Slot): void {
+    const { name, addr, weight } = slot;
     this.say(`starts ${name}`);
     const sim = new SimProcess(this.time, 1 - this.random() * 0.05);
     const random = this.#streams.named(`${name} ${++this.#lives}`);
-    const place: Place = {
-      name,
-      addr,
-      seeds: this.#seeds,
-      transport: this.#network.transport(addr, sim),
-      clock: sim.clock,
-      wallMs: () => sim.wallMs(),
-      random,
-      defer: (act) => this.time.defer(act),
-      during: (promise) => promise, // the world has its own pace
-    };
-    const simulated = coordination("simulated", {
-      durable: this.disks !== undefined,
-      load: () =>
-        Promise.resolve((around) =>
-          process.strategy = new RaftStrategy({
-            ...around,
-            changed: (state) => {
-              this.#judge.committed(process, state, this.time.nowMs);
-              this.clients?.committed(state);
-              around.changed(state);
-            },
-            leaseMs: TIMES.leaseMs,
-            stores: this.#storesOf(addr),
-          })
-        ),
-      place: () => place,
-    });
-    const write = (level: string) => (message: string, fields?: object) => {
-      if (level === "debug") return;
-      const error = (fields as { error?: Error } | undefined)?.error;
-      this.#log(this.time.nowMs, `  ${name} ${level}: ${message} ${error?.stack ?? ""}`);
-    };
-    const cluster = new Cluster({
-      name,
-      weight,
-      advertiseAddr: addr,
-      coordination: simulated,
-      partitions: PARTITIONS,
-      evictAfterMs: TIMES.evictAfterMs,
-      drainTimeoutMs: TIMES.drainTimeoutMs,
-      ...(this.#withHooks && { hooks: this.#application.hooks(() => process, random) }),
-      logger: {
-        debug: write("debug"),
-        info: write("info"),
-        warn: write("warn"),
-        error: write("error"),
-      },
-    });
+    const cluster = memberIn(this, { slot, sim, random, process: () => process });
     const isCut = [...this.#cut].some((pair) => pair.split(" ").includes(addr));
     const process: Process = {
       name,
@@ -269,22 +236,19 @@ export class ClusterWorld {
     };
     this.living.set(addr, process);
     this.#judge.follow(process);
+    for (const workload of this.workloads) workload.attach?.(process, random);
     cluster.start().then(() => {
-      this.#log(this.time.nowMs, `started ${name}`);
-      void this.clients?.run(process, random);
+      this.log(`started ${name}`);
+      for (const workload of this.workloads) {
+        Promise.resolve().then(() => workload.run?.(process, random))
+          .catch((error) => this.fail(`the workload of ${name} failed: ${error?.stack ?? error}`));
+      }
     }, (error) => {
-      this.#log(this.time.nowMs, `start of ${name} failed: ${error}`);
+      this.log(`start of ${name} failed: ${error}`);
       if (this.living.get(addr) === process) this.living.delete(addr);
       if (!process.closing && error?.name !== "StoppedError") {
         this.#judge.fail(`${name} could not start: ${error}`);
       }
     });
-  }
-
-  #storesOf(addr: string): Stores {
-    if (this.disks === undefined) return new MemoryStores();
-    const stores = this.disks.get(addr) ?? new KeptStores();
-    this.disks.set(addr, stores);
-    return stores;
   }
 }

@@ -3,9 +3,11 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { GossipStrategy } from "../../gossip/strategy.ts";
 import type { playCluster } from "../cluster/play.ts";
+import { DEFAULT_SCENARIO } from "../cluster/scenario.ts";
 import type { AnyProtocol, Settings } from "../protocol.ts";
 import type { ClusterBug } from "./cluster.ts";
 import { type Patch, patched, type PlantedBug } from "./patch.ts";
@@ -39,8 +41,11 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
 }
 
 /** Plants a bug into whole clusters. @returns What plays them. @throws {RangeError} When a patch does not fit the source any more. */
-export async function plantInCluster({ name, patches }: ClusterBug): Promise<typeof playCluster> {
-  const folder = await patchedSources(`cluster-${name}`, patches, {
+export async function plantInCluster(
+  { name, patches }: ClusterBug,
+  scenarioName: string = DEFAULT_SCENARIO,
+): Promise<typeof playCluster> {
+  const folder = await patchedSources(`${scenarioName}-${name}`, patches, {
     rooms: [
       "advertise",
       "cluster",
@@ -54,13 +59,19 @@ export async function plantInCluster({ name, patches }: ClusterBug): Promise<typ
       "shard",
       "sim",
       "transport",
-    ],
+      "etcd",
+      "memconn",
+      "objects",
+    ].filter((room) => existsSync(new URL(room, ROOT))),
     patchedRoom: "cluster",
   });
   const module = await import(new URL("sim/cluster/play.ts", folder).href) as {
     readonly playCluster: typeof playCluster;
   };
-  return module.playCluster;
+  const { scenario } = await import(
+    new URL(`sim/cluster/scenarios/${scenarioName}.ts`, folder).href
+  );
+  return (seed, options) => module.playCluster(seed, { ...options, scenario });
 }
 
 /** Which sources are copied, and in which of them the patches' files are. */

@@ -1,0 +1,83 @@
+import { coordination, type Place } from "../../cluster/coordination.ts";
+import { Cluster } from "../../cluster/mod.ts";
+import { RaftStrategy } from "../../cluster/raft/raft_strategy.ts";
+import { MemoryStores, type Stores } from "../../cluster/raft/stores.ts";
+import type { Strategy, StrategyOptions } from "../../cluster/strategy.ts";
+import type { SimProcess } from "../../cluster/world/process.ts";
+import type { Prng } from "../../kit/pure/prng.ts";
+import { KeptStores } from "./kept_stores.ts";
+import { PARTITIONS, type Process, TIMES } from "./process.ts";
+import type { ClusterWorld, Slot } from "./world.ts";
+
+/** Options of {@link memberIn}. */
+export interface MemberInOptions {
+  readonly slot: Slot;
+  readonly sim: SimProcess;
+  readonly random: Prng;
+  readonly process: () => Process;
+}
+
+/** A `Cluster` as shipped, with the clock, network and disk of a world. */
+export function memberIn(
+  world: ClusterWorld,
+  { slot, sim, random, process }: MemberInOptions,
+): Cluster {
+  const { name, addr, weight } = slot;
+  const place: Place = {
+    name,
+    addr,
+    seeds: world.seeds,
+    transport: world.network.transport(addr, sim),
+    clock: sim.clock,
+    wallMs: () => sim.wallMs(),
+    random,
+    defer: (act) => world.time.defer(() => sim.run(act)),
+    during: (promise) => promise, // the world has its own pace
+  };
+  const simulated = coordination("simulated", {
+    durable: world.disks !== undefined,
+    load: () =>
+      Promise.resolve((around) => process().strategy = strategyOf(world, process(), around)),
+    place: () => place,
+  });
+  const write = (level: string) => (message: string, fields?: object) => {
+    if (level === "debug" || !world.logs) return;
+    const error = (fields as { error?: Error } | undefined)?.error;
+    world.log(`  ${name} ${level}: ${message} ${error?.stack ?? ""}`);
+  };
+  return new Cluster({
+    name,
+    weight,
+    advertiseAddr: addr,
+    coordination: simulated,
+    partitions: PARTITIONS,
+    evictAfterMs: TIMES.evictAfterMs,
+    drainTimeoutMs: TIMES.drainTimeoutMs,
+    ...Object.assign({}, ...world.workloads.map((one) => one.options?.(process, random))),
+    logger: {
+      debug: write("debug"),
+      info: write("info"),
+      warn: write("warn"),
+      error: write("error"),
+    },
+  });
+}
+
+function strategyOf(world: ClusterWorld, process: Process, around: StrategyOptions): Strategy {
+  const options: StrategyOptions = {
+    ...around,
+    changed: (state) => {
+      world.committed(process, state);
+      around.changed(state);
+    },
+  };
+  return world.scenario.strategy?.(options, process, world) ??
+    new RaftStrategy({ ...options, leaseMs: TIMES.leaseMs, stores: storesOf(world, process.addr) });
+}
+
+function storesOf({ disks }: ClusterWorld, addr: string): Stores {
+  if (disks === undefined) return new MemoryStores();
+  const stores = disks.get(addr) ?? new KeptStores();
+  disks.set(addr, stores);
+  return stores;
+}

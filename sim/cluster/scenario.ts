@@ -1,0 +1,63 @@
+/**
+ * What runs on simulated clusters. A scenario is one file in `scenarios/` that exports `scenario`.
+ *
+ * @module
+ */
+import type { State } from "../../cluster/core/state.ts";
+import type { ClusterOptions } from "../../cluster/options.ts";
+import type { Strategy, StrategyOptions } from "../../cluster/strategy.ts";
+import type { Prng } from "../../kit/pure/prng.ts";
+import type { ClusterBug } from "../planted/cluster.ts";
+import type { Process } from "./process.ts";
+import type { ClusterWorld } from "./world.ts";
+
+/** An application on all members of one world, with its checks. A text that is returned is a violation. */
+export interface Workload {
+  /** More options for a member. `process()` can be called once the member exists. */
+  options?(process: () => Process, random: Prng): Partial<ClusterOptions>;
+  /** A member exists, and is about to start. */
+  attach?(process: Process, random: Prng): void;
+  /** A member has started. A rejection is a violation. */
+  run?(process: Process, random: Prng): unknown;
+  /** A member was told of a state. */
+  committed?(state: State, process: Process): void;
+  /** A process was killed. */
+  killed?(process: Process): void;
+  /** Called after every instant, so it must be cheap. */
+  look?(): string | undefined;
+  /** There are no more faults. */
+  calm?(): void;
+  /** What is not finished yet: a violation only if it stays so. */
+  unsettled?(): string | undefined;
+  /** The last checks, in a healthy cluster. Virtual time passes meanwhile. */
+  finish?(): Promise<string | undefined> | string | undefined;
+}
+
+/** Workloads, and the bugs that they must find. Leaderships, states and events are checked in every scenario. */
+export interface Scenario {
+  /** Makes the workloads of one seed. */
+  workloads(world: ClusterWorld): readonly Workload[];
+  /** The share of seeds in which members have disks. @default {0.35} */
+  readonly diskChance?: number;
+  /** Makes the strategy of one process. @default {Raft} */
+  strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy;
+  /** Paths in patches begin at `cluster/`. */
+  readonly bugs?: readonly ClusterBug[];
+}
+
+/** The scenario that is played unless another one is named. */
+export const DEFAULT_SCENARIO = "members";
+
+/** Loads a scenario. @throws {RangeError} When there is none of the name. */
+export async function scenarioNamed(name: string = DEFAULT_SCENARIO): Promise<Scenario> {
+  const { readdir } = await import("node:fs/promises");
+  const folder = new URL("./scenarios/", import.meta.url);
+  const names = (await readdir(folder)).filter((file) => !file.endsWith("_test.ts"))
+    .map((file) => file.replace(/\.ts$/, "")).sort();
+  if (!names.includes(name)) {
+    throw new RangeError(
+      `Cannot simulate as 'scenario' must be one of ${names.join(", ")}: current value is ${name}`,
+    );
+  }
+  return (await import(new URL(`${name}.ts`, folder).href)).scenario;
+}

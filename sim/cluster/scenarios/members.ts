@@ -1,0 +1,27 @@
+import { clusterBugs } from "../../planted/cluster.ts";
+import { Application } from "../application.ts";
+import { Clients } from "../clients.ts";
+import type { Scenario, Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+
+/** Members alone, with hooks that copy data, or with clients of a store. */
+export const scenario: Scenario = {
+  workloads: (world) => [
+    ...world.chance(0.5) ? [new Application(world)] : [],
+    ...world.chance(0.15) ? [storeClients(world)] : [],
+  ],
+  bugs: clusterBugs,
+};
+
+function storeClients(world: ClusterWorld): Workload {
+  const clients = new Clients(() => world.time.nowMs);
+  return {
+    run: (process, random) => clients.run(process, random),
+    committed: (state) => clients.committed(state),
+    async finish() {
+      await Promise.all([...world.living.values()].map((process) => clients.readAll(process)));
+      world.counts["answers"] = clients.answers;
+      return clients.violation();
+    },
+  };
+}
