@@ -1,16 +1,16 @@
 /**
- * The member that decides: Raft's leader. It hears the others, ends sessions, and has committed who holds what.
+ * The member that decides: Raft's leader, or who holds the key in etcd. It hears the others, ends sessions, and has committed who holds what.
  *
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import type { RaftNode } from "../../raft/mod.ts";
-import { type Command, encodeCommand, type Outcome } from "../core/commands.ts";
+import type { Command, Outcome } from "../core/commands.ts";
 import { Control, doubtful } from "../core/control.ts";
 import { Silence } from "../core/silence.ts";
 import {
   lifeOf,
+  type MemberId,
   memberNamed,
   memberOf,
   type MemberRecord,
@@ -25,12 +25,25 @@ import type {
   RenewQuestion,
 } from "./messages.ts";
 import { type AskMember, settleDoubt } from "./doubt.ts";
-import { Votes } from "./votes.ts";
+
+/** What puts the commands of a controller in order. */
+export interface CommandLog {
+  /** Has a command committed and applied. @throws {Error} When it is not known to be. */
+  propose(command: Command): Promise<Outcome>;
+  /** Whether nobody else had begun to decide at some instant after the call. @throws {Error} When that is not known. */
+  verifyLeader(): Promise<boolean>;
+  /** Where another member decides, if one is known to. */
+  leaderAddr(): string | undefined;
+  /** Lets a new member hear what is committed. @returns Whether it does. */
+  admit(member: MemberId, addr: string): Promise<boolean>;
+  /** Nothing is left to decide for now. */
+  idle(): void;
+}
 
 /** Options of {@link Controller}. */
 export interface ControllerOptions {
-  readonly node: RaftNode<Outcome>;
-  /** What the node's state machine holds. */
+  readonly log: CommandLog;
+  /** What is committed. */
   readonly state: () => State;
   readonly clock: Clock;
   readonly wallMs: () => number;
@@ -47,7 +60,6 @@ interface Renewal {
 
 /** What is known of one reign. */
 interface Reign {
-  readonly term: number;
   readonly sessions: Silence<number>;
   readonly down: Silence<string>;
   readonly control: Control;
@@ -55,12 +67,9 @@ interface Reign {
   readonly wanted: Map<string, number>;
 }
 
-const notController: ControllerAnswer = Object.freeze({ type: "notController" });
-
-/** Decides while its member leads the Raft group. */
+/** Decides from `begin()` to `end()`. */
 export class Controller {
   readonly #options: ControllerOptions;
-  readonly #votes: Votes;
   #reign: Reign | undefined;
   #renewals: Renewal[] = [];
   #confirming = false;
@@ -72,9 +81,6 @@ export class Controller {
 
   constructor(options: ControllerOptions) {
     this.#options = options;
-    this.#votes = new Votes(options);
-    options.node.events.addEventListener("role", () => this.#roleChanged());
-    this.#roleChanged();
   }
 
   /** Whether this member decides now, as far as it knows. */
@@ -90,7 +96,7 @@ export class Controller {
   /** Decides no more. */
   close(): void {
     this.#closed = true;
-    this.#end();
+    this.end();
   }
 
   /** Answers a member, this one included. */
@@ -117,35 +123,25 @@ export class Controller {
   }
 
   #elsewhere(): ControllerAnswer {
-    const { status } = this.#options.node;
-    const { leader } = status;
-    return leader === undefined || leader.id === status.id
-      ? notController
-      : { type: "notController", addr: leader.address };
+    return { type: "notController", addr: this.#options.log.leaderAddr() };
   }
 
-  /** A reign begins once everything from before is applied here. */
-  #roleChanged(): void {
-    const { node, clock, leaseMs, evictAfterMs } = this.#options;
-    const { role, term } = node.status;
-    if (this.#reign !== undefined && (role !== "leader" || term !== this.#reign.term)) this.#end();
-    if (role !== "leader" || this.#closed || this.#reign !== undefined) return;
-    node.barrier().then(() => {
-      if (this.#closed || node.status.role !== "leader" || node.status.term !== term) return;
-      if (this.#reign !== undefined) return;
-      const now = clock.now();
-      this.#reign = {
-        term,
-        sessions: new Silence(leaseMs, leaseMs / 4, now),
-        down: new Silence(evictAfterMs, leaseMs / 4, now),
-        control: new Control(leaseMs, now),
-        wanted: new Map(),
-      };
-      this.#look();
-    }, () => {}); // it leads no more, or will be told again
+  /** A reign begins. Everything that was committed before must be in the state. */
+  begin(): void {
+    if (this.#closed || this.#reign !== undefined) return;
+    const { clock, leaseMs, evictAfterMs } = this.#options;
+    const now = clock.now();
+    this.#reign = {
+      sessions: new Silence(leaseMs, leaseMs / 4, now),
+      down: new Silence(evictAfterMs, leaseMs / 4, now),
+      control: new Control(leaseMs, now),
+      wanted: new Map(),
+    };
+    this.#look();
   }
 
-  #end(): void {
+  /** The reign is over. */
+  end(): void {
     this.#reign = undefined;
     this.#cancelLook();
     for (const { answer } of this.#renewals.splice(0)) answer(this.#elsewhere());
@@ -161,7 +157,7 @@ export class Controller {
     void this.#act();
   }
 
-  /** Confirms by a round of heartbeats that this member leads, then answers all who asked before it began. */
+  /** Confirms that this member leads, then answers all who asked before it began. */
   async #confirm(): Promise<void> {
     if (this.#confirming) return;
     this.#confirming = true;
@@ -183,13 +179,7 @@ export class Controller {
   }
 
   async #leads(reign: Reign): Promise<boolean> {
-    const { node, leaseMs } = this.#options;
-    try {
-      await node.verifyLeader({ timeoutMs: leaseMs });
-    } catch {
-      return false;
-    }
-    return this.#reign === reign && node.status.term === reign.term;
+    return await this.#options.log.verifyLeader().catch(() => false) && this.#reign === reign;
   }
 
   /** The answer, unless a session has to be opened first. */
@@ -240,7 +230,7 @@ export class Controller {
     const outcome = await this.#propose({ type: "join", member, profile });
     if (outcome === undefined) return this.#elsewhere();
     if (!outcome.done) return { type: "wait" };
-    if (!await this.#votes.admit(member, profile.addr)) return { type: "wait" };
+    if (!await this.#options.log.admit(member, profile.addr)) return { type: "wait" };
     return { type: "joined", cluster, partitions: partitions.length, hash };
   }
 
@@ -283,7 +273,7 @@ export class Controller {
         if (outcome?.done) this.#again = true;
       }
       if (this.#reign !== undefined) {
-        this.#votes.look();
+        this.#options.log.idle();
         void this.#doubt();
       }
     } finally {
@@ -331,8 +321,7 @@ export class Controller {
   /** Has a command committed; `undefined`: this member leads no more, or it took too long. */
   async #propose(command: Command): Promise<Outcome | undefined> {
     try {
-      const { result } = await this.#options.node.propose(encodeCommand(command));
-      return result;
+      return await this.#options.log.propose(command);
     } catch (error) {
       this.#options.logger.debug("a command was not committed", { type: command.type, error });
       return undefined;

@@ -1,5 +1,5 @@
 import type { Asking } from "../wire/asking.ts";
-import type { Group } from "./group.ts";
+import type { Controller } from "./controller.ts";
 import type { ControllerAnswer, ControllerQuestion } from "./messages.ts";
 
 /** How long an answer may take, unless the question is when it lives. */
@@ -8,13 +8,13 @@ const PATIENCE_MS = 5_000;
 /** Asks the member that decides, wherever it is by now. */
 export class ControllerLine {
   readonly #asking: Asking;
-  readonly #group: () => Group | undefined;
+  readonly #own: () => Pick<Controller, "answer"> | undefined;
   readonly #leaseMs: number;
   #hint: string | undefined;
 
-  constructor(asking: Asking, group: () => Group | undefined, leaseMs: number) {
+  constructor(asking: Asking, own: () => Pick<Controller, "answer"> | undefined, leaseMs: number) {
     this.#asking = asking;
-    this.#group = group;
+    this.#own = own;
     this.#leaseMs = leaseMs;
   }
 
@@ -25,7 +25,7 @@ export class ControllerLine {
 
   /** `undefined`: nobody answered. */
   async ask(question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
-    let answer: ControllerAnswer | undefined = await this.#group()?.controller.answer(question);
+    let answer: ControllerAnswer | undefined = await this.#own()?.answer(question);
     let hint = this.#hint;
     this.#hint = undefined;
     for (let hops = 0; hops < 4 && (answer?.type ?? "notController") === "notController"; hops++) {

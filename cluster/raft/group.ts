@@ -9,9 +9,10 @@ import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { nextId, NOWHERE, type Position } from "../core/hello.ts";
 import type { MemberId, State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
-import { Controller } from "./controller.ts";
+import type { Controller } from "./controller.ts";
 import type { AskMember } from "./doubt.ts";
 import { Machine } from "./machine.ts";
+import { raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { StorePair } from "./stores.ts";
 
@@ -86,8 +87,7 @@ export class Group {
       await transport.close(); // the next try needs the port
       throw error;
     });
-    const controller = parts.controller = new Controller({
-      node,
+    const controller = parts.controller = raftController(node, {
       state: () => machine.state,
       clock,
       wallMs,

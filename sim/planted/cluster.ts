@@ -10,7 +10,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "belief-from-the-answer",
     what: "A member believes in its session from when the answer came, not from when it asked.",
     patches: [{
-      file: "raft/raft_strategy.ts",
+      file: "raft/session.ts",
       search: "this.#lease.renewed(answer.number, asked);",
       replace: "this.#lease.renewed(answer.number, this.#now());",
     }],
@@ -46,7 +46,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "renewal-unconfirmed",
     what: "A controller renews sessions without asking whether it still leads.",
     patches: [{
-      file: "raft/controller.ts",
+      file: "raft/raft_controller.ts",
       search: "await node.verifyLeader({ timeoutMs: leaseMs });",
       replace: "await Promise.resolve([node, leaseMs]);",
     }],
