@@ -129,6 +129,11 @@ export class Engine {
     this.#health = this.health;
   }
 
+  /** Finds the others. Resolves once this member has a session. */
+  async start(signal?: AbortSignal): Promise<void> {
+    await this.strategy.start(signal);
+  }
+
   /** How the cluster is, as this member sees it. */
   get health(): ClusterHealth {
     return healthOf({

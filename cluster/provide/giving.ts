@@ -30,7 +30,8 @@ interface Receiver {
 /** Gives partitions to members that are to hold them, page by page as they ask. */
 export class Giving {
   readonly #options: GivingOptions;
-  readonly #pace: Pace;
+  /** Shared by all that gives data away. */
+  readonly pace: Pace;
   readonly #receivers = new Map<string, Receiver>();
   /** Partitions whose failure was logged. */
   readonly #failed = new Set<number>();
@@ -38,7 +39,7 @@ export class Giving {
 
   constructor(options: GivingOptions) {
     this.#options = options;
-    this.#pace = new Pace(options.provider?.limits);
+    this.pace = new Pace(options.provider?.limits);
   }
 
   /** Answers another member. */
@@ -108,7 +109,7 @@ export class Giving {
       provider,
       partition,
       clock,
-      pace: this.#pace,
+      pace: this.pace,
       pageMs: leaseMs / 4,
     });
     const receiver = { partition, attempt, entries, heardMs: clock.now(), cancel: () => {} };
