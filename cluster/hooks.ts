@@ -1,8 +1,11 @@
+import type { Clock } from "../kit/clock.ts";
+import type { Logger } from "../kit/logger.ts";
 import type { PartitionId } from "../partition/mod.ts";
 import type { Cluster } from "./cluster.ts";
+import { retryMsAfter } from "./core/hook_queue.ts";
 import { nameOf } from "./core/state.ts";
 import type { HoldingCall } from "./holdings.ts";
-import type { Held } from "./leaderships.ts";
+import type { Held, LeaderWork } from "./leaderships.ts";
 import type { Member } from "./seen/view.ts";
 
 /** What every hook is told. */
@@ -43,4 +46,49 @@ export async function carryByHooks(
     cluster.members.find(({ name }) => name === nameOf(id)) ?? []
   );
   await hooks.partitionAssigned?.({ ...event, from: Object.freeze(members) });
+}
+
+/** Calls `leaderElected` for each leadership, and again after it has thrown. */
+export function leadByHook(
+  cluster: Cluster,
+  { hooks, clock, logger }: {
+    readonly hooks: Hooks;
+    readonly clock: Clock;
+    readonly logger: Logger;
+  },
+): LeaderWork {
+  return async (partition, { token, signal }) => {
+    for (let failures = 0; !signal.aborted; failures++) {
+      try {
+        await hooks.leaderElected?.({
+          cluster,
+          partition: partition as PartitionId,
+          token,
+          signal,
+        });
+        return;
+      } catch (error) {
+        if (signal.aborted) {
+          if (error === signal.reason || (error as Error | undefined)?.name === "AbortError") {
+            return;
+          }
+          throw error;
+        }
+        logger.error("a hook failed; it is called again", {
+          partition,
+          hook: "leaderElected",
+          error,
+        });
+      }
+      await new Promise<void>((resolve) => {
+        const end = () => {
+          cancel();
+          signal.removeEventListener("abort", end);
+          resolve();
+        };
+        const cancel = clock.setTimer(retryMsAfter(failures), end);
+        signal.addEventListener("abort", end);
+      });
+    }
+  };
 }

@@ -21,8 +21,9 @@ export type HookEffect<Kind extends Task> =
 export const MOST_HOOKS = 50;
 
 /** A hook that failed is called again after a second, then after twice as long each time. */
-const RETRY_MS = 1_000;
-const MOST_RETRY_MS = 60_000;
+export function retryMsAfter(earlierFailures: number): number {
+  return Math.min(60_000, 1_000 * 2 ** earlierFailures);
+}
 
 interface Lane<Kind> {
   wanted: Kind | undefined;
@@ -81,7 +82,7 @@ export class HookQueue<Kind extends Task> {
       return [];
     }
     if (!succeeded) {
-      lane.notBeforeMs = nowMs + Math.min(MOST_RETRY_MS, RETRY_MS * 2 ** lane.failures++);
+      lane.notBeforeMs = nowMs + retryMsAfter(lane.failures++);
       return [];
     }
     this.#lanes.delete(partition);

@@ -4,7 +4,7 @@
  * @module
  */
 import { Protocols } from "../../transport/protocols/protocols.ts";
-import type { Conn } from "../../transport/transport.ts";
+import type { Conn, Transport } from "../../transport/transport.ts";
 import { Asking, NoAnswerError } from "../wire/asking.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Hello } from "../core/hello.ts";
@@ -24,6 +24,10 @@ import type { Stores } from "./stores.ts";
 export interface RaftStrategyOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly stores: Stores;
+  /** Where the stores lie, for messages. */
+  readonly dir?: string | undefined;
+  /** Makes a transport that shares no connection with any other. Absent in a simulated network. */
+  readonly newTransport?: () => Transport;
 }
 
 /** One member that decides together with the others. */
