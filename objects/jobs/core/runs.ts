@@ -1,0 +1,197 @@
+import type { Assignment, Plan } from "./declarations.ts";
+import { duesBetween, type Schedule } from "./schedule.ts";
+import { type Effect, type Replied, type RunTurn, type Saved, savedBelow } from "./turn.ts";
+
+/** What became of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
+export interface JobStats {
+  /** The job returned. */
+  readonly done: number;
+  /** The job threw. */
+  readonly failed: number;
+  /** Its member died or was cut off before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
+  readonly lost: number;
+  /** It fell into an outage, and was not made up for. Estimated where more than 1,000 follow each other. */
+  readonly missed: number;
+  /** The run before was still at work. */
+  readonly skipped: number;
+  /** It is under way, or waits for its next attempt: 0 or 1. */
+  readonly running: number;
+}
+
+/** What is stored of a job. */
+interface JobRecord {
+  plan: Plan;
+  /** Every run up to this instant was given to somebody or counted. Never goes back. */
+  handledMs: number;
+  token: number;
+  turn?: RunTurn | undefined;
+  /** A run that is to be given again. */
+  again?: Pick<RunTurn, "dueMs" | "attempt"> | undefined;
+  readonly counts: Record<Exclude<keyof JobStats, "running">, number>;
+}
+
+export type RunsInput =
+  | { readonly type: "begin" }
+  | { readonly type: "assigned"; readonly jobs: ReadonlyMap<string, Assignment> }
+  | { readonly type: "time" }
+  | Replied<RunTurn>;
+
+/** Options of {@link Runs}. */
+export interface RunsOptions {
+  readonly reign: number;
+  /** A run that is no later than this has not fallen into an outage. */
+  readonly graceMs: number;
+  readonly scheduleOf: (plan: Plan) => Schedule;
+}
+
+const PREFIX = "job ";
+const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });
+const WARNINGS = Object.freeze({
+  lost: "a run of a job was lost with its member; 'retry: true' would begin it again",
+  missed: "runs of a job were missed, as no member could begin them in time",
+  skipped: "runs of a job were skipped, as the run before was still at work",
+  ahead: "a job waits, as a clock that was ahead has used up its runs; rename it to begin anew",
+});
+
+/** The jobs of one partition. `now` is wall time. */
+export class Runs {
+  readonly #options: RunsOptions;
+  readonly #records: Map<string, JobRecord>;
+  /** When the jobs that rest are due. */
+  readonly #nextMs = new Map<string, number>();
+  #assigned: ReadonlyMap<string, Assignment> = new Map();
+  #deadline = Infinity;
+  #effects: Effect[] = [];
+
+  constructor(saved: Saved, options: RunsOptions) {
+    this.#options = options;
+    this.#records = savedBelow<JobRecord>(saved, PREFIX);
+  }
+
+  get deadline(): number {
+    return this.#deadline;
+  }
+
+  stats(name: string): JobStats {
+    const { counts = NO_RUNS, turn, again } = this.#records.get(name) ?? {};
+    return { ...counts, running: (turn ?? again) === undefined ? 0 : 1 };
+  }
+
+  step(input: RunsInput, now: number): readonly Effect[] {
+    this.#effects = [];
+    switch (input.type) {
+      case "begin":
+        for (const { turn } of this.#records.values()) if (turn !== undefined) this.#offer(turn);
+        break;
+      case "assigned":
+        this.#assigned = input.jobs;
+        for (const [name, { plan }] of input.jobs) this.#declare(name, plan, now);
+        break;
+      case "time":
+        if (now < this.#deadline) break;
+        this.#deadline = Infinity;
+        for (const name of [...this.#nextMs.keys()]) this.#look(name, now);
+        break;
+      case "replied":
+        this.#replied(input, now);
+    }
+    return this.#effects;
+  }
+
+  #declare(name: string, plan: Plan, now: number): void {
+    const { graceMs } = this.#options;
+    const record = this.#records.get(name);
+    if (record === undefined) {
+      this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
+      this.#save(name);
+    } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
+      // Another schedule has missed nothing.
+      if (plan.cron !== record.plan.cron || plan.timeZone !== record.plan.timeZone) {
+        record.handledMs = Math.max(record.handledMs, now - graceMs);
+      }
+      record.plan = plan;
+      this.#nextMs.delete(name);
+      this.#save(name);
+    } else if (record.handledMs > now + graceMs) this.#warn(name, "ahead");
+    this.#look(name, now);
+  }
+
+  /** Gives a run that is due, or notes when the next one is. */
+  #look(name: string, now: number): void {
+    const record = this.#records.get(name)!;
+    const known = this.#nextMs.get(name);
+    this.#nextMs.delete(name);
+    if (record.turn !== undefined || !this.#assigned.has(name)) return;
+    if (record.again !== undefined) return this.#give(name, record.again, now);
+    const { scheduleOf, graceMs } = this.#options;
+    const next = scheduleOf(record.plan);
+    const nextMs = known ?? next(record.handledMs);
+    if (nextMs > now) {
+      this.#nextMs.set(name, nextMs);
+      this.#deadline = Math.min(this.#deadline, nextMs);
+      return;
+    }
+    const { count, latestMs } = duesBetween(next, record.handledMs, now);
+    const runs = record.plan.missed === "latest" || now - latestMs <= graceMs;
+    record.handledMs = latestMs;
+    this.#count(name, "missed", runs ? count - 1 : count);
+    if (runs) this.#give(name, { dueMs: latestMs, attempt: 1 }, now);
+    else this.#look(name, now);
+  }
+
+  #give(name: string, run: NonNullable<JobRecord["again"]>, givenMs: number): void {
+    const record = this.#records.get(name)!;
+    const { reign } = this.#options;
+    const { session } = this.#assigned.get(name)!;
+    const token = record.token = Math.max(record.token + 1, reign);
+    record.again = undefined;
+    record.turn = { kind: "job", name, session, reign, token, givenMs, ...run };
+    this.#save(name);
+    this.#offer(record.turn);
+  }
+
+  #replied({ turn, outcome, agoMs = 0 }: Replied<RunTurn>, now: number): void {
+    const { name, dueMs, attempt } = turn;
+    const record = this.#records.get(name)!;
+    if (outcome !== "declined" && outcome !== "lost") this.#skip(turn, now - agoMs);
+    if (outcome === "busy") return this.#offer(turn);
+    record.turn = undefined;
+    if (outcome === "declined") record.again = { dueMs, attempt };
+    else if (outcome === "lost" && record.plan.retry) {
+      record.again = { dueMs, attempt: attempt + 1 };
+    } else this.#count(name, outcome, 1);
+    this.#save(name);
+    this.#look(name, now);
+  }
+
+  /** Counts what fell due while a run worked. What was due before it began belongs to an outage. */
+  #skip({ name, givenMs }: RunTurn, untilMs: number): void {
+    const record = this.#records.get(name)!;
+    const next = this.#options.scheduleOf(record.plan);
+    if (next(record.handledMs) <= givenMs) return;
+    const { count, latestMs } = duesBetween(next, record.handledMs, untilMs);
+    record.handledMs = latestMs;
+    this.#count(name, "skipped", count);
+  }
+
+  #count(name: string, what: keyof JobRecord["counts"], count: number): void {
+    if (count === 0) return;
+    this.#records.get(name)!.counts[what] += count;
+    this.#save(name);
+    if (what !== "done" && what !== "failed") this.#warn(name, what);
+  }
+
+  #warn(name: string, what: keyof typeof WARNINGS): void {
+    this.#effects.push({ type: "warn", name, message: WARNINGS[what] });
+  }
+
+  #save(name: string): void {
+    const record = this.#records.get(name)!;
+    const value = { ...record, counts: { ...record.counts } };
+    this.#effects.push({ type: "save", key: PREFIX + name, value });
+  }
+
+  #offer(turn: RunTurn): void {
+    this.#effects.push({ type: "offer", turn, after: PREFIX + turn.name });
+  }
+}

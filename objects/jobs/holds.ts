@@ -1,0 +1,142 @@
+import type { Engine } from "../../cluster/engine.ts";
+import { ClusterError } from "../../cluster/errors.ts";
+import type { Held } from "../../cluster/leaderships.ts";
+import type { Ending, Reply, Turn } from "./core/turn.ts";
+
+/** Names the data of a partition: another text when what was stored may be gone. */
+export function epochOf({ seen: { state } }: Engine, partition: number): string {
+  return `${state.cluster} ${state.partitions[partition]?.lost}`;
+}
+
+/** A turn that this member took. */
+export class Hold {
+  readonly held: Held;
+  readonly session: number;
+  readonly partition: number;
+  readonly epoch: string;
+  readonly #engine: Engine;
+  readonly #abort = new AbortController();
+  readonly #asking = new Set<() => void>();
+  #end: { readonly outcome: Ending; readonly atMs: number } | undefined;
+  /** Whether a leader has been told of its end. */
+  isTold: boolean = false;
+
+  constructor(engine: Engine, partition: number, { token, session }: Turn) {
+    this.#engine = engine;
+    this.session = session;
+    this.partition = partition;
+    this.epoch = epochOf(engine, partition);
+    this.held = Object.freeze({ token, signal: this.#abort.signal });
+  }
+
+  get hasEnded(): boolean {
+    return this.#end !== undefined;
+  }
+
+  /** Asks the work to stop. */
+  abort(reason: Error): void {
+    this.#abort.abort(reason);
+  }
+
+  /** The work has settled. */
+  end(outcome: Ending, reason: Error): void {
+    this.#end = { outcome, atMs: this.#engine.clock.now() };
+    this.abort(reason);
+    this.answerNow();
+  }
+
+  /** How it ends, or after a lease that it has not. */
+  reply(): Promise<Reply> {
+    if (this.hasEnded) return Promise.resolve(this.#replyNow());
+    const { clock, strategy } = this.#engine;
+    return new Promise((resolve) => {
+      const answer = () => {
+        cancel();
+        this.#asking.delete(answer);
+        resolve(this.#replyNow());
+      };
+      const cancel = clock.setTimer(strategy.leaseMs, answer);
+      this.#asking.add(answer);
+    });
+  }
+
+  /** Lets nobody wait for a reply. */
+  answerNow(): void {
+    for (const answer of this.#asking) answer();
+  }
+
+  #replyNow(): Reply {
+    if (this.#end === undefined) return { outcome: "busy" };
+    this.isTold = true;
+    return { outcome: this.#end.outcome, agoMs: this.#engine.clock.now() - this.#end.atMs };
+  }
+}
+
+/** A machine that slept shows it only by its wall clock, which no timer follows. */
+const LOOK_MS = 100;
+
+/** The turns under way on this member. Aborts each before its session can be over. */
+export class Holds {
+  readonly #engine: Engine;
+  readonly #holds = new Set<Hold>();
+  /** One for all: the stack of an error costs more than a lock. */
+  readonly #ended = new ClusterError("gone", "The work has ended");
+  #cancel: (() => void) | undefined;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  get size(): number {
+    return this.#holds.size;
+  }
+
+  /** Whether a session is this member's, and lives for certain. */
+  lives(session: number): boolean {
+    const { strategy } = this.#engine;
+    return strategy.session === session && strategy.holds;
+  }
+
+  take(partition: number, turn: Turn): Hold {
+    const hold = new Hold(this.#engine, partition, turn);
+    this.#holds.add(hold);
+    this.#watch();
+    return hold;
+  }
+
+  release(hold: Hold, outcome: Ending): void {
+    this.#holds.delete(hold);
+    hold.end(outcome, this.#ended);
+  }
+
+  /** Aborts what another member may be given soon. */
+  update(): void {
+    for (const hold of this.#holds) {
+      if (hold.held.signal.aborted) continue;
+      if (!this.lives(hold.session)) {
+        hold.abort(new ClusterError("gone", "This member has lost touch with the cluster"));
+      } else if (hold.epoch !== epochOf(this.#engine, hold.partition)) {
+        hold.abort(new ClusterError("gone", "All members that knew of this work are gone"));
+      }
+    }
+  }
+
+  close(reason: Error): void {
+    this.#cancel?.();
+    for (const hold of this.#holds) {
+      hold.abort(reason);
+      hold.answerNow();
+    }
+  }
+
+  #watch(): void {
+    if (this.#cancel !== undefined) return;
+    const { clock, strategy } = this.#engine;
+    const leftMs = Math.max(0, strategy.believedUntilMs - clock.now());
+    this.#cancel = clock.setTimer(Math.min(LOOK_MS, leftMs), () => {
+      this.#cancel = undefined;
+      this.update();
+      if ([...this.#holds].some(({ held }) => !held.signal.aborted)) this.#watch();
+    });
+  }
+}

@@ -1,0 +1,80 @@
+import type { Engine } from "../../cluster/engine.ts";
+import { groupOf, type LedData } from "../../cluster/store/led_data.ts";
+import type { Saved } from "./core/turn.ts";
+
+const GROUP = groupOf("jobs");
+
+/** Options of {@link Ledger}. */
+export interface LedgerOptions {
+  readonly engine: Engine;
+  readonly partition: number;
+  readonly reign: number;
+  /** A change was refused, or nobody knows what became of it. Nothing more is written. */
+  readonly failed: (why: string) => void;
+}
+
+/** What the leader of a partition stores of locks, duties and jobs. The saves of one turn of the event loop are one change. */
+export class Ledger {
+  readonly #options: LedgerOptions;
+  readonly #unconfirmed = new Map<string, Promise<boolean>>();
+  #data: LedData | undefined;
+  #batch: Map<string, unknown> | undefined;
+  #latest: Promise<boolean> = Promise.resolve(true);
+  #isClosed = false;
+
+  constructor(options: LedgerOptions) {
+    this.#options = options;
+  }
+
+  /** Whether only deleting works. */
+  get isFull(): boolean {
+    return this.#data?.isFull === true;
+  }
+
+  /** What was stored so far; `undefined`: it cannot be read here now. A partition without data stays one. */
+  async read(): Promise<Saved | undefined> {
+    const { engine, partition, reign } = this.#options;
+    if (!engine.data.isStored(partition)) return new Map();
+    const data = this.#data = await engine.data.lead(partition, reign);
+    if (data === undefined || !await data.settled()) return undefined;
+    return new Map(data.entries(GROUP).map(([key, text]) => [key, JSON.parse(text)]));
+  }
+
+  /** `undefined` deletes. */
+  save(key: string, value: unknown): void {
+    if (this.#batch === undefined) this.#latest = this.#write(this.#batch = new Map());
+    this.#batch.set(key, value);
+    this.#unconfirmed.set(key, this.#latest);
+  }
+
+  /** Whether all holders got the latest save of a key, or without a key all saves. */
+  confirmed(key?: string): Promise<boolean> | true {
+    return key === undefined ? this.#latest : this.#unconfirmed.get(key) ?? true;
+  }
+
+  /** Writes nothing more. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #write(batch: ReadonlyMap<string, unknown>): Promise<boolean> {
+    const { engine, partition, reign, failed } = this.#options;
+    await new Promise<void>((resolve) => engine.surroundings.defer(resolve));
+    this.#data ??= await engine.data.lead(partition, reign);
+    const own = this.#latest;
+    this.#batch = undefined;
+    if (this.#isClosed) return false;
+    const appended = this.#data?.append(
+      [...batch].map(([key, value]) => [GROUP + key, JSON.stringify(value) ?? null]),
+    ) ?? "elsewhere";
+    if (typeof appended === "string" || !await appended) {
+      this.close();
+      failed(typeof appended === "string" ? appended : "elsewhere");
+      return false;
+    }
+    for (const key of batch.keys()) {
+      if (this.#unconfirmed.get(key) === own) this.#unconfirmed.delete(key);
+    }
+    return true;
+  }
+}

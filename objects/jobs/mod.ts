@@ -1,0 +1,10 @@
+/**
+ * Work that must happen once in a cluster: jobs by the clock, locks and duties.
+ *
+ * @module
+ */
+export { coordinator, type RunCoordinator } from "./coordinator.ts";
+export type { JobStats } from "./core/runs.ts";
+export { elect } from "./elect.ts";
+export { exclusive } from "./exclusive.ts";
+export { type Job, type JobRun, once, type OnceOptions } from "./once.ts";

@@ -1,0 +1,99 @@
+import type { Cluster } from "../../cluster/cluster.ts";
+import type { Held } from "../../cluster/leaderships.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { misuse, settle } from "../../kit/pure/options.ts";
+import { askAbout, assertFunction, declare } from "./calling.ts";
+import type { Plan } from "./core/declarations.ts";
+import type { JobStats } from "./core/runs.ts";
+import type { RunTurn } from "./core/turn.ts";
+import { scheduleOf } from "./cron.ts";
+
+/** One run of a job. `signal` aborts when its member loses touch with the cluster, and after the run. Frozen. */
+export interface JobRun extends Held {
+  /** The planned instant. It names the run: all attempts have the same. */
+  readonly due: Date;
+  /** From 1; more only with `retry`. */
+  readonly attempt: number;
+}
+
+/** Options of {@link once}. */
+export interface OnceOptions {
+  /** Whose hours the expression means, such as `Europe/Berlin`. @default {"UTC"} */
+  readonly timeZone?: string;
+  /** Of the runs that fell into an outage the latest is made up for. `skip`: only if it is at most two leases late. @default {"latest"} */
+  readonly missed?: "latest" | "skip";
+  /** Whether a run whose member died or was cut off is begun again. One that throws is not. @default {false} */
+  readonly retry?: boolean;
+}
+
+/** A job that this member has declared. Once it is disposed of, this member begins no more runs; one under way goes on. */
+export interface Job extends Disposable {
+  /** What became of its runs, on all members. @throws {ClusterError} `noMajority` after 30 s without a leader. */
+  stats(options?: CallOptions): Promise<JobStats>;
+}
+
+const ACTION = "schedule a job";
+
+/**
+ * Runs a job by the clock, once in the cluster each time, on one of the members that declare it. The start of a run is stored before the job
+ * begins, so no crash and no clock makes it run twice. A run that is due while the one before works is skipped. What the job throws is logged.
+ * May be called before the member starts; `close()` waits for a run under way.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { once } from "@ck/cluster/objects";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const coordination = memory();
+ * await using cluster = await Cluster.join({ coordination });
+ * const runs: Date[] = [];
+ * using job = once(cluster, "report", "* * * * *", ({ due }) => runs.push(due));
+ * await coordination.advance(125_000);
+ *
+ * assertEquals(runs.length, 2);
+ * assertEquals((await job.stats()).done, 2);
+ * ```
+ *
+ * @param name The same on all members. 1 to 512 characters.
+ * @param cron Minute, hour, day, month and weekday; with six fields the first is the second.
+ * @throws {TypeError} When an argument or an option is wrong.
+ * @throws {RangeError} When the expression names a day that does not exist.
+ * @throws {Error} When this member has a job of that name.
+ * @throws {ClusterError} `noAgreement` with `gossip()`.
+ */
+export function once(
+  cluster: Cluster,
+  name: string,
+  cron: string,
+  job: (run: JobRun) => unknown,
+  options: OnceOptions = {},
+): Job {
+  const plan = planOf(cron, options);
+  assertFunction(ACTION, "job", job);
+  const declared = declare(cluster, ACTION, { kind: "job", name, plan }, (held, turn) => {
+    const { dueMs, attempt } = turn as RunTurn;
+    return job(Object.freeze({ ...held, due: new Date(dueMs), attempt }));
+  });
+  const stats = async (options: CallOptions = {}) =>
+    Object.freeze(
+      await askAbout<JobStats>(cluster, "count runs", { type: "stats", name }, options),
+    );
+  return Object.freeze({ ...declared, stats });
+}
+
+function planOf(cron: string, options: OnceOptions): Plan {
+  const defaults: Required<OnceOptions> = { timeZone: "UTC", missed: "latest", retry: false };
+  const plan = { cron, ...settle(ACTION, options, defaults) };
+  if (typeof cron !== "string") throw new TypeError(misuse(ACTION, "'cron' must be a text", cron));
+  if (plan.missed !== "latest" && plan.missed !== "skip") {
+    throw new TypeError(misuse(ACTION, `'missed' must be "latest" or "skip"`, plan.missed));
+  }
+  if (typeof plan.retry !== "boolean") {
+    throw new TypeError(misuse(ACTION, "'retry' must be true or false", plan.retry));
+  }
+  if (scheduleOf(plan)(0) === Infinity) {
+    throw new RangeError(misuse(ACTION, "'cron' must name a day that exists", cron));
+  }
+  return plan;
+}

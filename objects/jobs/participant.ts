@@ -1,0 +1,222 @@
+/**
+ * One member's part in locks, duties and jobs: it decides for the partitions that it leads, and runs what it is given.
+ *
+ * @module
+ */
+import { setMaxListeners } from "node:events";
+import { memberOf } from "../../cluster/core/state.ts";
+import type { Engine } from "../../cluster/engine.ts";
+import { ClusterError } from "../../cluster/errors.ts";
+import { LogThrottle } from "../../kit/logger.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import type { ArbiterOptions } from "./arbiter.ts";
+import { Arbiters } from "./arbiters.ts";
+import { watchClockSkew } from "./clock_skew.ts";
+import type { Declaration } from "./core/declarations.ts";
+import type { AnyTurn, Reply } from "./core/turn.ts";
+import { Courier } from "./courier.ts";
+import { type Hold, Holds } from "./holds.ts";
+import { Line, TOPIC } from "./line.ts";
+import { backoffMs, type LeaderRequest, pause, type Question, within } from "./questions.ts";
+import { Runner, type Work } from "./runner.ts";
+
+/** Calls of one member that wait for a lock, at most. */
+const MOST_WAITERS = 10_000;
+const DRAIN_LOOK_MS = 10;
+const WARN_EVERY_MS = 60_000;
+
+const participants = new WeakMap<Engine, Participant>();
+
+/** The part of a member, which begins with the first call. */
+export function participantOf(engine: Engine): Participant {
+  if (!participants.has(engine)) participants.set(engine, new Participant(engine));
+  return participants.get(engine)!;
+}
+
+/** A lock that this member has. */
+export interface Lock extends Pick<Hold, "held"> {
+  readonly release: () => void;
+}
+
+/** See the module. */
+export class Participant {
+  readonly #engine: Engine;
+  readonly #line: Line;
+  readonly #holds: Holds;
+  readonly #runner: Runner;
+  readonly #arbiters: Arbiters;
+  readonly #couriers = new Map<number, Courier>();
+  readonly #locks = new Map<number, Hold>();
+  readonly #withdrawals = new Set<() => void>();
+  readonly #closed = new AbortController();
+  readonly #throttle = new LogThrottle(WARN_EVERY_MS);
+  #skewWatch: Promise<void> | undefined;
+  #lastId = 0;
+  #waiters = 0;
+  #isRetired = false;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    setMaxListeners(0, this.#closed.signal);
+    this.#line = new Line(engine, (question) => this.answer(question));
+    this.#holds = new Holds(engine);
+    this.#runner = new Runner(engine, this.#holds);
+    this.#arbiters = new Arbiters({
+      engine,
+      line: this.#line,
+      warn: this.#warn,
+      endDuties: (partition) => this.#runner.endDuties(partition),
+    });
+    engine.topics.serve(TOPIC, (question) => this.answer(question));
+    engine.watchers.subscribe(() => this.#update(), () => {});
+    engine.drains.add((signal) => this.#drain(signal));
+    // Calls are stopped before the session is given up; watchers hear of the end only after that.
+    engine.calls.run("work", {}, (scope) => {
+      scope.addEventListener("abort", () => this.#close());
+      return new Promise(() => {});
+    }).catch(() => this.#close());
+  }
+
+  /** Answers a member, be it this one. `null`: ask again. */
+  async answer(asked: unknown): Promise<unknown> {
+    const question = asked as Question;
+    if (this.#closed.signal.aborted) return null;
+    if (question.type === "offer") return await this.#offered(question.partition, question.turn);
+    if (question.type !== "clock") return await this.#arbiters.answer(question);
+    this.#watchSkew();
+    return this.#engine.surroundings.wallMs();
+  }
+
+  /** Says that this member can run a job or a duty. @returns What takes that back. */
+  declare(partition: number, declaration: Declaration, work: Work): () => void {
+    if (this.#isRetired) return () => {};
+    if (declaration.kind === "job") this.#watchSkew();
+    const undo = [
+      this.#courier(partition).declare(declaration),
+      this.#runner.add(declaration, work),
+    ];
+    const withdraw = () => {
+      if (this.#withdrawals.delete(withdraw)) undo.forEach((act) => act());
+    };
+    this.#withdrawals.add(withdraw);
+    return withdraw;
+  }
+
+  /** Waits for a lock. @throws {ClusterError} `overloaded`, `noMajority`, `full`. What `signal` aborts with. */
+  async lock(partition: number, name: string, signal: AbortSignal | undefined): Promise<Lock> {
+    signal?.throwIfAborted();
+    if (this.#isRetired) throw new StoppedError("take a lock");
+    if (this.#waiters >= MOST_WAITERS) {
+      const message = `Cannot take a lock as ${MOST_WAITERS} calls of this member wait: ask less`;
+      throw new ClusterError("overloaded", message);
+    }
+    const id = ++this.#lastId;
+    const courier = this.#courier(partition);
+    const abort = () => courier.cancel(id, signal!.reason);
+    signal?.addEventListener("abort", abort);
+    this.#waiters++;
+    try {
+      return await new Promise((resolve, fail) =>
+        courier.wait(id, { name, fail, grant: (turn) => resolve(this.#take(partition, id, turn)) })
+      );
+    } finally {
+      this.#waiters--;
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  /** Asks whoever leads a partition. `null`: none answered within `patienceMs`, or before `signal` aborted. */
+  async askLeader<T>(
+    partition: number,
+    request: LeaderRequest,
+    { patienceMs, signal }: { readonly patienceMs: number; readonly signal: AbortSignal },
+  ): Promise<T | null> {
+    const engine = this.#engine;
+    const untilMs = engine.clock.now() + patienceMs;
+    for (let failures = 0; !signal.aborted && engine.clock.now() < untilMs; failures++) {
+      const leader = engine.seen.state.partitions[partition]?.leader;
+      if (leader !== undefined) {
+        const question = { ...request, partition, reign: leader.token };
+        const answer = await this.#line.ask<T>(leader.session, question);
+        if (answer !== null && engine.clock.now() < untilMs) return answer;
+      }
+      await pause(engine, backoffMs(failures), signal);
+    }
+    return null;
+  }
+
+  #take(partition: number, id: number, turn: AnyTurn): Lock {
+    const hold = this.#holds.take(partition, turn);
+    this.#locks.set(id, hold);
+    const release = () => {
+      this.#locks.delete(id);
+      this.#holds.release(hold, "done");
+    };
+    return { held: hold.held, release };
+  }
+
+  #offered(partition: number, turn: AnyTurn): Promise<Reply> | Reply | null {
+    if (turn.session !== this.#engine.strategy.session) return null;
+    if (turn.kind !== "lock") return this.#runner.offered(partition, turn);
+    if (!this.#holds.lives(turn.session)) return null;
+    this.#couriers.get(partition)?.take(turn.id)?.grant(turn);
+    return this.#locks.get(turn.id)?.reply() ?? { outcome: "done" };
+  }
+
+  #courier(partition: number): Courier {
+    if (!this.#couriers.has(partition)) {
+      const options = { engine: this.#engine, ask: this.#line.ask, signal: this.#closed.signal };
+      this.#couriers.set(partition, new Courier({ ...options, partition }));
+    }
+    return this.#couriers.get(partition)!;
+  }
+
+  readonly #warn: ArbiterOptions["warn"] = (message, fields) => {
+    const heldBack = this.#throttle.pass(message + fields.name, this.#engine.clock.now());
+    if (heldBack !== undefined) this.#engine.options.logger.warn(message, { ...fields, heldBack });
+  };
+
+  #watchSkew(): void {
+    const { signal } = this.#closed;
+    const options = { engine: this.#engine, line: this.#line, warn: this.#warn, signal };
+    this.#skewWatch ??= watchClockSkew(options);
+  }
+
+  #update(): void {
+    const { seen, strategy } = this.#engine;
+    const own = memberOf(seen.state, strategy.member);
+    if (own?.leaving !== undefined && own.session?.number === strategy.session) this.#retire();
+    this.#holds.update();
+    this.#arbiters.update();
+    this.#line.update();
+    for (const courier of this.#couriers.values()) courier.update();
+  }
+
+  /** Begins nothing more. */
+  #retire(): void {
+    this.#isRetired = true;
+    for (const withdraw of this.#withdrawals) withdraw();
+    const stopped = new StoppedError("take a lock");
+    for (const courier of this.#couriers.values()) courier.cancelAll(stopped);
+  }
+
+  /** Lets runs and locks come to their end, and the leaders hear of it. */
+  async #drain(signal: AbortSignal): Promise<void> {
+    const engine = this.#engine;
+    const { clock, strategy: { leaseMs } } = engine;
+    this.#retire();
+    while (this.#holds.size > 0 && !signal.aborted) await pause(engine, DRAIN_LOOK_MS, signal);
+    const untilMs = clock.now() + leaseMs;
+    while (this.#runner.hasUntold && clock.now() < untilMs && !signal.aborted) {
+      await pause(engine, DRAIN_LOOK_MS, signal);
+    }
+    await new Promise<void>((resolve) => engine.surroundings.defer(resolve));
+    await within(engine, leaseMs, this.#arbiters.saved());
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#retire();
+    this.#holds.close(new StoppedError("go on"));
+  }
+}
