@@ -219,8 +219,8 @@ function assign(atMs: number, changes: readonly PartitionChange[]): Assign {
 }
 
 /** Whether a member can be given something. */
-function canHold({ session, leaving, weight }: MemberRecord): boolean {
-  return session !== undefined && leaving === undefined && weight > 0;
+function canHold({ session, leaving, weight, disk }: MemberRecord): boolean {
+  return session !== undefined && leaving === undefined && weight > 0 && disk !== "fails";
 }
 
 function isMoving({ rebalance }: State): boolean {
@@ -241,7 +241,7 @@ function holdersOf(members: readonly MemberRecord[]): readonly Holder[] {
     name: member.name,
     zone: member.zone,
     weight: member.leaving === "for-good" ? 0 : member.weight,
-    live: member.session !== undefined && member.leaving !== "returns",
+    live: member.session !== undefined && member.leaving !== "returns" && member.disk !== "fails",
   }));
 }
 

@@ -23,6 +23,8 @@ export interface Profile {
   readonly copies: boolean;
   /** Whether what it holds is there again after a restart of the process. */
   readonly durable: boolean;
+  /** Where it keeps stores on a disk. `fails`: that takes no writes now, so it hands on what it leads and is given nothing. */
+  readonly disk?: "works" | "fails";
 }
 
 /** The right to lead, and the only sign of life. */
@@ -170,6 +172,18 @@ export function memberNamed(state: State, name: string): MemberRecord | undefine
 /** One life of a member, unless it is over. */
 export function memberOf(state: State, id: MemberId): MemberRecord | undefined {
   return state.members.find((member) => member.id === id);
+}
+
+/** Whether data lies on a member's disk that no living other one has: then it keeps its place, however long it is silent. */
+export function isAwaited(state: State, id: MemberId): boolean {
+  const { durable = false, disk } = memberOf(state, id) ?? {};
+  const isOther = ({ member }: Replica) =>
+    member !== id && memberOf(state, member)?.session !== undefined;
+  return disk !== undefined &&
+    state.partitions.some(({ data, stored, synced }) =>
+      (stored !== undefined || (durable && data === true)) &&
+      synced.some(({ member }) => member === id) && !synced.some(isOther)
+    );
 }
 
 /** The name in `name~life`. */

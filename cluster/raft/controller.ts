@@ -9,6 +9,7 @@ import type { Command, Outcome } from "../core/commands.ts";
 import { Control, doubtful } from "../core/control.ts";
 import { Silence } from "../core/silence.ts";
 import {
+  isAwaited,
   lifeOf,
   type MemberId,
   memberNamed,
@@ -305,7 +306,9 @@ export class Controller {
     if (current.cluster === "") return undefined;
     const live = current.members.flatMap(({ session }) => session?.number ?? []);
     const [over] = reign.sessions.look(live, now);
-    const down = current.members.filter(({ session }) => session === undefined);
+    const down = current.members.filter(({ id, session }) =>
+      session === undefined && !isAwaited(current, id)
+    );
     const [gone] = reign.down.look(down.map(({ id }) => id), now);
     if (over !== undefined) {
       const { id } = current.members.find(({ session }) => session?.number === over)!;

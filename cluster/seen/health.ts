@@ -44,6 +44,8 @@ export function healthOf({ state, member, works, waiting }: HealthInput): Cluste
     ...free === 0 ? [] : [`${count(free)} without a leader`],
   ];
   const degraded = [
+    ...members.filter(({ disk }) => disk === "fails")
+      .map(({ name }) => `the disk of ${name} takes no writes: make room on it, or replace it`),
     ...down.length === 0 ? [] : [`silent: ${listed(down.map(({ name }) => name), ", ")}`],
     ...few === 0 ? [] : [`${count(few)} with fewer than ${wanted} copies`],
   ];
