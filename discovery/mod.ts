@@ -1,5 +1,5 @@
 /**
- * Where peers may be: fixed addresses, DNS (A, AAAA, SRV), a file, or several of these at once. Asked again before every attempt to join.
+ * Where peers may be: fixed addresses, DNS (A, AAAA, SRV), Kubernetes, a file, or several of these at once. Asked again before every attempt to join.
  *
  * @module
  */
@@ -22,3 +22,5 @@ export { srvPeers } from "./srv_peers.ts";
 export type { SrvPeersOptions } from "./srv_peers.ts";
 export { staticPeers } from "./static_peers.ts";
 export type { StaticPeersOptions } from "./static_peers.ts";
+export { kubernetesPeers } from "./kubernetes/kubernetes_peers.ts";
+export type { KubernetesPeers, KubernetesPeersOptions } from "./kubernetes/kubernetes_peers.ts";

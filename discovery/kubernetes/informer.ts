@@ -1,0 +1,71 @@
+/**
+ * Gives {@link Reflector} its clock and its network.
+ *
+ * @module
+ */
+import type { Clock } from "../../kit/clock.ts";
+import { DeadlineTimer } from "../../kit/deadline.ts";
+import { cryptoRandom } from "../../kit/random.ts";
+import type { ApiServer, ApiServerOptions } from "./api_server.ts";
+import { Reflector, type ReflectorEffect, type ReflectorInput } from "./core/reflector.ts";
+
+/** Follows the slices of one Service. */
+export class Informer {
+  readonly #reflector: Reflector = new Reflector(cryptoRandom());
+  readonly #options: ApiServerOptions;
+  readonly #clock: Clock;
+  readonly #timer: DeadlineTimer;
+  readonly #waiting: (() => void)[] = [];
+  #server: Promise<ApiServer> | undefined;
+  #request: AbortController | undefined;
+
+  constructor(options: ApiServerOptions, clock: Clock) {
+    this.#options = options;
+    this.#clock = clock;
+    const expired = () => this.#feed({ type: "timeout" });
+    this.#timer = new DeadlineTimer({ clock, expired, fired: () => {} });
+  }
+
+  /** What is known, after the list if one is due. */
+  async ask(): Promise<Pick<Reflector, "slices" | "trouble">> {
+    this.#feed({ type: "asked" });
+    if (this.#reflector.listing) await new Promise<void>((wake) => this.#waiting.push(wake));
+    return this.#reflector;
+  }
+
+  /** Ends the request and the timer. It must not be asked any more. */
+  close(): void {
+    this.#request?.abort();
+    this.#timer.cancel();
+    this.#wake();
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
+  }
+
+  #feed(input: ReflectorInput): void {
+    for (const effect of this.#reflector.step(input, this.#clock.now())) void this.#perform(effect);
+    this.#timer.arm(this.#reflector.deadline);
+    if (!this.#reflector.listing) this.#wake();
+  }
+
+  async #perform(effect: ReflectorEffect): Promise<void> {
+    this.#request?.abort();
+    if (effect.type === "rest") return;
+    const { signal } = this.#request = new AbortController();
+    const feed = (input: ReflectorInput) => {
+      if (!signal.aborted) this.#feed(input);
+    };
+    try {
+      this.#server ??= import("./api_server.ts").then(({ ApiServer }) =>
+        new ApiServer(this.#options)
+      );
+      const server = await this.#server;
+      if (effect.type === "list") feed(await server.list(signal));
+      else for await (const input of server.watch(effect, signal)) feed(input);
+    } catch (error) {
+      feed({ type: "failed", trouble: error as Error });
+    }
+  }
+}
