@@ -25,11 +25,11 @@ export interface Run {
 
 const heading = `# What mixed clusters did
 
-Written by \`deno task interop --record\`, newest first. "Go" is \`interop/go\` (hashicorp/memberlist, unmodified, in our own transport), or
+Written by \`deno task interop --record\`: the latest run of each. "Go" is \`interop/go\` (hashicorp/memberlist, unmodified, in our own transport), or
 the outside peer that the command names.
 `;
 
-/** Puts a run on top of RESULTS.md. */
+/** Puts a run on top of RESULTS.md, and takes out the former one of the same scenarios and peers. */
 export async function record(run: Run): Promise<void> {
   const file = new URL("RESULTS.md", import.meta.url);
   let earlier = "";
@@ -38,7 +38,14 @@ export async function record(run: Run): Promise<void> {
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
-  await Deno.writeTextFile(file, heading + await section(run) + earlier);
+  const others = earlier.split(/(?=\n## )/).filter((one) => !one.startsWith(titleOf(run)));
+  await Deno.writeTextFile(file, heading + await section(run) + others.join(""));
+}
+
+function titleOf({ outcomes, kinds }: Run): string {
+  const names = outcomes.map(({ scenario }) => scenario.name).sort();
+  const played = names.length > 3 ? `${names.length} scenarios` : names.join(", ");
+  return `\n## ${played}, with ${kinds.map(({ name }) => name).join(", ")}\n`;
 }
 
 async function section(run: Run): Promise<string> {
@@ -55,11 +62,8 @@ async function section(run: Run): Promise<string> {
     const rest = one.seen.split("\n").slice(1).join("\n");
     return one.passed && rest !== "" ? [`\n### ${one.scenario.name}\n\n${rest}`] : [];
   });
-  return `
-## ${new Date().toISOString().slice(0, 10)}: ${passed} passed, ${
-    run.outcomes.length - passed
-  } failed
-
+  return `${titleOf(run)}
+- ${new Date().toISOString().slice(0, 10)}: ${passed} passed, ${run.outcomes.length - passed} failed
 - command: \`${run.command.trim()}\`
 - peers: ${versions.join("; ")}
 - machine: ${await machine()}

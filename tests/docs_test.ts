@@ -123,7 +123,7 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
   });
 
   it("kubernetes.md: the pod's program gets ready, and leaves on SIGTERM", async () => {
-    const shown = await program("kubernetes.md", "Kubernetes", 8080);
+    const shown = await program("kubernetes.md", "A Node in a pod", 8080);
     const probe = `const response = await fetch(\`http://127.0.0.1:\${port}/readyz\`);
       console.log(response.status, await response.text());
       process.on("exit", () => console.log("it left as", node.currentState));

@@ -5,9 +5,9 @@ import { needs } from "../../tests/_needs.ts";
 
 const text = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 
-describe("docs/conformance.md", needs("read"), () => {
+describe("gossip/CHECKS.md", needs("read"), () => {
   const rows = () =>
-    [...text("docs/conformance.md").matchAll(/^\| ([CVT])-(\d+) +\| (.*?) +\|/gm)]
+    [...text("gossip/CHECKS.md").matchAll(/^\| ([CVT])-(\d+) +\| (.*?) +\|/gm)]
       .map(([, kind, number, shown]) => ({ kind, number: Number(number), shown: shown! }));
 
   it("has one row for each check, vector and trap", () => {
@@ -31,7 +31,7 @@ describe("docs/conformance.md", needs("read"), () => {
   });
 
   it("names, for each check of Scuttlebutt, tests that exist", () => {
-    const checks = [...text("docs/conformance.md").matchAll(/^\| S-(\d+) +\| .*? +\| (.*?) +\|/gm)];
+    const checks = [...text("gossip/CHECKS.md").matchAll(/^\| S-(\d+) +\| .*? +\| (.*?) +\|/gm)];
     assertEquals(checks.map(([, id]) => Number(id)), Array.from({ length: 58 }, (_, i) => i + 1));
     for (const [, id, shown] of checks) {
       for (const test of shown!.split("<br>")) {

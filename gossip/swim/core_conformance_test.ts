@@ -17,7 +17,7 @@ const declaration = (node: string) => ({
   payload: encodeStateMessage(state(node, 1, 5)),
 } as const);
 
-// What docs/conformance.md lists and no test of one part shows.
+// What gossip/CHECKS.md lists and no test of one part shows.
 describe("SwimCore conforms", () => {
   it("takes a node that left back only by its own higher incarnation (C-99)", () => {
     const it = solo(2);
