@@ -413,7 +413,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     });
     try {
       for (const attach of this.#attaching.splice(0)) attach(engine);
-      await engine.strategy.start(signal);
+      await engine.start(signal);
       await served(engine, signal);
     } catch (error) {
       this.#closing ??= engine.close(false).finally(() => this.#after());
