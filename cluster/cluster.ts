@@ -38,6 +38,7 @@ import {
   seedsOf,
 } from "./options.ts";
 import { type Setting, settingOf } from "./setting.ts";
+import { monitorOf } from "./status/monitor.ts";
 import { type Store, storeOf } from "./store/store.ts";
 import type { ClusterView, Member, Partition } from "./seen/view.ts";
 
@@ -152,8 +153,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The partition of a key: the same on every member, for good. @throws {Error} Before the start, unless options say how many there are. */
   partition(key: string): PartitionId {
-    this.#partitioner ??= this.#findPartitioner();
-    return this.#partitioner(key);
+    return (this.#partitioner ?? this.#findPartitioner())(key);
   }
 
   /** Who leads; `undefined` for the moment in which nobody does. */
@@ -294,7 +294,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     await this.#waiting(engine.send({
       type: "update",
       name: this.self.name,
-      profile: { weight, services, metadata, ...(zone !== undefined && { zone }) },
+      // A weight that is not named may be that of a drain.
+      profile: {
+        services,
+        metadata,
+        ...(changes.weight !== undefined && { weight }),
+        ...(zone !== undefined && { zone }),
+      },
     }, signal));
   }
 
@@ -390,7 +396,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       );
     }
     const hash = state?.hash || this.#options.hash || "xxh64";
-    return partitioner(count, hash as "xxh64");
+    const found = partitioner(count, hash as "xxh64");
+    if (state?.hash) this.#partitioner = found; // for good only what the cluster has
+    return found;
   }
 
   async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
@@ -399,6 +407,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     if (place === undefined) this.#addr = await reachableAt(advertiseAddr, seeds, signal);
     const create = await insideOf(coordination)!.load();
     if (this.#closing !== undefined) throw new StoppedError("start");
+    const monitor = monitorOf(this);
     const engine = this.#engine = engineOf(this, {
       options: () => this.#options,
       addr: this.#addr,
@@ -408,24 +417,30 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       create,
       tell: (event) => {
         this.#counts.add(event);
+        monitor.reporter?.heard(event);
         this.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
       },
     });
+    monitor.attach(engine, this.#agrees, () => this.self.name);
     try {
       for (const attach of this.#attaching.splice(0)) attach(engine);
       await engine.start(signal);
       await served(engine, signal);
     } catch (error) {
-      this.#closing ??= engine.close(false).finally(() => this.#after());
+      this.#closing ??= engine.close(false).finally(() => this.#closed());
       await this.#closing;
       throw error;
     }
-    this.#partitioner = undefined; // what the cluster has counts
   }
 
   #end(forGood: boolean, { signal }: CallOptions): Promise<void> {
-    this.#closing ??= this.#waiting(this.#handOn(forGood, signal)).finally(() => this.#after());
+    this.#closing ??= this.#waiting(this.#handOn(forGood, signal)).finally(() => this.#closed());
     return this.#closing;
+  }
+
+  #closed(): Promise<void> {
+    monitorOf(this).close();
+    return this.#after();
   }
 
   async #handOn(forGood: boolean, signal: AbortSignal | undefined): Promise<void> {

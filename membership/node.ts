@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { NodeJournal } from "../dashboard/node/journal.ts";
+import { type NodePageOptions, nodePageRoutes } from "../dashboard/node/routes.ts";
 import type { Registry } from "../metrics/mod.ts";
 import { metricsRoutes } from "../metrics/routes.ts";
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
@@ -61,6 +63,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   readonly #keys: NodeKeys;
   #phase: NodeHealth["phase"] = "created";
   #turn: Promise<void> = Promise.resolve();
+  #journal: NodeJournal | undefined;
   #stopping: Promise<void> | undefined;
 
   /**
@@ -164,6 +167,29 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   /** `GET /metrics` with the node's metrics, for `app.route("/", node.metricsRoutes())` or a port of its own. */
   metricsRoutes(): Hono {
     return metricsRoutes(this.registry, { readFailed: this.#parts.reports.unread });
+  }
+
+  /**
+   * A live page of members, their shares of the keys, and events from this call on, for `app.route("/cluster", node.page())`; the same as JSON
+   * at `/status`. It shows addresses, and asks for no password. {@link Node.stop} ends the streams of open pages.
+   *
+   * @example Usage
+   * ```ts
+   * import { Node } from "@ck/cluster/membership";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using node = new Node({ name: "a", advertiseAddr: "127.0.0.1:8080", clusterName: "shop" });
+   * const response = await node.page().request("/status");
+   *
+   * assertEquals((await response.json()).members[0].name, "a");
+   * ```
+   *
+   * @throws {TypeError} When an option is unknown, or no function.
+   * @throws {StoppedError} When the node is stopped.
+   */
+  page(options: NodePageOptions = {}): Hono {
+    this.#requireRunning("make a page");
+    return nodePageRoutes(this.#journal ??= new NodeJournal(this, this.#options.clock), options);
   }
 
   /** Where the node's metrics are registered. */
@@ -339,6 +365,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   #end(sayGoodbye: boolean): Promise<void> {
     this.#stopping ??= (async () => {
       this.#phase = "stopping";
+      this.#journal?.ended.abort();
       await end(this.#parts, sayGoodbye);
       this.#phase = "stopped";
       this.#parts.reports.log("info", "the node stopped");

@@ -1,0 +1,92 @@
+/**
+ * Asks all members, and makes the status of their answers and the own state.
+ *
+ * @module
+ */
+import { overallHealth } from "../../dashboard/core/reading.ts";
+import { Dashboard } from "../../dashboard/dashboard.ts";
+import { type EventStatus, MOST_EVENTS, type Status } from "../../dashboard/status.ts";
+import { type Round, Survey } from "../../dashboard/survey.ts";
+import type { Cluster } from "../cluster.ts";
+import { NO_STATE } from "../core/state.ts";
+import { internalsOf } from "../internals.ts";
+import { type Reporter, type StatusQuestion, TOPIC } from "./reporter.ts";
+import { type Addressed, tablesOf } from "./tables.ts";
+
+/** Answers for a member, also before its start. */
+export function dashboardOf(
+  cluster: Cluster,
+  reporter: () => Reporter | undefined,
+  ended: AbortSignal,
+): Dashboard {
+  const gatherer = new Gatherer(cluster);
+  const { waiting } = internalsOf(cluster, "show the status");
+  return new Dashboard(() => waiting(gatherer.status(reporter())), ended);
+}
+
+class Gatherer {
+  readonly #cluster: Cluster;
+  #survey: Survey | undefined;
+  /** What happened before this member's time, from the one that remembers most. */
+  #history: readonly EventStatus[] | undefined;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  async status(reporter: Reporter | undefined): Promise<Status> {
+    const round = reporter && await this.#ask(reporter);
+    const { self, config, health } = this.#cluster;
+    const engine = reporter?.engine;
+    const atMs = Math.round(engine?.surroundings.wallMs() ?? Date.now());
+    const tables = tablesOf(engine?.seen.state ?? NO_STATE, {
+      known: this.#known(reporter),
+      round: round ?? { reports: [], contacts: new Map() },
+      atMs,
+    });
+    const events = [...this.#history ?? [], ...reporter?.journal.upTo(Infinity) ?? []];
+    return {
+      format: 1,
+      kind: "cluster",
+      clusterName: String(config.clusterName),
+      self: self.name,
+      atMs,
+      coordination: String(config.coordination),
+      controller: reporter?.agrees && engine?.strategy.works
+        ? engine.strategy.decider?.name
+        : undefined,
+      health: overallHealth(health, tables.members),
+      ...tables,
+      events: events.slice(-MOST_EVENTS),
+    };
+  }
+
+  async #ask(reporter: Reporter): Promise<Round> {
+    const { engine, agrees, firstVersion } = reporter;
+    const own = reporter.report({});
+    const wantsHistory = this.#history === undefined && firstVersion > 0;
+    const question: StatusQuestion = {
+      viewHash: own.says.viewHash,
+      ...(wantsHistory && { eventsUpTo: firstVersion }),
+    };
+    this.#survey ??= new Survey(engine.clock, agrees);
+    const round = await this.#survey.round(
+      own,
+      this.#known(reporter).filter(({ name }) => name !== own.name),
+      async ({ addr }) => await engine.topics.ask(addr, TOPIC, question),
+    );
+    if (wantsHistory && round.reports.length > 1) {
+      this.#history = round.reports.map(({ events }) => events)
+        .reduce((a, b) => b.length > a.length ? b : a);
+    }
+    return round;
+  }
+
+  /** Without a majority the view is old, or empty: then also those count whom the strategy knows of. */
+  #known(reporter: Reporter | undefined): readonly Addressed[] {
+    const { members, self } = this.#cluster;
+    const strategy = reporter?.engine.strategy;
+    const remembered = strategy?.works === false ? strategy.remembered?.members ?? [] : [];
+    return [...new Map([...members, ...remembered, self].map((one) => [one.name, one])).values()];
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * The last events of a cluster, in words.
+ *
+ * @module
+ */
+import { counted, duration } from "../../dashboard/core/words.ts";
+import { type EventStatus, MOST_EVENTS } from "../../dashboard/status.ts";
+import { listed } from "../../kit/pure/words.ts";
+import type { ClusterEvent } from "../seen/events.ts";
+
+/** Changes of partitions that follow each other within this time are one line, or one rebalancing would push all else out. */
+const RUN_MS = 10_000;
+
+/** Which partitions changed. */
+interface Run {
+  readonly leaders: Set<number>;
+  readonly copies: Set<number>;
+}
+
+interface Entry {
+  readonly atMs: number;
+  readonly version: number;
+  readonly type: string;
+  text: string;
+}
+
+/** Keeps a bounded number of lines, and nothing of the views that the events came with. */
+export class Journal {
+  readonly #entries: Entry[] = [];
+  /** Of the last entry, whose text is made when it is needed. */
+  #run: Run | undefined;
+
+  /** @param version Of the state that it came with. */
+  add(event: ClusterEvent, version: number, atMs: number): void {
+    const { type } = event;
+    const goesOn = type === "partitionChange" && this.#run !== undefined &&
+      atMs - this.#entries.at(-1)!.atMs < RUN_MS;
+    if (!goesOn) {
+      this.#word();
+      this.#run = undefined;
+      this.#entries.push({ atMs, version, type, text: textOf(event) });
+      if (this.#entries.length > MOST_EVENTS) this.#entries.shift();
+    }
+    if (type !== "partitionChange") return;
+    const { before, after } = event.detail;
+    this.#run ??= { leaders: new Set(), copies: new Set() };
+    this.#run[before.leader?.name === after.leader?.name ? "copies" : "leaders"].add(after.id);
+  }
+
+  /** The events up to a version of the state, the latest last. */
+  upTo(lastVersion: number): readonly EventStatus[] {
+    this.#word();
+    return this.#entries.filter(({ version }) => version <= lastVersion)
+      .map(({ atMs, type, text }) => ({ atMs, type, text }));
+  }
+
+  #word(): void {
+    if (this.#run === undefined) return;
+    this.#entries.at(-1)!.text = (["leaders", "copies"] as const).flatMap((what) => {
+      const ids = [...this.#run![what]].sort((a, b) => a - b).map(String);
+      if (ids.length === 0) return [];
+      return `${what} changed for partition${ids.length === 1 ? "" : "s"} ${listed(ids, ", ")}`;
+    }).join("; ");
+  }
+}
+
+const LEAVING = { left: "left", evicted: "was evicted", removed: "was removed" } as const;
+
+function textOf({ type, detail }: ClusterEvent): string {
+  switch (type) {
+    case "join":
+      return detail.offlineMs === undefined
+        ? `${detail.member.name} joined`
+        : `${detail.member.name} joined again after ${duration(detail.offlineMs)}`;
+    case "leave":
+      return `${detail.member.name} ${LEAVING[detail.reason]}`;
+    case "down":
+      return `${detail.member.name} is down`;
+    case "up":
+      return `${detail.member.name} is back after ${duration(detail.offlineMs)}`;
+    case "partitionLost":
+      return `partition ${detail.partition} lost all of its whole copies`;
+    case "rebalanceStart":
+      return `${counted(detail.moves.length, "copy", "copies")} began to move`;
+    case "rebalanceComplete":
+      return `${counted(detail.moves.length, "copy", "copies")} moved in ${
+        duration(detail.durationMs)
+      }`;
+    case "healthChange":
+      return detail.status === "healthy"
+        ? "healthy again"
+        : `${detail.status} (${detail.reasons.join("; ")})`;
+    default:
+      return type;
+  }
+}

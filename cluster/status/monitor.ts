@@ -1,0 +1,59 @@
+/**
+ * What a member has for those who watch it: the live page, `/status` and `/plan`.
+ *
+ * @module
+ */
+import type { Hono } from "hono";
+import type { Dashboard } from "../../dashboard/dashboard.ts";
+import { onlyReading, pageRoutes } from "../../dashboard/routes.ts";
+import type { Cluster } from "../cluster.ts";
+import type { Engine } from "../engine.ts";
+import { internalsOf } from "../internals.ts";
+import type { Plans } from "./plans.ts";
+import { Reporter } from "./reporter.ts";
+
+const newMonitor = () => new Monitor();
+
+/** The one of a member. */
+export function monitorOf(cluster: Cluster): Monitor {
+  return internalsOf(cluster, "show the status").part(newMonitor);
+}
+
+/** Adds the page, `/status` and `/plan`. Requests for `/` that are not for the page go on to routes that are added later. */
+export function mountStatus(app: Hono, cluster: Cluster): void {
+  app.route("/", monitorOf(cluster).routes(cluster));
+}
+
+/** Loads all but the {@link Reporter} with the first request for it. */
+export class Monitor {
+  readonly #ended = new AbortController();
+  #dashboard: Promise<Dashboard> | undefined;
+  #plans: Promise<Plans> | undefined;
+  /** There from the member's start on. */
+  reporter: Reporter | undefined;
+
+  /** The member begins to start. */
+  attach(engine: Engine, agrees: boolean, name: () => string): void {
+    this.reporter = new Reporter(engine, agrees, name);
+  }
+
+  /** All that are made share their rounds of questions, and their limits. */
+  routes(cluster: Cluster): Hono {
+    const app = pageRoutes(() =>
+      this.#dashboard ??= import("./gather.ts").then(({ dashboardOf }) =>
+        dashboardOf(cluster, () => this.reporter, this.#ended.signal)
+      )
+    );
+    app.get("/plan", async (c) => {
+      this.#plans ??= import("./plans.ts").then(({ Plans }) => new Plans());
+      return (await this.#plans).answer(c, this.reporter);
+    });
+    app.all("/plan", onlyReading);
+    return app;
+  }
+
+  /** Ends the streams of open pages, which would keep the program's server from closing. */
+  close(): void {
+    this.#ended.abort();
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * `GET /plan`: what would move, now or with other members. It changes nothing.
+ *
+ * @module
+ */
+import type { Context } from "hono";
+import type { MoveStatus } from "../../dashboard/status.ts";
+import { compareNames } from "../../kit/pure/names.ts";
+import { shown } from "../../kit/pure/words.ts";
+import { Control } from "../core/control.ts";
+import { memberId, memberNamed, type MemberRecord, nameOf, type State } from "../core/state.ts";
+import { tableOf } from "../gossip/table.ts";
+import type { Reporter } from "./reporter.ts";
+
+/** So many members can be thought of in addition. */
+const MOST_ADDED = 100;
+/** Planning blocks the member, and needs no secret: it gets this part of the time, and some in advance. */
+const TIME_SHARE = 0.1;
+const ADVANCE_MS = 2_000;
+
+/** Plans for those who ask. */
+export class Plans {
+  /** When the time that plans have taken is made up for. */
+  #paidMs = -Infinity;
+
+  /** Takes any number of `drain=NAME` and of `add=NAME` or `add=NAME@ZONE`. */
+  answer(c: Context, reporter: Reporter | undefined): Response {
+    c.header("cache-control", "no-store");
+    if (reporter === undefined || reporter.engine.seen.state.members.length === 0) {
+      return c.json({ error: "this member belongs to no cluster yet" }, 503);
+    }
+    const { clock, seen } = reporter.engine;
+    const beganMs = clock.now();
+    const waitMs = this.#paidMs - ADVANCE_MS - beganMs;
+    if (waitMs > 0) {
+      const seconds = Math.ceil(waitMs / 1_000);
+      c.header("retry-after", String(seconds));
+      return c.json({ error: `too many plans were asked for: try again in ${seconds} s` }, 429);
+    }
+    try {
+      const state = supposed(seen.state, c.req.queries("drain") ?? [], c.req.queries("add") ?? []);
+      return c.json({ moves: reporter.agrees ? plannedMoves(state) : computedMoves(state) });
+    } catch (error) {
+      if (error instanceof RangeError) return c.json({ error: error.message }, 400);
+      throw error;
+    } finally {
+      this.#paidMs = Math.max(this.#paidMs, beganMs) + (clock.now() - beganMs) / TIME_SHARE;
+    }
+  }
+}
+
+/** The state with some members drained, and some more. @throws {RangeError} When that cannot be. */
+function supposed(state: State, drained: readonly string[], added: readonly string[]): State {
+  const unknown = drained.find((name) => memberNamed(state, name) === undefined);
+  if (unknown !== undefined) throw new RangeError(`there is no member named ${shown(unknown)}`);
+  if (added.length > MOST_ADDED) throw new RangeError(`at most ${MOST_ADDED} members can be added`);
+  const members = state.members.map((member): MemberRecord =>
+    drained.includes(member.name) ? { ...member, weight: 0 } : member
+  );
+  const { replicas, minReplicas, copies, durable } = members[0]!;
+  const usual = { replicas, minReplicas, copies, durable, weight: 1, services: {}, metadata: {} };
+  for (const text of added) {
+    const [, name, zone] = /^([^@]+)(?:@(.+))?$/.exec(text) ?? [];
+    if (name === undefined || members.some((member) => member.name === name)) {
+      throw new RangeError(`${shown(text)} must be NAME or NAME@ZONE, with a name that is free`);
+    }
+    const session = { number: 0, start: "" };
+    members.push({
+      ...usual,
+      id: memberId(name, 0),
+      name,
+      addr: "",
+      session,
+      ...(zone && { zone }),
+    });
+  }
+  if (!members.some(canHold)) throw new RangeError("no member would be left to hold partitions");
+  return { ...state, members: members.sort((a, b) => compareNames(a.name, b.name)) };
+}
+
+function canHold({ session, weight, leaving }: MemberRecord): boolean {
+  return session !== undefined && weight > 0 && leaving === undefined;
+}
+
+function plannedMoves(state: State): readonly MoveStatus[] {
+  return new Control().planned(state)
+    .map(({ partition, from, to }) => ({ partition, from: from && nameOf(from), to: nameOf(to) }));
+}
+
+/** With gossip the table follows from the members alone. */
+function computedMoves({ members, partitions }: State): readonly MoveStatus[] {
+  const takers = members.filter(canHold)
+    .map(({ name, zone, weight, replicas }) => ({ name, zone, weight, replicas }));
+  return tableOf(takers, partitions.length).flatMap((row, partition) => {
+    const today = partitions[partition]!.synced.map(({ member }) => nameOf(member));
+    const givers = today.filter((name) => !row.includes(name));
+    return row.filter((name) => !today.includes(name))
+      .map((to, i) => ({ partition, from: givers[i], to }));
+  });
+}

@@ -1,0 +1,107 @@
+/**
+ * Tells other members what this one sees. Every member has it, also one whose page nobody opens.
+ *
+ * @module
+ */
+import type { Outline, Report } from "../../dashboard/core/report.ts";
+import { software } from "../../dashboard/software.ts";
+import { stringKey } from "../../shard/key.ts";
+import type { Engine } from "../engine.ts";
+import type { ClusterEvent } from "../seen/events.ts";
+import type { ClusterView } from "../seen/view.ts";
+import { Journal } from "./journal.ts";
+
+/** By this name members ask each other. */
+export const TOPIC = "status";
+
+/** What the member that asks has already. */
+export interface StatusQuestion {
+  readonly viewHash?: string;
+  /** It wants the events up to this version: they were before its time. */
+  readonly eventsUpTo?: number;
+}
+
+/** Reports on one member. */
+export class Reporter {
+  readonly engine: Engine;
+  /** Whether all members go through the same versions. */
+  readonly agrees: boolean;
+  readonly journal: Journal = new Journal();
+  /** Of the first state that this member saw; 0 before that. */
+  firstVersion: number = 0;
+  readonly #name: () => string;
+  readonly #hashes = new WeakMap<ClusterView, string>();
+  #version = 0;
+  #changedMs: number;
+
+  constructor(engine: Engine, agrees: boolean, name: () => string) {
+    this.engine = engine;
+    this.agrees = agrees;
+    this.#name = name;
+    this.#changedMs = engine.clock.now();
+    engine.watchers.subscribe(() => this.#look(), () => {});
+    engine.topics.serve(TOPIC, (question) => this.report(question ?? {}));
+  }
+
+  /** Notes an event. */
+  heard(event: ClusterEvent): void {
+    const { seen: { view }, surroundings } = this.engine;
+    this.firstVersion ||= view.version - 1;
+    this.journal.add(event, view.version, Math.round(surroundings.wallMs()));
+  }
+
+  /** What this member sees now. */
+  report({ viewHash: known, eventsUpTo }: StatusQuestion): Report {
+    const { seen: { view }, strategy, health, clock } = this.engine;
+    const viewHash = this.#hashOf(view);
+    const position = strategy.remembered?.position;
+    this.#look();
+    return {
+      name: this.#name(),
+      says: {
+        ...software(),
+        version: view.version,
+        viewHash,
+        health,
+        votes: strategy.hasVote,
+        hearsMajority: strategy.works,
+        ...(position !== undefined && { position }),
+      },
+      viewAgeMs: clock.now() - this.#changedMs,
+      ...(viewHash !== known && { outline: outlineOf(view) }),
+      moves: [],
+      events: eventsUpTo === undefined ? [] : this.journal.upTo(eventsUpTo),
+    };
+  }
+
+  #look(): void {
+    const { seen: { view }, clock } = this.engine;
+    if (view.version === this.#version) return;
+    this.firstVersion ||= view.version;
+    this.#version = view.version;
+    this.#changedMs = clock.now();
+  }
+
+  /** With gossip, versions and the time for which the silent are remembered are each member's own, so they do not count. */
+  #hashOf(view: ClusterView): string {
+    if (!this.#hashes.has(view)) {
+      const text = JSON.stringify([
+        this.agrees && view.version,
+        view.members.filter(({ live }) => live).map(({ name, addr }) => [name, addr]),
+        view.partitions.map(({ leader, replicas }) =>
+          [leader, ...replicas].map((one) => one?.name)
+        ),
+      ]);
+      this.#hashes.set(view, stringKey(text).toString(16).padStart(16, "0"));
+    }
+    return this.#hashes.get(view)!;
+  }
+}
+
+function outlineOf({ members, partitions }: ClusterView): Outline {
+  const indexes = new Map(members.map(({ name }, index) => [name, index]));
+  return {
+    members: members.map(({ name, live }) => [name, live ? "up" : "down"]),
+    leaders: partitions.map(({ leader }) => indexes.get(leader?.name ?? "") ?? -1),
+  };
+}

@@ -1,0 +1,101 @@
+/**
+ * What page and commands read out of a status, so that both say the same.
+ *
+ * @module
+ */
+import { compareNumbered } from "../../kit/pure/names.ts";
+import { listed } from "../../kit/pure/words.ts";
+import type { Health, MemberStatus, MoveStatus, Status } from "../status.ts";
+import { duration, percent, size } from "./words.ts";
+
+/** How much something should worry. */
+export type Tone = "good" | "warn" | "bad" | "plain";
+
+const TONES: Readonly<Record<Exclude<Tone, "plain">, readonly string[]>> = {
+  good: ["healthy", "up", "participant", "join", "rebalanceComplete"],
+  warn: ["degraded", "leaving", "draining", "waiting", "terminating", "leave"],
+  bad: ["critical", "down", "partitionLost", "conflict"],
+};
+
+/** Of a health, the state of a member, or the type of an event. */
+export function toneOf(word: string): Tone {
+  return (["good", "warn", "bad"] as const).find((tone) => TONES[tone].includes(word)) ?? "plain";
+}
+
+/** The own health, with what asking the others has shown. */
+export function overallHealth(own: Health, members: readonly MemberStatus[]): Health {
+  const naming = (what: string, holds: (member: MemberStatus) => boolean) => {
+    const names = members.filter(holds).map(({ name }) => name);
+    return names.length === 0 ? [] : [`${what}: ${listed(names, ", ")}`];
+  };
+  const found = [
+    ...naming("no answer", ({ answers, state }) => answers === false && state !== "down"),
+    ...naming("another view", ({ differs }) => differs !== undefined),
+  ];
+  return {
+    status: own.status === "healthy" && found.length > 0 ? "degraded" : own.status,
+    ready: own.ready,
+    reasons: [...own.reasons, ...found],
+  };
+}
+
+/** Members by zone, both in order. Those without a zone have the empty one. */
+export function zonesOf({ members }: Status): ReadonlyMap<string, readonly MemberStatus[]> {
+  const sorted = members.toSorted((a, b) =>
+    compareNumbered(a.zone ?? "", b.zone ?? "") || compareNumbered(a.name, b.name)
+  );
+  return Map.groupBy(sorted, ({ zone }) => zone ?? "");
+}
+
+/** What sets a member apart: how its view differs, and why, as far as it knows. */
+export function findingsOf({ differs, says }: MemberStatus, { health }: Status): readonly string[] {
+  const isApart = differs !== undefined || says?.hearsMajority === false;
+  const own = isApart ? says?.health.reasons.filter((line) => !health.reasons.includes(line)) : [];
+  return [...differs?.lines ?? [], ...own ?? []];
+}
+
+/** Its part in deciding; empty if it has none. */
+export function roleOf({ name, says }: MemberStatus, { controller }: Status): string {
+  return name === controller ? "controller" : says?.votes === true ? "voter" : "";
+}
+
+/** When it was last heard of. */
+export function contactOf({ answers, lastContactMs }: MemberStatus): string {
+  if (answers === true) return "now";
+  if (lastContactMs !== undefined) return `${duration(lastContactMs)} ago`;
+  return answers === false ? "no answer" : "–";
+}
+
+/** Its view in a few characters, the same for those who see the same. */
+export function viewOf({ says }: MemberStatus): string {
+  return says === undefined || says.version === 0 ? "–" : says.viewHash.slice(0, 6);
+}
+
+/** The version of its program if it tells one, else that of this library. */
+export function versionOf({ appVersion, says }: MemberStatus): string {
+  return appVersion ?? says?.release ?? "–";
+}
+
+/** How far a copy is. */
+export function progressOf({ bytes, progress }: MoveStatus): string {
+  const known = [
+    ...bytes === undefined ? [] : [size(bytes)],
+    ...progress === undefined ? [] : [percent(progress)],
+  ];
+  return known.join(", ") || "under way";
+}
+
+/** What matters most about a partition. */
+export type Condition = "whole" | "moving" | "short" | "leaderless";
+
+/** For each partition. A copy on a member that is down does not count. */
+export function conditionsOf(status: Status): readonly Condition[] {
+  const down = new Set(status.members.flatMap(({ name, state }) => state === "down" ? name : []));
+  const moving = new Set(status.moves.map(({ partition }) => partition));
+  return status.partitions.map(({ id, leader, replicas }) => {
+    if (leader === undefined) return "leaderless";
+    if (moving.has(id)) return "moving";
+    const living = replicas.filter((name) => !down.has(name)).length;
+    return living < status.wantedReplicas ? "short" : "whole";
+  });
+}

@@ -1,0 +1,64 @@
+/**
+ * What one member tells another for its page.
+ *
+ * @module
+ */
+import { type EventStatus, MOST_EVENTS, type MoveStatus, type Says } from "../status.ts";
+
+/** Enough of a view to say how it differs from another. */
+export interface Outline {
+  readonly members: readonly (readonly [name: string, state: string])[];
+  /** For each partition the index of its leader in `members`, or -1. */
+  readonly leaders: readonly number[];
+}
+
+/** The answer of one member. */
+export interface Report {
+  readonly name: string;
+  readonly says: Says;
+  /** For at least so long it has had this view. */
+  readonly viewAgeMs: number;
+  /** Left out when the one that asks has the same view. */
+  readonly outline?: Outline | undefined;
+  readonly moves: readonly MoveStatus[];
+  /** Those that were asked for. */
+  readonly events: readonly EventStatus[];
+}
+
+type Check = (value: unknown) => boolean;
+
+const text: Check = (value) => typeof value === "string";
+const flag: Check = (value) => typeof value === "boolean";
+const number: Check = Number.isFinite;
+const date: Check = (value) => number(value) && Math.abs(value as number) <= 8.64e15;
+const optional = (check: Check): Check => (value) => value === undefined || check(value);
+const list = (check: Check, most = 100_000): Check => (value) =>
+  Array.isArray(value) && value.length <= most && value.every(check);
+const record = (fields: Readonly<Record<string, Check>>): Check => (value) =>
+  typeof value === "object" && value !== null &&
+  Object.entries(fields).every(([name, check]) => check(Reflect.get(value, name)));
+
+const REPORT = record({
+  name: text,
+  says: record({
+    release: text,
+    runtime: text,
+    version: optional(number),
+    viewHash: text,
+    health: record({ status: text, ready: flag, reasons: list(text) }),
+    votes: optional(flag),
+    hearsMajority: optional(flag),
+    position: optional(list(number)),
+  }),
+  viewAgeMs: number,
+  outline: optional(record({ members: list(list(text, 2)), leaders: list(number) })),
+  moves: list(
+    record({ partition: number, to: text, bytes: optional(number), progress: optional(number) }),
+  ),
+  events: list(record({ atMs: date, type: text, text }), MOST_EVENTS),
+});
+
+/** Whether what came from another member is a report. */
+export function isReport(value: unknown): value is Report {
+  return REPORT(value);
+}

@@ -1,0 +1,97 @@
+/**
+ * A status as HTTP responses: JSON or the page, once or as a stream.
+ *
+ * @module
+ */
+import { systemClock } from "../kit/clock.ts";
+import { Feed, MOST_STREAMS } from "./feed.ts";
+import { documentOf, sectionsOf } from "./page/document.ts";
+import type { Status } from "./status.ts";
+
+const HEADERS = {
+  "cache-control": "no-store, no-transform",
+  "x-content-type-options": "nosniff",
+  vary: "accept",
+};
+
+/** Answers for one member. */
+export class Dashboard {
+  readonly #feed: Feed;
+  readonly #ended: AbortSignal;
+  readonly #json = onceForEach((status) => JSON.stringify(status));
+  readonly #sections = onceForEach(sectionsOf);
+
+  /** @param ended Aborts when the member is closed: streams end, and requests get 503. */
+  constructor(read: () => Promise<Status>, ended: AbortSignal) {
+    this.#feed = new Feed({ read, ended, clock: systemClock() });
+    this.#ended = ended;
+  }
+
+  /** The status as JSON. */
+  status(): Promise<Response> {
+    return this.#once(this.#json, { "content-type": "application/json" });
+  }
+
+  /** The status as JSON, again and again. */
+  statusStream(): Response {
+    return this.#stream(this.#json);
+  }
+
+  /** The whole page. */
+  page(): Promise<Response> {
+    const nonce = crypto.randomUUID();
+    return this.#once((status) => documentOf(this.#sections(status), nonce), {
+      "content-type": "text/html; charset=utf-8",
+      "content-security-policy": `default-src 'none'; script-src 'nonce-${nonce}'; ` +
+        "style-src 'unsafe-inline'; img-src data:; connect-src 'self'; base-uri 'none'",
+    });
+  }
+
+  /** The sections of the page: first all, then those that changed. */
+  pageStream(): Response {
+    let sent: Readonly<Record<string, string>> = {};
+    return this.#stream((status) => {
+      const sections = this.#sections(status);
+      const changed = Object.entries(sections).filter(([id, html]) => sent[id] !== html);
+      sent = sections;
+      return JSON.stringify(Object.fromEntries(changed));
+    });
+  }
+
+  async #once(
+    bodyOf: (status: Status) => string,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<Response> {
+    try {
+      return new Response(bodyOf(await this.#feed.next()), { headers: { ...HEADERS, ...headers } });
+    } catch (error) {
+      if (this.#ended.aborted) return unavailable(CLOSED);
+      throw error;
+    }
+  }
+
+  #stream(dataOf: (status: Status) => string): Response {
+    if (this.#ended.aborted) return unavailable(CLOSED);
+    if (this.#feed.isFull) {
+      return unavailable(`${MOST_STREAMS} pages are open here: close one, or ask another member`);
+    }
+    return new Response(this.#feed.stream(dataOf), {
+      headers: { ...HEADERS, "content-type": "text/event-stream", "x-accel-buffering": "no" },
+    });
+  }
+}
+
+const CLOSED = "this member is closed: ask another one";
+
+function unavailable(error: string): Response {
+  return Response.json({ error }, { status: 503, headers: HEADERS });
+}
+
+/** All readers of a round share what is made of it. */
+function onceForEach<T>(make: (status: Status) => T): (status: Status) => T {
+  const made = new WeakMap<Status, T>();
+  return (status) => {
+    if (!made.has(status)) made.set(status, make(status));
+    return made.get(status)!;
+  };
+}

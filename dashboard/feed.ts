@@ -1,0 +1,90 @@
+/**
+ * One round of questions for any number of readers.
+ *
+ * @module
+ */
+import { abortable } from "../kit/abortable.ts";
+import type { Clock } from "../kit/clock.ts";
+import type { Status } from "./status.ts";
+
+/** However many ask, rounds begin no more often. */
+const LEAST_GAP_MS = 200;
+/** So often a stream is told. */
+const STREAM_GAP_MS = 1_000;
+/** So many streams are open at most. */
+export const MOST_STREAMS = 100;
+
+/** Options of {@link Feed}. */
+export interface FeedOptions {
+  readonly read: () => Promise<Status>;
+  /** Ends all streams and all waiting. */
+  readonly ended: AbortSignal;
+  readonly clock: Clock;
+}
+
+/** Reads the status while somebody wants it, and does nothing otherwise. */
+export class Feed {
+  readonly #options: FeedOptions;
+  readonly #streams = new Set<ReadableStreamDefaultController>();
+  #next: Promise<Status> | undefined;
+  #tick: Promise<Status> | undefined;
+  #readMs = -Infinity;
+
+  constructor(options: FeedOptions) {
+    this.#options = options;
+    options.ended.addEventListener("abort", () => {
+      for (const stream of this.#streams) this.#close(stream);
+    });
+  }
+
+  /** Whether no further stream may be opened. */
+  get isFull(): boolean {
+    return this.#streams.size >= MOST_STREAMS;
+  }
+
+  /** The status at the end of the round that is under way, or of the next one. */
+  next(): Promise<Status> {
+    return this.#next ??= this.#after(LEAST_GAP_MS).then(() => {
+      const { clock, read, ended } = this.#options;
+      this.#readMs = clock.now();
+      return abortable(read(), ended);
+    }).finally(() => this.#next = undefined);
+  }
+
+  /** Server-sent events: one at once, then one a second. Who reads slowly skips some. @param dataOf Makes one line. */
+  stream(dataOf: (status: Status) => string): ReadableStream<Uint8Array> {
+    let own: ReadableStreamDefaultController | undefined;
+    return new ReadableStream({
+      pull: async (stream) => {
+        const coming = own === undefined ? this.next() : this.#nextTick();
+        this.#streams.add(own = stream);
+        try {
+          const text = `data: ${dataOf(await coming)}\n\n`;
+          if (this.#streams.has(stream)) stream.enqueue(new TextEncoder().encode(text));
+        } catch {
+          this.#close(stream); // the reader comes again, and is told why
+        }
+      },
+      cancel: () => void this.#streams.delete(own!),
+    }, { highWaterMark: 0 }); // a body that nobody reads, as that for HEAD, takes no place
+  }
+
+  #nextTick(): Promise<Status> {
+    return this.#tick ??= this.#after(STREAM_GAP_MS).then(() => this.next())
+      .finally(() => this.#tick = undefined);
+  }
+
+  #close(stream: ReadableStreamDefaultController): void {
+    if (this.#streams.delete(stream)) stream.close();
+  }
+
+  /** Waits until the last round began so long ago. */
+  async #after(gapMs: number): Promise<void> {
+    const { clock, ended } = this.#options;
+    ended.throwIfAborted();
+    const leftMs = this.#readMs + gapMs - clock.now();
+    if (leftMs <= 0) return;
+    const due = Promise.withResolvers<void>();
+    await abortable(due.promise, ended).finally(clock.setTimer(leftMs, due.resolve));
+  }
+}

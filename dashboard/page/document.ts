@@ -1,0 +1,60 @@
+/**
+ * The page: one document, made of sections that are sent again when they change.
+ *
+ * @module
+ */
+import type { Status } from "../status.ts";
+import { events, moves } from "./activity.ts";
+import { markup } from "./markup.ts";
+import { members } from "./members.ts";
+import { partitions } from "./partitions.ts";
+import { SCRIPT } from "./script.ts";
+import { STYLE } from "./style.ts";
+import { findings, heading, summary } from "./summary.ts";
+
+/** The HTML inside each section, by the id of its element. */
+export function sectionsOf(status: Status): Readonly<Record<string, string>> {
+  const hasPartitions = status.partitions.length > 0;
+  const sections = {
+    title: markup`${status.health.status} · ${status.clusterName}`,
+    heading: heading(status),
+    summary: summary(status),
+    findings: findings(status),
+    members: members(status),
+    partitions: hasPartitions ? partitions(status) : "",
+    moves: hasPartitions ? moves(status) : "",
+    events: events(status),
+  };
+  return Object.fromEntries(Object.entries(sections).map(([id, html]) => [id, String(html)]));
+}
+
+/** All of it, with style and script inside. */
+export function documentOf(sections: Readonly<Record<string, string>>, nonce: string): string {
+  const card = (id: string) => `<section class="card" id="${id}">${sections[id]}</section>`;
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="robots" content="noindex">
+<link rel="icon" href="data:,">
+<title id="title">${sections.title}</title>
+<style>${STYLE}</style>
+</head>
+<body>
+<header>
+<div id="heading">${sections.heading}</div>
+<p id="link" class="dot" role="status">Not live</p>
+<button id="pause" type="button" hidden>Pause</button>
+</header>
+<main>
+<section id="summary">${sections.summary}</section>
+${card("findings")}
+${card("members")}
+<div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>
+</main>
+<script type="module" nonce="${nonce}">${SCRIPT}</script>
+</body>
+</html>
+`;
+}

@@ -1,0 +1,58 @@
+/**
+ * The top of the page: how the cluster is, and why.
+ *
+ * @module
+ */
+import { conditionsOf, findingsOf, type Tone, toneOf } from "../core/reading.ts";
+import { counted, duration } from "../core/words.ts";
+import type { Status } from "../status.ts";
+import { type Markup, markup } from "./markup.ts";
+
+/** Which cluster, and whose word this is. */
+export function heading({ clusterName, self, coordination }: Status): Markup {
+  return markup`<h1>${
+    clusterName || "Cluster"
+  }</h1><p>as <b>${self}</b> sees it · ${coordination}</p>`;
+}
+
+/** The health with its reasons, and a few figures. */
+export function summary(status: Status): Markup {
+  const { health, members, partitions } = status;
+  const reasons = health.reasons.length > 0 ? health.reasons : ["Nothing needs attention."];
+  const up = members.filter(({ state }) => state !== "down");
+  const seeing = members.filter(({ says }) => says !== undefined && says.version !== 0);
+  const agreeing = seeing.filter(({ differs }) => differs === undefined);
+  const conditions = conditionsOf(status);
+  const led = conditions.filter((condition) => condition !== "leaderless");
+  const whole = conditions.filter((condition) => condition === "whole");
+  const figures = [
+    figure("Members up", up.length, members.length, "warn"),
+    seeing.length > 1 && figure("See the same", agreeing.length, seeing.length, "bad"),
+    partitions.length > 0 && [
+      figure("Partitions led", led.length, partitions.length, "bad"),
+      figure("Copies in place", whole.length, partitions.length, "warn"),
+    ],
+  ].flat();
+  return markup`<div class="card verdict ${toneOf(health.status)}">
+<h2 class="dot" aria-live="polite">${health.status}</h2>
+<ul>${reasons.map((line) => markup`<li>${line}</li>`)}</ul></div>
+<dl class="card">${figures}</dl>`;
+}
+
+function figure(label: string, count: number, of: number, ifLess: Tone): Markup {
+  const tone = count < of ? ifLess : "";
+  return markup`<div><dt>${label}</dt><dd><b class="${tone}">${count}</b> of ${of}</dd></div>`;
+}
+
+/** Who sees something else than the others; nothing if nobody does. */
+export function findings(status: Status): Markup {
+  const items = status.members.flatMap((member) => {
+    const lines = findingsOf(member, status).map((line) => markup`<li>${line}</li>`);
+    if (lines.length === 0) return [];
+    const since = member.differs && markup` <small>for ${duration(member.differs.forMs)}</small>`;
+    return [markup`<dt><b>${member.name}</b>${since}</dt><dd><ul>${lines}</ul></dd>`];
+  });
+  if (items.length === 0) return markup``;
+  const who = counted(items.length, "member sees", "members see");
+  return markup`<h2 class="bad">${who} something else</h2><dl>${items}</dl>`;
+}

@@ -1,0 +1,45 @@
+/**
+ * The routes of the live page. All that answers them is loaded with the first request.
+ *
+ * @module
+ */
+import { type Context, Hono } from "hono";
+import type { Dashboard } from "./dashboard.ts";
+
+/** Whether a request names a type, and does not rule it out with `q=0`. */
+function accepts(c: Context, type: string): boolean {
+  return (c.req.header("accept") ?? "").toLowerCase().replaceAll(" ", "").split(",")
+    .some((range) => range.split(";")[0] === type && !/;q=0(\.0*)?(;|$)/.test(range));
+}
+
+/**
+ * `/status`, and the page at `/` for who accepts HTML; other requests for `/` go on to the routes that are added later.
+ *
+ * @param load Gives the same one each time.
+ */
+export function pageRoutes(load: () => Promise<Dashboard>): Hono {
+  const app = new Hono();
+  const root = async (c: Context, next: () => Promise<void>) => {
+    if (accepts(c, "text/html")) return await (await load()).page();
+    if (accepts(c, "text/event-stream")) return (await load()).pageStream();
+    await next();
+    c.header("vary", "accept", { append: true });
+  };
+  app.get("/", root);
+  // People type `/cluster/`, too, which no other pattern of a mounted app matches.
+  app.get("/*", (c, next) => {
+    const { path, routePath } = c.req;
+    return path !== "/" && routePath === `${path}*` ? root(c, next) : next();
+  });
+  app.get("/status", async (c) => {
+    const dashboard = await load();
+    return accepts(c, "text/event-stream") ? dashboard.statusStream() : await dashboard.status();
+  });
+  app.all("/status", onlyReading);
+  return app;
+}
+
+/** Refuses other methods than GET and HEAD. */
+export function onlyReading(c: Context): Response {
+  return c.json({ error: "only GET, HEAD is answered here" }, 405, { allow: "GET, HEAD" });
+}
