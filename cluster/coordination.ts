@@ -18,6 +18,10 @@ export interface Inside {
   readonly agrees?: false;
   /** Loads Raft, which whoever imports the front door for something else does without, and tells how the part of one member is made. */
   readonly load: () => Promise<(options: StrategyOptions) => Strategy>;
+  /** Its lease, where the user chooses one. */
+  readonly leaseMs?: number;
+  /** Keeps virtual time still while a hook does real work. */
+  readonly hold?: (work: unknown) => unknown;
   /** A place in a world of its own, where there is one. */
   readonly place?: (name: string | undefined) => Place;
 }
@@ -105,6 +109,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
   }
   return coordination("raft", {
     durable: dir !== undefined,
+    leaseMs,
     dir,
     load: async () => {
       const { DiskStores, MemoryStores, RaftStrategy } = await import("./raft/mod.ts");
@@ -113,7 +118,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
         const stores = dir === undefined
           ? new MemoryStores()
           : new DiskStores({ directory: dir, name, clusterName });
-        return new RaftStrategy({ ...around, leaseMs, stores });
+        return new RaftStrategy({ ...around, leaseMs, stores, dir });
       };
     },
   });

@@ -210,6 +210,7 @@ export class Engine {
     if (!this.#current) return;
     this.leaderships.update(this.seen.state);
     this.data.update(this.seen.state);
+    this.lookAtHealth();
   }
 
   /** From the own session on the state is that of now. */

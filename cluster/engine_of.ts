@@ -1,9 +1,10 @@
 import type { PartitionId } from "../partition/mod.ts";
+import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Inside, Place } from "./coordination.ts";
 import { Engine, type EngineOptions } from "./engine.ts";
-import { carryByHooks } from "./hooks.ts";
+import { carryByHooks, leadByHook } from "./hooks.ts";
 import { profileOf, type ResolvedOptions } from "./options.ts";
 import { carryByProvider } from "./provide/carry.ts";
 import { secured } from "./wire/secret.ts";
@@ -53,6 +54,10 @@ export function engineOf(
           secret,
           refused: (from) => logger.warn("refused a stream without the cluster's secret", { from }),
         }),
+        ...(place === undefined && {
+          newTransport: () =>
+            secured(http2(rest.tls && { tls: rest.tls }), { secret, refused: () => {} }),
+        }),
         profile: () => profileOf(options(), addr, false),
         seeds: place?.seeds ?? seeds,
       }),
@@ -66,9 +71,7 @@ export function engineOf(
     tell,
   });
   if (hooks.leaderElected !== undefined) {
-    engine.leaderships.add((partition, { token, signal }) =>
-      hooks.leaderElected!({ cluster, partition: partition as PartitionId, token, signal })
-    );
+    engine.leaderships.add(leadByHook(cluster, { hooks, clock, logger }));
   }
   return engine;
 }
