@@ -126,6 +126,11 @@ export class Engine {
       leads: (partition) => this.leaderships.tokenOf(partition),
       isCarried: (partition, added) => !carries || this.holdings.isWhole(partition, added),
     });
+    // The leader of a name decides about its lock or job, also where the program has none.
+    this.topics.serve("jobs", async (question) => {
+      const { participantOf } = await import("../objects/jobs/participant.ts");
+      return await participantOf(this).answer(question);
+    });
     this.#health = this.health;
   }
 
