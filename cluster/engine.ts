@@ -144,7 +144,7 @@ export class Engine {
     return healthOf({
       state: this.seen.state,
       member: this.strategy.member,
-      works: this.#current && this.strategy.works,
+      works: !this.#closed && this.#current && this.strategy.works,
       waiting: this.strategy.waiting,
     });
   }
