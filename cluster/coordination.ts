@@ -16,6 +16,8 @@ export interface Inside {
   readonly dir?: string | undefined;
   /** `false`: each member decides for itself, so that nothing is promised that all have to agree on. See {@link assertAgrees}. */
   readonly agrees?: false;
+  /** `host:port` of servers outside the cluster that decide. Others may use them, too, so the cluster needs a name. */
+  readonly servers?: readonly string[];
   /** Loads Raft, which whoever imports the front door for something else does without, and tells how the part of one member is made. */
   readonly load: () => Promise<(options: StrategyOptions) => Strategy>;
   /** Its lease, where the user chooses one. */
@@ -39,7 +41,7 @@ export interface Place extends Surroundings {
 /** Where it is kept: nobody else can make one. */
 const INSIDE = Symbol("inside");
 
-/** Who decides: made by `raft()`, `gossip()` or `memory()`. */
+/** Who decides: made by `raft()`, `etcd()`, `gossip()` or `memory()`. */
 export interface Coordination {
   /** Its kind. */
   readonly name: string;
