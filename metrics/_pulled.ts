@@ -61,20 +61,32 @@ export interface PulledHistogramOptions extends Described {
 
 /** Registers a histogram of what is counted elsewhere. */
 export function pulledHistogram(name: string, options: PulledHistogramOptions): void {
-  const { labels, read } = options;
-  registered("histogram", name, options, () => {
-    const { count, sum, atMost } = read();
-    const bucket = (le: string, value: number) => ({
-      metricName: `${name}_bucket`,
-      labels: { le, ...labels },
-      value,
-    });
-    return [
-      ...atMost.map(([bound, count]) => bucket(String(bound), count)),
-      bucket("+Inf", count),
-      ...totals(name, labels, { count, sum }),
-    ];
-  });
+  pulledHistograms(name, { ...options, read: () => [[options.labels, options.read()]] });
+}
+
+/** The same, for sets of labels that are known only when it is read. */
+export function pulledHistograms(
+  name: string,
+  options: Described & { readonly read: () => readonly (readonly [Sample[0], Distribution])[] },
+): void {
+  registered(
+    "histogram",
+    name,
+    options,
+    () =>
+      options.read().flatMap(([labels, { count, sum, atMost }]) => {
+        const bucket = (le: string, value: number) => ({
+          metricName: `${name}_bucket`,
+          labels: { le, ...labels },
+          value,
+        });
+        return [
+          ...atMost.map(([bound, count]) => bucket(String(bound), count)),
+          bucket("+Inf", count),
+          ...totals(name, labels, { count, sum }),
+        ];
+      }),
+  );
 }
 
 /** What {@link pulledSummary} makes. */
