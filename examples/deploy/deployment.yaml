@@ -1,0 +1,47 @@
+# Members without disks: data lives while one of its replicas does.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: shop }
+spec:
+  strategy:
+    rollingUpdate: {
+      maxSurge: 1,
+      maxUnavailable: 0,
+    } # a new pod has its share before an old one ends
+  replicas: 3
+  minReadySeconds: 5
+  selector: { matchLabels: { app: shop } }
+  template:
+    metadata: { labels: { app: shop } }
+    spec:
+      serviceAccountName: shop
+      terminationGracePeriodSeconds: 40 # 5 s of preStop, 25 s of drainTimeoutMs, and a reserve
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app: shop } }
+      containers:
+        - name: shop
+          image: shop # yours, which runs server.ts
+          ports:
+            - { name: members, containerPort: 7946 }
+            - { name: http, containerPort: 8080 }
+            - { name: operations, containerPort: 8081 }
+          startupProbe:
+            httpGet: { path: /livez, port: operations }
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /livez, port: operations }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /cluster/ready, port: operations }
+            periodSeconds: 2
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } } # load balancers drop the pod meanwhile
+          env:
+            - { name: MEMBER, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: secret } } }
+            - { name: SERVICE, value: shop-members }

@@ -1,0 +1,107 @@
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { describe, it } from "node:test";
+import { setTimeout as nextProbe } from "node:timers/promises";
+import { assert, assertEquals } from "@std/assert";
+import { parse } from "yaml";
+import { FakeApiServer, list, pem, slice } from "../../discovery/kubernetes/_harness.ts";
+import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
+import { needs } from "../../tests/_needs.ts";
+
+const text = (name: string) => readFileSync(new URL(name, import.meta.url), "utf8");
+
+/** Three pods of a manifest as processes, each with ports of its own on loopback. */
+async function pods(manifest: string) {
+  const [container] = parse(text(manifest)).spec.template.spec.containers;
+  const api = new FakeApiServer();
+  await api.start();
+  const dir = api.accountDir;
+  copyFileSync(pem("node"), `${dir}/tls.crt`);
+  copyFileSync(pem("node-key"), `${dir}/tls.key`);
+  const free = await freePorts(9);
+  const ports: { name: string; containerPort: number }[] = container.ports;
+  const portOf = (pod: number, named: string) =>
+    free[3 * pod + ports.findIndex(({ name }) => name === named)]!;
+  const slices = [0, 1, 2].map((pod) =>
+    slice(`s${pod}`, 1, [], {
+      endpoints: [{ addresses: ["127.0.0.1"], targetRef: { uid: `u${pod}` } }],
+      ports: [{ name: "members", port: portOf(pod, "members") }],
+    })
+  );
+  api.heard = ({ query, response }) =>
+    query.watch ? response.write("\n") : response.end(list(1, slices));
+  const folder = new URL(`../../.runtimes/pods-${api.port}/`, import.meta.url);
+  mkdirSync(folder, { recursive: true });
+  const running: MemberProcess[] = [];
+  return {
+    running,
+    start(pod: number) {
+      const env: Record<string, string> = {
+        KUBERNETES_SERVICE_HOST: "127.0.0.1",
+        KUBERNETES_SERVICE_PORT: String(api.port),
+        TLS_DIR: dir,
+      };
+      const filled = { MEMBER: `shop-${pod}`, POD_IP: "127.0.0.1", CLUSTER_SECRET: "s".repeat(32) };
+      for (const { name, value = filled[name as "MEMBER"] } of container.env) {
+        env[name] = value.replace(/^\/data/, `${dir}/${pod}`);
+      }
+      const program = text("server.ts")
+        .replace('":7946"', '"127.0.0.1:7946"').replace("0.0.0.0", "127.0.0.1")
+        .replaceAll(
+          /\b\d{4}\b/g,
+          (port) => String(portOf(pod, ports.find((one) => one.containerPort === +port)!.name)),
+        )
+        .replace("service: SERVICE", `$&, accountDir: ${JSON.stringify(dir)}`)
+        .replace('"shop-members"', '"localhost"')
+        .replaceAll(/"@ck\/cluster(.*)"/g, '"../..$1/mod.ts"');
+      const file = new URL(`${pod}.mts`, folder);
+      writeFileSync(file, `Object.assign(process.env, ${JSON.stringify(env)});\n${program}`);
+      running[pod] = new MemberProcess(pod, [], undefined, file);
+    },
+    /** As the kubelet does: again and again, without a certificate. */
+    async probe(pod: number, kind: string) {
+      const { path, port } = container[kind].httpGet;
+      for (let tries = 0;; tries++, await nextProbe(50)) {
+        const response = await fetch(`http://127.0.0.1:${portOf(pod, port)}${path}`).catch(
+          () => {},
+        );
+        const said = await response?.text();
+        if (response?.ok) return;
+        assert(tries < 600 && running[pod]!.running, `${kind}: ${said} ${running[pod]!.errors}`);
+      }
+    },
+    async visit(pod: number) {
+      const url = `http://127.0.0.1:${portOf(pod, "http")}/visits/home`;
+      return await (await fetch(url, { method: "POST" })).text();
+    },
+    async [Symbol.asyncDispose]() {
+      await Promise.all(running.map((one) => one.end("SIGKILL")));
+      await api.close();
+      rmSync(folder, { recursive: true });
+    },
+  };
+}
+
+describe("examples/deploy", needs("net", "read", "write", "run", "env", "sys"), () => {
+  for (
+    const [manifest, replaced] of [["deployment.yaml", [0]], ["statefulset.yaml", [
+      0,
+      1,
+      2,
+    ]]] as const
+  ) {
+    it(`${manifest}: pods meet by mutual TLS, pass their probes, and keep data when ${replaced.length} restart`, async () => {
+      await using all = await pods(manifest);
+      for (const pod of [0, 1, 2]) all.start(pod);
+      for (const pod of [0, 1, 2]) {
+        for (const kind of ["startup", "liveness", "readiness"]) {
+          await all.probe(pod, `${kind}Probe`);
+        }
+        assertEquals(await all.visit(pod), String(pod + 1));
+      }
+      await Promise.all(replaced.map((pod) => all.running[pod]!.end("SIGTERM")));
+      for (const pod of replaced) all.start(pod);
+      await all.probe(0, "readinessProbe");
+      assertEquals(await all.visit(0), "4");
+    });
+  }
+});

@@ -1,0 +1,52 @@
+# Members with disks: data survives a stop of all.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: shop }
+spec:
+  serviceName: shop-members
+  podManagementPolicy: Parallel # the first pod does not get ready alone
+  replicas: 3
+  minReadySeconds: 5
+  selector: { matchLabels: { app: shop } }
+  template:
+    metadata: { labels: { app: shop } }
+    spec:
+      serviceAccountName: shop
+      terminationGracePeriodSeconds: 40 # 5 s of preStop, 25 s of drainTimeoutMs, and a reserve
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app: shop } }
+      containers:
+        - name: shop
+          image: shop # yours, which runs server.ts
+          ports:
+            - { name: members, containerPort: 7946 }
+            - { name: http, containerPort: 8080 }
+            - { name: operations, containerPort: 8081 }
+          startupProbe:
+            httpGet: { path: /livez, port: operations }
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /livez, port: operations }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /cluster/ready, port: operations }
+            periodSeconds: 2
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } } # load balancers drop the pod meanwhile
+          env:
+            - { name: MEMBER, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: secret } } }
+            - { name: SERVICE, value: shop-members }
+            - { name: DATA_DIR, value: /data/cluster }
+          volumeMounts: [{ name: data, mountPath: /data }]
+      securityContext: { fsGroup: 1000 } # lets an image that is not root write there
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 10Gi } }
