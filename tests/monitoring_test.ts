@@ -1,0 +1,93 @@
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import process from "node:process";
+import { describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
+import { assert, assertEquals } from "@std/assert";
+import { Cluster, memory } from "../mod.ts";
+import { needs } from "./_needs.ts";
+
+const path = (name: string) => fileURLToPath(new URL(`../docs/${name}`, import.meta.url));
+const text = (name: string) => readFileSync(path(name), "utf8");
+const rules = "monitoring/cluster-alerts.yaml";
+
+const skip = needs("read", "write", "run", "env", "sys").skip ||
+  (!process.env.CI && spawnSync("promtool", ["--version"]).status !== 0 && "needs promtool");
+
+/** Runs promtool on one more file; JSON is YAML. */
+function promtool(args: string[], content: object) {
+  const dir = mkdtempSync(`${tmpdir()}/promtool-`);
+  writeFileSync(`${dir}/file.yaml`, JSON.stringify(content));
+  const { status, stdout, stderr, error } = spawnSync("promtool", [...args, `${dir}/file.yaml`]);
+  rmSync(dir, { recursive: true });
+  assertEquals(status, 0, `${error ?? ""}${stdout}${stderr}`);
+}
+
+/** What a healthy cluster of two shows: the lines of `/metrics`. */
+async function scraped() {
+  const coordination = memory();
+  await using a = await Cluster.join({ name: "a", coordination });
+  await using _ = await Cluster.join({ name: "b", coordination });
+  await coordination.advance(10_000);
+  return await (await a.metricsRoutes().request("/metrics")).text();
+}
+
+/** What is different at the two members when an alert is due, in promtool's notation. */
+const faults: Record<string, [series: string, atA: string, atB?: string]> = {
+  ClusterNoMajority: ["has_majority", "0+0x20"],
+  ClusterMemberCutOff: ["has_majority", "0+0x20", "1+0x20"],
+  ClusterPartitionsWithoutLeader: ["partitions_without_leader", "3+0x20"],
+  ClusterPartitionLost: ["partitions_lost_total", "0+0x15 1+0x5"],
+  ClusterUnderReplicated: ["partitions_under_replicated", "3+0x20"],
+  ClusterMemberDown: ["members_down", "1+0x20"],
+  ClusterMemberFlapping: ['health_check_failures_total{node_id="b"}', "0+1x20"],
+  ClusterSplit: ["nodes_total", "1+0x20"],
+  ClusterMovesStuck: ["partitions_moving", "2+0x20"],
+  ClusterHookFailing: ['hook_errors_total{hook="partitionAssigned"}', "0+1x20"],
+};
+
+describe("alert rules and dashboards", { skip }, () => {
+  it("are what promtool takes", () => {
+    const queries = ["cluster", "node"]
+      .flatMap((name) => JSON.parse(text(`monitoring/${name}-dashboard.json`)).panels)
+      .map(({ targets }, i) => ({
+        record: `panel${i}`,
+        expr: targets[0].expr.replaceAll("$__rate_interval", "1m"),
+      }));
+    const groups = [{ name: "panels", rules: queries }];
+    promtool(["check", "rules", path("alerts.yaml"), path(rules)], { groups });
+  });
+
+  it("use only metrics that there are", async () => {
+    const known = await scraped() + text("metrics.md");
+    const used = [rules, "monitoring/cluster-dashboard.json", "monitoring/node-dashboard.json"]
+      .flatMap((file) => text(file).match(/\bcluster(kit)?_[a-z_]+/g)!);
+    for (const name of used) {
+      assert(new RegExp(`${name.replace(/_bucket$/, "")}\\b`).test(known), name);
+    }
+  });
+
+  it("are silent for a healthy cluster, and each fault fires its own alert", async () => {
+    assertEquals(text(rules).match(/(?<=alert: )\w+/g)!.slice(), Object.keys(faults));
+    const healthy = [...(await scraped()).matchAll(/^clusterkit_(\S+) (\S+)$/gm)]
+      .map(([, series, value]) => [series!, `${value}+0x20`] as const);
+    const tests = [undefined, ...Object.keys(faults)].map((alert) => ({
+      interval: "1m",
+      input_series: ["a", "b"].flatMap((member, i) => {
+        const shown = new Map<string, string>(healthy);
+        if (alert) shown.set(faults[alert]![0], faults[alert]![1 + i] ?? faults[alert]![1]);
+        return [...shown].map(([series, values]) => {
+          const [name, labels = "}"] = series.split("{");
+          return { series: `clusterkit_${name}{job="shop",instance="${member}",${labels}`, values };
+        });
+      }),
+      promql_expr_test: [{
+        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: "20m",
+        exp_samples: alert ? [{ labels: `{alertname="${alert}"}`, value: 1 }] : [],
+      }],
+    }));
+    promtool(["test", "rules"], { rule_files: [path(rules)], tests });
+  });
+});
