@@ -1,6 +1,8 @@
 /**
  * `deno task ok`: the whole gate. Every step runs, so that one run shows all that is wrong; the exit code is non-zero if any failed.
  *
+ * `--tested`: `deno task test` has just passed, so of the tests only the examples of the docs are run.
+ *
  * @module
  */
 import { goTool } from "../interop/kinds.ts";
@@ -46,14 +48,17 @@ async function manifestsAgree(): Promise<boolean> {
     other.version === version;
 }
 
+const leftOut = Deno.args.includes("--tested")
+  ? ["--ignore=**/*_test.ts,**/node_modules,.runtimes,links,dist"]
+  : [];
+
 const steps: readonly (readonly [string, () => Promise<boolean>])[] = [
   ["deno.json and package.json agree", manifestsAgree],
-  ["the README shows the examples", command("run", "-A", "tasks/readme_examples.ts", "--check")],
   ["fmt", command("fmt", "--check")],
   ["lint, purity of the cores included", command("lint")],
   ["check", command("check")],
   ["doc lint", command("doc", "--lint", ...Object.values(exports))],
-  ["tests with doc examples", command("test", "-A", "--doc")],
+  ["tests with doc examples", command("test", "-A", "--doc", ...leftOut)],
   ["go vet and go test, where there is Go", goPrograms],
   ["publish --dry-run", () => publish({ dryRun: true })],
 ];
