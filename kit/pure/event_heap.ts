@@ -72,6 +72,11 @@ export class EventHeap {
     return this.#at;
   }
 
+  /** No event comes before this instant. */
+  get nextAt(): number {
+    return this.#heap[0]?.at ?? Infinity;
+  }
+
   /** Removes the first event at or before `until`; `undefined` when there is none. */
   take(until: number): Task | undefined {
     for (let top = this.#heap[0]; top !== undefined && top.at <= until; top = this.#heap[0]) {
