@@ -100,6 +100,11 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       running: (action) => this.#running(action),
       waiting: (promise) => this.#waiting(promise),
       assertAgrees: (action) => this.#assertAgrees(action),
+      addMetrics: (metrics) => {
+        const forget = metrics.registerIn(this.#metrics.registry, "metrics");
+        const { registry } = this.#options;
+        return registry === undefined ? forget : metrics.registerIn(registry, "metrics");
+      },
     });
   }
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { misuse } from "../kit/pure/options.ts";
+import type { OwnRegistry } from "../metrics/_own_registry.ts";
 import type { Engine } from "./engine.ts";
 
 /** The inside of a `Cluster`. */
@@ -16,6 +17,8 @@ export interface Internals {
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
   /** @throws {ClusterError} `noAgreement`, where each member decides for itself. */
   readonly assertAgrees: (action: string) => void;
+  /** Shows the metrics of a room beside the member's. Returns what takes them out of the user's registry again. */
+  readonly addMetrics: (metrics: OwnRegistry) => () => void;
   /** What a room has once for each member: made when it is first asked for, and found again by `make`. */
   readonly part: <T>(make: (internals: Internals) => T) => T;
 }
