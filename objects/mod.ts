@@ -3,4 +3,16 @@
  *
  * @module
  */
-export {};
+export { websocket } from "../transport/websocket/bun.ts";
+export { upgrade } from "../transport/websocket/node.ts";
+export * from "./jobs/mod.ts";
+export { objects } from "./objects.ts";
+export type {
+  Handlers,
+  Objects,
+  ObjectSocket,
+  ObjectsOptions,
+  ObjectStorage,
+  Remote,
+  Self,
+} from "./types.ts";

@@ -6,6 +6,7 @@
 import { hostPort } from "../kit/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { TlsCredentials } from "./http2/options.ts";
+import { websocket } from "./websocket/bun.ts";
 
 /** How a server speaks TLS. */
 export interface ServerTlsOptions extends TlsCredentials {
@@ -168,6 +169,7 @@ function listenBun(runtime: BunServe, options: Placed): Listener {
     idleTimeout: 0,
     // A connection between them is one request; by default it ends after 128 MiB.
     maxRequestBodySize: Infinity,
+    websocket: websocket(),
     fetch: (request: Request, env: unknown) => options.fetch(request, env),
   });
   const { address } = server.address; // `hostname` is as it was given

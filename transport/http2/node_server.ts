@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { createServer as createHttp1Server, type Server as Http1Server } from "node:http";
+import {
+  createServer as createHttp1Server,
+  type IncomingMessage,
+  type Server as Http1Server,
+} from "node:http";
 import {
   createSecureServer,
   createServer as createHttp2Server,
@@ -20,6 +24,7 @@ import type { TLSSocket } from "node:tls";
 import { getRequestListener } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
 import type { Listener, ListenOptions, ServerTlsOptions } from "../listen.ts";
+import { upgrade } from "../websocket/node.ts";
 import { refusalOf, withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
 import type { TlsCredentials } from "./options.ts";
@@ -64,7 +69,9 @@ export async function listenNode(options: ListenOptions): Promise<Listener> {
     { overrideGlobalObjects: false },
   );
   const sockets = new Set<Socket>();
-  const server = options.tls === undefined ? cleartext(answer) : secure(answer, options.tls);
+  const server = options.tls === undefined
+    ? cleartext(answer, options)
+    : upgrading(secure(answer, options.tls), options);
   server.on("connection", (socket: Socket) => hold(socket, sockets));
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -109,10 +116,19 @@ function plainRequest(request: Request): Request {
 
 type RequestListener = ReturnType<typeof getRequestListener>;
 
+/** Has a server take WebSockets. A request that offers another upgrade, as `curl --http2` does, stays an ordinary one. */
+function upgrading<S extends Server>(server: S, options: ListenOptions): S {
+  server.on("upgrade", upgrade((request, env) => options.fetch(request, env)));
+  return Object.assign(server, {
+    shouldUpgradeCallback: ({ headers }: IncomingMessage) =>
+      headers.upgrade?.toLowerCase() === "websocket",
+  });
+}
+
 /** `node:http2` hangs up on HTTP/1 without TLS, so the first bytes decide which of two servers gets the socket. */
-function cleartext(answer: RequestListener): Server {
+function cleartext(answer: RequestListener, options: ListenOptions): Server {
   const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, answer);
-  const http1: Http1Server = createHttp1Server(answer);
+  const http1: Http1Server = upgrading(createHttp1Server(answer), options);
   http2.on("sessionError", () => {});
   const server = createTcpServer((socket) => {
     const timer = setTimeout(() => socket.destroy(), SNIFF_TIMEOUT_MS);

@@ -1,0 +1,40 @@
+/**
+ * Why an object did not answer, for callers and for HTTP clients.
+ *
+ * @module
+ */
+import { ClusterError } from "../cluster/errors.ts";
+
+const CAUSES = {
+  noOwner: "no member served it for 10 s: see cluster.health",
+  noMajority: "this member is cut off from the others: see cluster.health",
+  notRunning: "this member is not started yet, or is closed",
+  unknownKind: "its owner does not know its kind: call objects() on every member that has a weight",
+  notStarted: "it did not start within 10 s: its 'make' hangs, or too few holders of its data live",
+  overloaded: "too much waits for it or for its member: try again later",
+  ownerLost: "its owner was lost before it answered",
+  notSaved: "what it wrote was refused, or not saved within 10 s: see the owner's log",
+} as const;
+
+/** The `reason` of a `ClusterError` of objects. */
+export type Failure = keyof typeof CAUSES;
+
+/** Names an object in a message. */
+export function labelOf({ kind, key }: { readonly kind: string; readonly key: string }): string {
+  return `${kind} ${JSON.stringify(key)}`;
+}
+
+/** The error for a caller. `mayHaveRun`: whether a handler may have begun. */
+export function failureOf(label: string, reason: Failure, mayHaveRun: boolean): ClusterError {
+  return new ClusterError(reason, `Cannot use the object ${label} as ${CAUSES[reason] ?? reason}`, {
+    outcome: mayHaveRun ? "unknown" : "not-done",
+  });
+}
+
+/** The same for an HTTP client. */
+export function unavailable(reason: Failure, mayHaveRun: boolean, retryAfterS = 1): Response {
+  return Response.json({ reason, outcome: mayHaveRun ? "unknown" : "not-done" }, {
+    status: 503,
+    headers: { "retry-after": String(retryAfterS) },
+  });
+}

@@ -1,0 +1,67 @@
+/**
+ * Checks what users give to objects, and makes texts of it.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { ClusterError } from "../cluster/errors.ts";
+import { textOf, valueOf } from "../cluster/plain_data.ts";
+import { misuse } from "../kit/pure/options.ts";
+import { MOST_NAME_LENGTH } from "./limits.ts";
+
+/** Plain data or `undefined`, as text. @throws {TypeError} When it is neither. */
+export function packed(value: unknown): string {
+  return value === undefined ? "" : textOf(value);
+}
+
+/** Reads what {@link packed} wrote. */
+export function unpacked(text: string): unknown {
+  return text === "" ? undefined : valueOf(text);
+}
+
+const BYTES_BEGIN = '{"$bytes":"';
+
+/** What a packed value counts for: a `Uint8Array` its length, all else its JSON. */
+export function sizeOf(text: string): number {
+  return text.startsWith(BYTES_BEGIN)
+    ? Buffer.byteLength(text.slice(BYTES_BEGIN.length, -2), "base64")
+    : Buffer.byteLength(text);
+}
+
+/** @throws {ClusterError} `tooLarge`, with size and limit. */
+export function assertFits(action: string, what: string, bytes: number, mostBytes: number): void {
+  if (bytes <= mostBytes) return;
+  const rule = `${what} must have at most ${mostBytes} bytes`;
+  throw new ClusterError("tooLarge", misuse(action, rule, bytes));
+}
+
+/** @throws {TypeError} When it is no text, or one that UTF-8 cannot hold. @throws {RangeError} When it is too long. */
+export function assertName(action: string, what: string, name: string): void {
+  if (typeof name !== "string" || !name.isWellFormed()) {
+    throw new TypeError(misuse(action, `'${what}' must be a well-formed string`, name));
+  }
+  if (name.length > MOST_NAME_LENGTH) {
+    const rule = `'${what}' must have at most ${MOST_NAME_LENGTH} characters`;
+    throw new RangeError(misuse(action, rule, name.length));
+  }
+}
+
+const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError];
+
+/** What a handler threw, as it travels. */
+export function packedError(error: unknown): readonly string[] {
+  try {
+    if (!(error instanceof Error)) return ["Error", String(error)];
+    const texts = [String(error.name), String(error.message).slice(0, 65_536)];
+    return error instanceof ClusterError ? [...texts, error.reason] : texts;
+  } catch {
+    return ["Error", "A handler threw something that has no text"];
+  }
+}
+
+/** Reads what {@link packedError} wrote. A `ClusterError` comes from a handler that ran, so it never says `not-done`. */
+export function unpackedError([name, message = "", reason]: readonly string[]): Error {
+  if (reason !== undefined) return new ClusterError(reason, message, { outcome: "unknown" });
+  const error = new (BUILT_IN.find((kind) => kind.name === name) ?? Error)(message);
+  return error.name === name ? error : Object.assign(error, { name });
+}

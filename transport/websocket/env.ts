@@ -1,0 +1,56 @@
+/**
+ * What the servers of three runtimes give beside a request, and their WebSockets behind one interface.
+ *
+ * @module
+ */
+
+/** The server's end of a WebSocket. Nothing of it throws once the client is gone. */
+export interface ClientSocket {
+  send(data: string | Uint8Array): void;
+  close(code: number, reason: string): void;
+  /** What was sent and the system has not taken yet. */
+  bufferedBytes(): number;
+}
+
+/** Hears what a client does. */
+export interface SocketListener {
+  opened(client: ClientSocket): void;
+  /** Bytes are the listener's from now on. */
+  message(data: string | Uint8Array): void;
+  /** May be called more than once, and without `opened`. */
+  closed(code: number, reason: string): void;
+}
+
+/** Upgrades one request. Returns what the route has to answer. */
+export type Accept = (listener: SocketListener) => Response;
+
+/** Where an `env` has its {@link Accept}, if it brings its own. */
+export const ACCEPT: unique symbol = Symbol("accept");
+
+/** What is used of `Bun.serve`. */
+export interface BunServer {
+  upgrade(request: Request, options: { readonly data: unknown }): boolean;
+  requestIP(request: Request): { readonly address: string } | null;
+}
+
+/** The second argument of a `fetch` handler, of any server. */
+export interface Env extends Partial<BunServer> {
+  readonly [ACCEPT]?: Accept;
+  readonly server?: Partial<BunServer>;
+  readonly remoteAddr?: { readonly hostname?: string };
+  readonly incoming?: { readonly socket?: { readonly remoteAddress?: string | undefined } };
+}
+
+/** Bun's server, given as it is or as `{ server }`. */
+export function bunServerOf(env: unknown): BunServer | undefined {
+  const server = (env as Env | undefined)?.server ?? env as Env | undefined;
+  return typeof server?.requestIP === "function" ? server as BunServer : undefined;
+}
+
+/** The IP address of the connection that a request came on; empty if `env` does not tell. */
+export function remoteAddressOf(request: Request, env: unknown): string {
+  const { remoteAddr, incoming } = (env ?? {}) as Env;
+  const address = remoteAddr?.hostname ?? incoming?.socket?.remoteAddress ??
+    bunServerOf(env)?.requestIP(request)?.address ?? "";
+  return address.replace(/^::ffff:(?=\d+\.)/, "");
+}

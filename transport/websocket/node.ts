@@ -1,0 +1,166 @@
+/**
+ * WebSockets on `node:http`, by the package `ws`, which is loaded with the first of them.
+ *
+ * @module
+ */
+import type { Buffer } from "node:buffer";
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { lastResort, logtape } from "../../kit/logger.ts";
+import { misuse } from "../../kit/pure/options.ts";
+import { ACCEPT, type SocketListener } from "./env.ts";
+
+/** What is used of `ws`. */
+interface WsServer {
+  handleUpgrade(
+    request: IncomingMessage,
+    socket: Socket,
+    head: unknown,
+    opened: (socket: WsSocket) => void,
+  ): void;
+}
+
+interface WsSocket {
+  readonly bufferedAmount: number;
+  send(data: string | Uint8Array): void;
+  close(code: number, reason: string): void;
+  on(event: "message", listener: (data: Buffer, isBinary: boolean) => void): void;
+  on(event: "close" | "error", listener: (code: number, reason: Buffer) => void): void;
+}
+
+/** After this much silence the system asks whether a client is still there. */
+const KEEP_ALIVE_MS = 60_000;
+
+/**
+ * WebSockets of objects on `node:http`, Express and Fastify. Needs the package `ws`.
+ *
+ * @example Usage
+ * ```ts
+ * import { upgrade } from "@ck/cluster/objects";
+ * import { Hono } from "hono";
+ * import { createServer } from "node:http";
+ *
+ * const app = new Hono(); // with a route that calls rooms.get(id).fetch(c.req.raw, c.env)
+ * createServer().on("upgrade", upgrade(app.fetch));
+ * ```
+ *
+ * @param fetch Gets each request for an upgrade, and must pass `env` on. Any answer but that of an object that took the socket is sent to
+ * the client as it is.
+ * @throws {TypeError} When `fetch` is no function.
+ */
+export function upgrade(
+  fetch: (request: Request, env?: unknown) => Response | Promise<Response>,
+): (request: unknown, socket: unknown, head: unknown) => void {
+  if (typeof fetch !== "function") {
+    throw new TypeError(misuse("upgrade", "'fetch' must be a function, such as app.fetch", fetch));
+  }
+  let server: Promise<WsServer> | undefined;
+  const answer = async (incoming: IncomingMessage, socket: Socket, head: unknown) => {
+    socket.on("error", () => {});
+    const request = requestOf(incoming);
+    if (request === undefined) return await respond(socket, new Response(null, { status: 400 }));
+    let listener: SocketListener | undefined;
+    const accept = (accepted: SocketListener) => {
+      listener = accepted;
+      return new Response(null);
+    };
+    let response: Response;
+    try {
+      response = await fetch(request, { incoming, [ACCEPT]: accept });
+      if (listener !== undefined && response.ok) {
+        return connect(await (server ??= loadServer()), { incoming, socket, head, listener });
+      }
+    } catch (error) {
+      logtape().error("a request for a WebSocket failed", { error });
+      lastResort("error", "a request for a WebSocket failed", { error });
+      response = new Response(null, { status: 500 });
+    }
+    listener?.closed(1006, "");
+    await respond(socket, response);
+  };
+  return (request, socket, head) => {
+    answer(request as IncomingMessage, socket as Socket, head).catch(() =>
+      (socket as Socket).destroy()
+    );
+  };
+}
+
+async function loadServer(): Promise<WsServer> {
+  const { WebSocketServer } = await import("ws").catch((cause) => {
+    throw new Error("Cannot accept a WebSocket as a package is missing: npm install ws", { cause });
+  });
+  const options = { noServer: true, clientTracking: false, maxPayload: 16 * 1024 * 1024 };
+  return new WebSocketServer(options) as unknown as WsServer;
+}
+
+interface Handshake {
+  readonly incoming: IncomingMessage;
+  readonly socket: Socket;
+  readonly head: unknown;
+  readonly listener: SocketListener;
+}
+
+function connect(server: WsServer, { incoming, socket, head, listener }: Handshake): void {
+  const failed = () => listener.closed(1006, "");
+  if (socket.destroyed) return failed();
+  socket.once("close", failed).setKeepAlive(true, KEEP_ALIVE_MS);
+  server.handleUpgrade(incoming, socket, head, (client) => {
+    socket.off("close", failed);
+    client.on("error", () => {}); // `close` follows
+    client.on("close", (code, reason) => listener.closed(code, String(reason)));
+    client.on(
+      "message",
+      (data, isBinary) => listener.message(isBinary ? new Uint8Array(data) : String(data)),
+    );
+    const uncork = () => socket.uncork();
+    listener.opened({
+      send(data) {
+        // What a client is sent in one turn takes one system call.
+        if (socket.writableCorked === 0) {
+          socket.cork();
+          globalThis.process.nextTick(uncork);
+        }
+        client.send(data);
+      },
+      close: (code, reason) => client.close(code, reason),
+      bufferedBytes: () => client.bufferedAmount,
+    });
+  });
+}
+
+/** `undefined` for one with a body, which the server has not read, and for a host that would change the path. */
+function requestOf(
+  { method, url = "", headers, rawHeaders, socket }: IncomingMessage,
+): Request | undefined {
+  const { host = "localhost" } = headers;
+  if (method !== "GET" || !url.startsWith("/") || !/^[^/\\?#@]+$/.test(host)) return undefined;
+  try {
+    const request = new Request(
+      `${"encrypted" in socket && socket.encrypted ? "https" : "http"}://${host}${url}`,
+    );
+    for (let at = 0; at < rawHeaders.length; at += 2) {
+      request.headers.append(rawHeaders[at]!, rawHeaders[at + 1]!);
+    }
+    return request;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Answers without an upgrade. The end of the connection is the end of the body. */
+async function respond(
+  socket: Socket,
+  { status, statusText, headers, body }: Response,
+): Promise<void> {
+  const { pipeline } = await import("node:stream/promises");
+  const lines = [...headers].filter(([name]) =>
+    name !== "connection" && name !== "transfer-encoding"
+  )
+    .map(([name, value]) => `${name}: ${value}\r\n`);
+  socket.write(
+    `HTTP/1.1 ${status} ${statusText}\r\n${lines.join("")}connection: close\r\n\r\n`,
+    "latin1",
+  );
+  await pipeline((body ?? []) as AsyncIterable<Uint8Array>, socket);
+  socket.destroy();
+}
