@@ -30,7 +30,7 @@
  */
 
 // Partitions with leaders.
-export { Cluster, ClusterError, gossip, memory, raft } from "./cluster/mod.ts";
+export { Cluster, ClusterError, etcd, gossip, memory, raft } from "./cluster/mod.ts";
 export type { ClusterHealth, ClusterOptions, JoinOptions, MemberOptions } from "./cluster/mod.ts";
 export type { ClusterEventMap, PartitionMove, Rebalance } from "./cluster/mod.ts";
 export type { ClusterView, Member, Partition, PartitionId } from "./cluster/mod.ts";
@@ -38,7 +38,7 @@ export type { Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./cluster/mod.ts";
 export type { EntriesOptions, ReadOptions, Store, WriteOptions } from "./cluster/mod.ts";
 export type { Coordination, MemoryCoordination, MemoryOptions } from "./cluster/mod.ts";
-export type { ClusterFailure, RaftCoordinationOptions } from "./cluster/mod.ts";
+export type { ClusterFailure, EtcdOptions, RaftCoordinationOptions } from "./cluster/mod.ts";
 
 // A member of a cluster that needs no agreement.
 export { Node, participantObserver } from "./membership/mod.ts";

@@ -7,6 +7,7 @@ export { Cluster } from "./cluster.ts";
 export type { ClusterOptions, MemberOptions } from "./options.ts";
 export type { JoinOptions } from "./join.ts";
 export { type Coordination, gossip, raft, type RaftCoordinationOptions } from "./coordination.ts";
+export { etcd, type EtcdOptions } from "./etcd/etcd.ts";
 export { memory, type MemoryCoordination, type MemoryOptions } from "./memory.ts";
 export type { HookEvent, Hooks } from "./hooks.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./provide/provider.ts";

@@ -1,0 +1,68 @@
+/**
+ * What members ask each other where etcd cannot tell.
+ *
+ * @module
+ */
+import type { Prng } from "../../kit/pure/prng.ts";
+import type { State } from "../core/state.ts";
+import { type Document, type Position, rootOf, standingOf } from "./core/history.ts";
+import { isState } from "./document.ts";
+
+/** `position`: how far have you heard? `state`: what is that? `misses`: does this holder of the key not answer you either? */
+export type SurveyQuestion =
+  | { readonly type: "position" | "state" }
+  | { readonly type: "misses"; readonly holder: string };
+
+/** Resolves with `undefined` when there is no answer. */
+export type Ask = (addr: string, question: SurveyQuestion) => Promise<unknown>;
+
+/** So many others are asked about the controller, however many there are. */
+const SAMPLE = 8;
+
+/**
+ * The newest state that this member or one that answers knows, and that etcd has lost.
+ *
+ * @throws {Error} When a member has it and does not send it.
+ */
+export async function newestLost(
+  { known, stored, addrs }: {
+    readonly known: State;
+    readonly stored: Document | undefined;
+    readonly addrs: readonly string[];
+  },
+  ask: Ask,
+): Promise<State | undefined> {
+  const isLost = (one: Position) =>
+    rootOf(String(one.cluster)) === rootOf(known.cluster) && standingOf(one, stored) !== "follows";
+  const own = isLost(known) ? known : undefined;
+  const positions = await Promise.all(
+    addrs.map(async (addr) => ({ ...await ask(addr, { type: "position" }) as Position, addr })),
+  );
+  const [newest] = positions.filter(isLost).sort((a, b) => b.version - a.version);
+  if (newest === undefined || newest.version <= (own?.version ?? 0)) return own;
+  const state = await ask(newest.addr, { type: "state" });
+  if (isState(state)) return state;
+  throw new Error(`${newest.addr} knows a newer state than etcd, and did not send it`);
+}
+
+/**
+ * Whether most members miss a controller that still reaches etcd. If it stayed, it would take them all out, and their data with them.
+ *
+ * @param addrs All other members, the controller included.
+ */
+export async function mostMiss(
+  { holder, addrs, random }: {
+    readonly holder: string;
+    readonly addrs: readonly string[];
+    readonly random: Prng;
+  },
+  ask: Ask,
+): Promise<boolean> {
+  const sample = addrs.map((addr) => ({ addr, order: random() }))
+    .sort((a, b) => a.order - b.order).slice(0, SAMPLE);
+  const answers = await Promise.all(
+    sample.map(({ addr }) => ask(addr, { type: "misses", holder })),
+  );
+  const agreeing = answers.filter((answer) => answer === true).length;
+  return agreeing > 0 && 2 * (agreeing + 1) > sample.length + 1;
+}

@@ -1,0 +1,41 @@
+import type { Logger } from "../../kit/logger.ts";
+
+/** Something that is wrong for as long as it is listed. */
+export interface Trouble {
+  /** Stays the same while details of the text change. */
+  readonly kind: string;
+  /** Cause and remedy, in one line. */
+  readonly text: string;
+  /** Whether it often passes before anybody needs to know. */
+  readonly mayPass: boolean;
+}
+
+const FIRST_MS = 2_000;
+const AGAIN_MS = 30_000;
+
+/** Logs each trouble twice a minute, and says when all are over. */
+export class Warnings {
+  readonly #logger: Logger;
+  #dueMs = new Map<string, number>();
+  #warned = false;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  look(troubles: readonly Trouble[], nowMs: number): void {
+    if (troubles.length === 0 && this.#dueMs.size === 0) return;
+    const before = this.#dueMs;
+    this.#dueMs = new Map();
+    for (const { kind, text, mayPass } of troubles) {
+      const dueMs = before.get(kind) ?? nowMs + (mayPass ? FIRST_MS : 0);
+      this.#dueMs.set(kind, dueMs > nowMs ? dueMs : nowMs + AGAIN_MS);
+      if (dueMs > nowMs) continue;
+      this.#warned = true;
+      this.#logger.warn(text);
+    }
+    if (troubles.length > 0 || !this.#warned) return;
+    this.#warned = false;
+    this.#logger.info("etcd and the controller answer again");
+  }
+}

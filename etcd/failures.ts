@@ -1,0 +1,68 @@
+/**
+ * What etcd and the network say, as cause and remedy.
+ *
+ * @module
+ */
+import { EtcdError, type EtcdFailure } from "./key_value.ts";
+
+// By the text: etcd gives one code to several causes, and none where it cancels a watch.
+const KNOWN: readonly (readonly [said: RegExp, reason: EtcdFailure, meaning: string])[] = [
+  [/has been compacted/, "compacted", "has compacted its history"],
+  [/future revision/, "future", "has gone back to an earlier revision"],
+  [
+    /space exceeded/,
+    "full",
+    "is full, so nothing in the cluster can change: run etcdctl compact, defrag and alarm disarm",
+  ],
+  [/user name is empty/, "login", "wants a user: give 'username' and 'password'"],
+  [/invalid auth token|auth store is old/, "login", "does not accept the token that it gave"],
+  [/authentication failed/, "refused", "refuses the user: correct 'username' or 'password'"],
+  [/permission denied/, "refused", "denies access: grant the user's role readwrite on 'prefix'"],
+  [
+    /CommonName/,
+    "refused",
+    "has users, and then takes no certificate with a common name: use one without, and 'username'",
+  ],
+  [/too large|larger than max/, "refused", "takes too little: set --max-request-bytes to 1572864"],
+  [/too many operations/, "refused", "takes too little: set --max-txn-ops to 128"],
+  [
+    /bad certificate/,
+    "refused",
+    "refuses its own gateway: its server certificate needs the usage clientAuth, too",
+  ],
+  [/no leader/, "away", "has no leader: most of its members must run and reach each other"],
+];
+
+const NO_ETCD =
+  "does not answer as etcd does: it must be a client URL of etcd 3.4 or later, with enable-grpc-gateway";
+
+/** An answer of etcd that is no result. */
+export function refusalOf(endpoint: string, status: number, said: string): EtcdError {
+  const quoted = said.replace(/\p{C}+/gu, " ").trim().slice(0, 160);
+  const mayPass = status >= 500 || [408, 429, 499].includes(status);
+  const known = KNOWN.find(([pattern]) => pattern.test(said));
+  const reason = known?.[1] ?? (mayPass ? "away" : "refused");
+  const meaning = known?.[2] ?? (mayPass ? "cannot answer now" : NO_ETCD);
+  return new EtcdError(reason, `etcd at ${endpoint} ${meaning} (${quoted || status})`);
+}
+
+/** A call that got no answer. */
+export function silenceOf(endpoint: string, error: unknown): EtcdError {
+  const { code = "", message } = error as Error & { readonly code?: string };
+  const said = `${code} ${message}`;
+  if (/cert|issuer|signature|unknown.ca|\bPEM\b|_OSSL_|private.?key/i.test(said)) {
+    return new EtcdError(
+      "refused",
+      `etcd at ${endpoint} and this member do not trust each other: check 'ca', 'cert', 'key' and 'serverName' in 'tls' (${
+        said.trim().slice(0, 160)
+      })`,
+    );
+  }
+  const remedy = /ECONNRESET|EPROTO|EPIPE|HPE_|SSL|hang up/.test(said)
+    ? "it may have stopped, or want another scheme (http, https) or a certificate in 'tls'"
+    : "start it, or correct 'endpoints'";
+  return new EtcdError(
+    "away",
+    `etcd at ${endpoint} does not answer: ${remedy} (${code || message})`,
+  );
+}
