@@ -3,15 +3,8 @@
  *
  * @module
  */
-import type { Discovery } from "../discovery/discovery.ts";
-import { resolveAll } from "../discovery/resolve_all.ts";
-import { scuttlebutt } from "../gossip/scuttlebutt/scuttlebutt.ts";
-import { abortable } from "../kit/abortable.ts";
-import { hostPort, splitHostPort } from "../kit/ip.ts";
-import { listed } from "../kit/pure/words.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
-import { JoinError } from "../membership/errors.ts";
-import { Node } from "../membership/node.ts";
+import type { Node } from "../membership/node.ts";
 import { Protocols } from "../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
@@ -19,16 +12,14 @@ import { ClusterError } from "./errors.ts";
 import { digitsOf, type Facts, type Layout, readFacts } from "./gossip/facts.ts";
 import { Roster } from "./gossip/roster.ts";
 import { idOf, OWN_SESSION, States } from "./gossip/state.ts";
-import { withPackets } from "./wire/packets.ts";
-import { SecretError } from "./wire/secret.ts";
+import { GossipEntry } from "./start/gossip_entry.ts";
+import { Asking } from "./wire/asking.ts";
 import type { Strategy, StrategyOptions } from "./strategy.ts";
 
 /** The key under which each member says all that it says. */
 const KEY = "member";
-/** A crash is seen after some twenty rounds. */
-const ROUND_MS = 250;
-/** How often it looks for seeds that are no members. */
-const REJOIN_MS = 5_000;
+/** How long another member may take to answer. */
+const ANSWER_MS = 5_000;
 /** Nobody ends a leadership but the leader; timers want a number. */
 const LEASE_MS = 3_600_000;
 
@@ -42,8 +33,8 @@ export class GossipStrategy implements Strategy {
   readonly protocols: Protocols;
   readonly #states: States;
   readonly #closing = new AbortController();
-  /** Resolves when it is to begin whoever is missing. */
-  readonly #alone = Promise.withResolvers<void>();
+  readonly #entry: GossipEntry;
+  readonly #asking: Asking;
   readonly #roster: Roster;
   /** Partitions that this member has a whole copy of. */
   readonly #whole = new Set<number>();
@@ -52,8 +43,6 @@ export class GossipStrategy implements Strategy {
   #started = false;
   #changes: Partial<Profile> = {};
   #leaving = false;
-  #denied: SecretError | undefined;
-  #waitsFor: readonly string[] = [];
   #cancel: () => void = () => {};
 
   constructor(options: StrategyOptions) {
@@ -61,6 +50,10 @@ export class GossipStrategy implements Strategy {
     this.#options = options;
     this.member = idOf(name);
     this.protocols = new Protocols(transport);
+    const asked = this.protocols.transport("topics");
+    this.#asking = new Asking({ transport: asked, clock: options.clock, answer: options.answer });
+    asked.serve({ packet: () => {}, connection: (conn) => void this.#asking.serve(conn) });
+    this.#entry = new GossipEntry(options);
     this.#states = new States(name);
     this.#roster = new Roster(evictAfterMs);
     this.#layout = { partitions, hash };
@@ -85,7 +78,7 @@ export class GossipStrategy implements Strategy {
   get waiting(): readonly string[] {
     const isolated = this.#started && this.#node!.health.isolated;
     return [
-      ...this.#waitsFor,
+      ...this.#entry.waitsFor,
       ...isolated ? ["has never heard another member, and shares out the keys alone"] : [],
       ...this.#roster.strangers.map((name) =>
         `passes over ${name}, which has other 'partitions' or another 'hash': start it again with those of the others`
@@ -94,34 +87,11 @@ export class GossipStrategy implements Strategy {
   }
 
   async start(signal?: AbortSignal): Promise<void> {
-    const { name, clusterName, clock, wallMs, random, logger, profile } = this.#options;
-    const { discovery, minClusterSize = 1, evictAfterMs } = this.#options;
     const scope = AbortSignal.any([this.#closing.signal, ...signal === undefined ? [] : [signal]]);
     scope.throwIfAborted();
-    const [advertiseAddr] = await resolveAll([profile().addr], { signal: scope });
-    const node = new Node({
-      name,
-      clusterName,
-      advertiseAddr: advertiseAddr!,
-      gossip: scuttlebutt({
-        gossipIntervalMs: ROUND_MS,
-        maxPacketBytes: 16_384,
-        warnValueBytes: 16_384,
-        downExpiryMs: Math.max(900_000, evictAfterMs),
-      }),
-      transport: withPackets(this.protocols, (error) => {
-        if (error instanceof SecretError) this.#denied = error;
-      }),
-      ...(discovery !== undefined && { discovery: withPort(discovery, advertiseAddr!) }),
-      minClusterSize,
-      rejoinIntervalMs: REJOIN_MS,
-      generation: Math.floor(wallMs()),
-      clock,
-      random,
-      logger,
-    });
+    const node = await this.#entry.node(this.protocols, scope);
     this.#node = node;
-    await this.#join(node, scope);
+    await this.#entry.join(node, scope);
     this.#agreeOnLayout();
     this.#started = true;
     this.#say();
@@ -144,13 +114,12 @@ export class GossipStrategy implements Strategy {
     return { done: true, number: this.#look().version };
   }
 
-  /** Only stores ask, and there are none. */
-  ask(): Promise<never> {
-    return Promise.reject(new Error("Cannot ask a member as gossip() has no stores"));
+  ask(addr: string, question: unknown): Promise<unknown> {
+    return this.#asking.ask(addr, question, { timeoutMs: ANSWER_MS });
   }
 
   recover(): Promise<void> {
-    this.#alone.resolve();
+    this.#entry.beginAlone();
     return Promise.resolve();
   }
 
@@ -160,46 +129,8 @@ export class GossipStrategy implements Strategy {
     this.#started = false;
     this.#cancel();
     await this.#node?.stop();
+    this.#asking.close();
     await this.protocols.close();
-  }
-
-  /** Resolves when somebody else is heard, or nobody else has to be. */
-  async #join(node: Node, signal: AbortSignal): Promise<void> {
-    const { seeds, minClusterSize = 1 } = this.#options;
-    const heard = async () => {
-      for await (const { length } of node.watch({ signal })) if (length > 1) return;
-    };
-    try {
-      await node.start(seeds, { signal });
-    } catch (error) {
-      if (!(error instanceof JoinError)) throw error;
-      this.#refuseOtherSecret(node);
-      // Who meets its own name has met itself, at another address.
-      if (!error.failures.some(({ cause }) => cause === "name")) {
-        this.#waitFor(
-          `${
-            listed(seeds, ", ")
-          }, where nobody answers: start one, or begin without them by recover()`,
-        );
-        await abortable(Promise.race([heard(), this.#alone.promise]), signal);
-      }
-    }
-    this.#refuseOtherSecret(node);
-    if (!node.admitted) {
-      this.#waitFor(`${minClusterSize} members (minClusterSize)`);
-      await abortable(Promise.race([node.ready, this.#alone.promise]), signal);
-    }
-    this.#waitsFor = [];
-  }
-
-  #waitFor(whom: string): void {
-    this.#waitsFor = [`waits for ${whom}`];
-    this.#options.logger.warn(this.#waitsFor[0]!);
-  }
-
-  #refuseOtherSecret(node: Node): void {
-    if (this.#denied === undefined || node.peers.length > 1) return;
-    throw new ClusterError("otherSecret", this.#denied.message);
   }
 
   /** Takes over how the others share out keys. @throws {ClusterError} When this member was told another way. */
@@ -280,18 +211,4 @@ export class GossipStrategy implements Strategy {
     }
     if (this.#whole.size < before) this.#say();
   }
-}
-
-/** What is found without a port has that of this member. */
-function withPort(discovery: Discovery, own: string): Discovery {
-  return {
-    source: discovery.source,
-    discover: async (options) =>
-      (await discovery.discover(options)).map((addr) => {
-        const split = splitHostPort(addr);
-        return split === undefined || split.port !== undefined
-          ? addr
-          : hostPort(split.host, splitHostPort(own)!.port!);
-      }),
-  };
 }

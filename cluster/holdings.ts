@@ -22,7 +22,7 @@ interface Sources {
   now: readonly MemberId[];
   /** Those that the hook was given which runs, or ran last. */
   used: readonly MemberId[];
-  /** How often all of those were gone: then it is called anew. */
+  /** How often the first of those was gone: then it is called anew. */
   lost: number;
   /** Whether nobody has, or had, anything: the partition begins. */
   begins: boolean;
@@ -62,6 +62,8 @@ export class Holdings {
   /** Places that are whole, though the state does not say so yet. */
   readonly #whole = new Map<number, { readonly added: number; readonly begun: boolean }>();
   #copied: Copied["copies"][number][] = [];
+  /** Timers that tell of slow hooks. */
+  readonly #slow = new Set<() => void>();
   #closed = false;
   #cancel: () => void = () => {};
 
@@ -114,13 +116,13 @@ export class Holdings {
     this.#next();
   }
 
-  /** Who copies from somebody goes on as long as one of those has everything. @returns How often that was not so. */
+  /** Who copies from somebody goes on as long as the first of its sources has everything. @returns How often that was not so. */
   #lookAtSources(partition: number, now: readonly MemberId[], begins: boolean): number {
     const sources = this.#sources.get(partition) ?? { now, used: now, lost: 0, begins };
     this.#sources.set(partition, sources);
     sources.now = now;
     sources.begins = begins;
-    if (now.length > 0 && !sources.used.some((id) => now.includes(id))) {
+    if (now.length > 0 && !now.includes(sources.used[0]!)) {
       sources.used = now;
       sources.lost++;
     }
@@ -131,6 +133,7 @@ export class Holdings {
   close(): void {
     this.#closed = true;
     this.#cancel();
+    for (const cancel of this.#slow) cancel();
     for (const abort of this.#aborts.values()) abort.abort(new Error("The member is closed"));
   }
 
@@ -163,6 +166,7 @@ export class Holdings {
         partition,
       });
     });
+    this.#slow.add(cancelSlow);
     let succeeded = true;
     try {
       const sources = this.#sources.get(partition);
@@ -178,10 +182,11 @@ export class Holdings {
       }
     } finally {
       cancelSlow();
+      this.#slow.delete(cancelSlow);
       this.#aborts.delete(partition);
     }
     if (this.#closed) return;
-    this.#do(this.#queue.ended(partition, succeeded, clock.now()));
+    this.#do(this.#queue.ended(partition, succeeded && !abort.signal.aborted, clock.now()));
     this.#next();
   }
 

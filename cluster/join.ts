@@ -11,6 +11,7 @@ import { listen, type Listener, type ServerTlsOptions } from "../transport/liste
 import type { Cluster } from "./cluster.ts";
 import { insideOf } from "./coordination.ts";
 import { type ClusterOptions, resolveOptions, seedsOf } from "./options.ts";
+import { closeOnSignals } from "./start/signals.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
 export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
@@ -18,7 +19,7 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   readonly seeds?: readonly string[];
   /**
    * `host:port` or `:port`; 0 takes a free port. Without a host, other machines reach it only if there is a `secret`, or if seeds or discovery
-   * are given; the log says so. @default {":7946"}
+   * are on other machines; the log says so. @default {":7946"}
    */
   readonly listen?: string;
   /** Where others reach it, if not where it listens. */
@@ -90,7 +91,7 @@ export async function joinBy(
     app.route("/cluster", cluster.api());
     app.route("/", cluster.metricsRoutes());
     close = () => cluster.close();
-    if (closes) undo.push(closeOnSignals(close));
+    if (closes) undo.push(closeOnSignals(cluster));
     await cluster.start(seeds, callOptions);
     return cluster;
   } catch (error) {
@@ -125,7 +126,8 @@ async function openPort(
     );
   }
   // Whoever reaches the port can join: without others to be expected it is this machine's alone.
-  const isOpen = (seeds?.length ?? 0) > 0 || discovery !== undefined || secret !== undefined;
+  const isOpen = [...seeds ?? [], advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
+    secret !== undefined;
   const hostname = host !== "" ? host : isOpen ? "0.0.0.0" : "127.0.0.1";
   const server = await listen({
     hostname,
@@ -143,27 +145,12 @@ async function openPort(
   return { server, advertiseAddr: advertiseAddr ?? (isAny ? `:${server.port}` : server.addr) };
 }
 
-/**
- * Closes a member when the process is asked to end, then lets the signal do what it would have done, unless the program listens to it, too. A
- * second signal ends the process at once.
- *
- * @returns Takes that back.
- */
-function closeOnSignals(close: () => Promise<void>): () => void {
-  const signals = ["SIGTERM", "SIGINT"] as const;
-  const stop = () => {
-    for (const signal of signals) globalThis.process.removeListener(signal, ended);
-  };
-  const ended = (signal: NodeJS.Signals) => {
-    stop();
-    void close().catch(() => {}).then(() => {
-      if (globalThis.process.listenerCount(signal) === 0) {
-        globalThis.process.kill(globalThis.process.pid, signal);
-      }
-    });
-  };
-  for (const signal of signals) globalThis.process.on(signal, ended);
-  return stop;
+/** Whether an address names a host that is not the loopback. */
+function isRemote(addr: string): boolean {
+  const host = splitHostPort(addr)?.host;
+  if (!host || host === "localhost") return false;
+  const ip = parseIp(host);
+  return ip === undefined || !isLoopback(ip);
 }
 
 /** What this process has opened, by `listen`, in whichever copy of this module: hot reload loads it again. */

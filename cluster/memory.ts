@@ -4,7 +4,7 @@
  * @module
  */
 import { Streams } from "../kit/pure/prng.ts";
-import { assertKnown } from "../kit/pure/options.ts";
+import { assertKnown, misuse } from "../kit/pure/options.ts";
 import { type Coordination, coordination, type Inside, type Place } from "./coordination.ts";
 import { SimNetwork, type SimTransport } from "./world/network.ts";
 import { SimProcess } from "./world/process.ts";
@@ -12,7 +12,7 @@ import { VirtualTime } from "./world/virtual_time.ts";
 
 /** A cluster in one process, in virtual time. */
 export interface MemoryCoordination extends Coordination {
-  /** Lets virtual time pass, and waits for the hooks that run in it. */
+  /** Lets virtual time pass, and waits for the hooks that run in it: each up to 250 ms of real time. */
   advance(ms: number): Promise<void>;
   /** Ends a member without a word, its memory lost. */
   crash(member: string): void;
@@ -68,12 +68,21 @@ export function inMemory(name: string, inside: Inside, seed = 1): MemoryCoordina
   return coordination(name, {
     ...inside,
     place: (name) => world.place(name),
+    hold: (work) => {
+      if (work instanceof Promise) world.time.hold(work);
+      return work;
+    },
   }, {
-    advance: (ms: number) => world.time.advance(ms),
+    advance: async (ms: number) => await world.time.advance(duration(ms)),
     crash: (member: string) => world.crash(member),
-    pause: (member: string, ms: number) => world.of(member).process.pause(ms),
+    pause: (member: string, ms: number) => world.of(member).process.pause(duration(ms)),
     split: (...groups: readonly (readonly string[])[]) => world.split(groups),
   });
+}
+
+function duration(ms: number): number {
+  if (Number.isFinite(ms) && ms >= 0) return ms;
+  throw new RangeError(misuse("let time pass", "'ms' must be finite, and 0 or more", ms));
 }
 
 /** Time, a network, and who lives there. */
@@ -99,10 +108,13 @@ class World {
   place(name = `member-${this.#count + 1}`): Place {
     const number = ++this.#count;
     const addr = `10.${number >> 16 & 255}.${number >> 8 & 255}.${number & 255}:7946`;
+    for (const [one, place] of this.#names) {
+      if (!this.#network.places.has(place.addr)) this.#names.delete(one); // it was closed
+    }
     const seeds = [...this.#names.values()].map((place) => place.addr);
     const process = new SimProcess(this.time);
     const transport = this.#network.transport(addr, process);
-    this.#names.set(name, transport);
+    if (!this.#names.has(name)) this.#names.set(name, transport); // a second one is refused
     return {
       name,
       addr,
@@ -111,7 +123,7 @@ class World {
       clock: process.clock,
       wallMs: () => process.wallMs(),
       random: this.#streams.named(`${name} ${number}`),
-      defer: (act) => this.time.defer(act),
+      defer: (act) => this.time.defer(() => process.run(act)),
       during: (promise) => this.time.during(promise),
     };
   }

@@ -4,7 +4,8 @@
  * @module
  */
 import type { PartitionId } from "../partition/mod.ts";
-import { Control } from "./core/control.ts";
+import { Control, isMoving } from "./core/control.ts";
+import { canHold } from "./core/planning.ts";
 import { memberNamed, nameOf, type State } from "./core/state.ts";
 import type { Engine } from "./engine.ts";
 import { ClusterError } from "./errors.ts";
@@ -16,6 +17,13 @@ function noMember(name: string): ClusterError {
 
 /** Empties a member. */
 export async function drain(engine: Engine, name: string, signal?: AbortSignal): Promise<void> {
+  const { members } = engine.seen.state;
+  if (members.length > 0 && members.every((one) => (one.name === name) === (one.weight > 0))) {
+    throw new ClusterError(
+      "lastHolder",
+      `Cannot drain ${name} as another member must take what it holds: start one first`,
+    );
+  }
   const outcome = await engine.send({ type: "update", name, profile: { weight: 0 } }, signal);
   if (!outcome.done) throw noMember(name);
   const holds = ({ partitions }: State) =>
@@ -62,10 +70,18 @@ export async function transfer(
         }`,
       );
     }
+    if (!canHold(target)) {
+      throw new ClusterError(
+        "notReplica",
+        `Cannot hand on partition ${partition} as ${to} is giving away what it has`,
+      );
+    }
     const change = { partition, on: record.number, next: target.id, lead: target.id };
-    await engine.send({ type: "assign", changes: [change], atMs: 0 }, signal);
+    const pin = [partition, target.id] as const;
+    const { done } = await engine.send({ type: "assign", changes: [change], pin, atMs: 0 }, signal);
     await engine.until(
-      (state) => isLeader() || state.partitions[partition] !== record,
+      ({ partitions: { [partition]: now } }) =>
+        now !== record && (!done || now!.next !== target.id),
       "hand on a leadership",
       signal,
     );
@@ -87,14 +103,16 @@ export function plannedMoves({ seen }: Engine): readonly PartitionMove[] {
 export async function rebalance(engine: Engine, signal?: AbortSignal): Promise<Rebalance> {
   const moves = plannedMoves(engine);
   await engine.send({ type: "pause", forMs: 0, atMs: 0 }, signal);
-  if (moves.length === 0) return Object.freeze({ moves, durationMs: 0 });
-  const before = engine.seen.state.rebalance?.number;
+  if (moves.length === 0 && !isMoving(engine.seen.state)) {
+    return Object.freeze({ moves, durationMs: 0 });
+  }
+  const control = new Control();
   await engine.until(
-    (state) => state.rebalance?.durationMs !== undefined && state.rebalance.number !== before,
+    (state) => !isMoving(state) && control.planned(state).length === 0,
     "rebalance",
     signal,
   );
-  return Object.freeze({ moves, durationMs: engine.seen.state.rebalance!.durationMs! });
+  return Object.freeze({ moves, durationMs: engine.seen.state.rebalance?.durationMs ?? 0 });
 }
 
 /** Waits until all partitions have leaders, as far as somebody who lives can be one. */
@@ -102,11 +120,11 @@ export async function served(engine: Engine, signal?: AbortSignal): Promise<void
   await engine.until(
     ({ members, partitions }) => {
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
-      const canHold = members.some(({ session, weight }) => session !== undefined && weight > 0);
+      const anyHolds = members.some(canHold);
       return partitions.length > 0 && partitions.every(({ leader, synced, behind }) => {
         const holders = [...synced, ...behind];
         return leader !== undefined ||
-          !(holders.length === 0 ? canHold : holders.some(({ member }) => live.has(member)));
+          !(holders.length === 0 ? anyHolds : holders.some(({ member }) => live.has(member)));
       });
     },
     "start",

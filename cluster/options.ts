@@ -4,11 +4,9 @@
  * @module
  */
 import type { Discovery } from "../discovery/discovery.ts";
-import { addressTexts, readAddress } from "../kit/addresses.ts";
-import { hostPort, parseIp, splitHostPort } from "../kit/ip.ts";
+import { hostPort, splitHostPort } from "../kit/ip.ts";
 import { harmless, type Logger, logtape } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
-import { shown } from "../kit/pure/words.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { type Coordination, insideOf, raft } from "./coordination.ts";
@@ -16,6 +14,17 @@ import type { Profile } from "./core/state.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./provide/provider.ts";
 import type { Member } from "./seen/view.ts";
+import {
+  fail,
+  hooksOf,
+  integer,
+  memberOptions,
+  providerOf,
+  secretOf,
+  text,
+} from "./start/option_checks.ts";
+
+export { memberOptions, seedsOf } from "./start/option_checks.ts";
 
 /** What a member says of itself. */
 export interface MemberOptions {
@@ -51,7 +60,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly replicas?: number;
   /** So many copies are to be on members that live; others keep their place until they are back. @default {2} or `replicas` */
   readonly minReplicas?: number;
-  /** How long a silent member keeps its place: longer than a restart takes. @default {60000} */
+  /** How long a silent member keeps its place: longer than a restart takes. 1,000 to 2^31 ms. @default {60000} or four leases */
   readonly evictAfterMs?: number;
   /** How long `close()` and a change of leader wait for hooks. Less than your platform gives after SIGTERM. @default {25000} */
   readonly drainTimeoutMs?: number;
@@ -141,7 +150,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       fail("advertiseAddr", "must be host:port or :port", options.advertiseAddr);
     }
   }
-  const { discovery, minClusterSize, hash, hooks = {}, tls, logger } = options;
+  const { discovery, minClusterSize, hash, tls, logger } = options;
   if (discovery !== undefined && typeof discovery?.discover !== "function") {
     fail("discovery", "must have the method discover", discovery);
   }
@@ -151,16 +160,18 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (hash !== undefined && hash !== "xxh64" && hash !== "md5") {
     fail("hash", "must be xxh64 or md5", hash);
   }
-  for (const name of Object.keys(hooks ?? fail("hooks", "must be an object", hooks))) {
-    const known = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
-    if (!known.includes(name)) fail("hooks", `must be of ${known.join(", ")}`, name);
-  }
+  const hooks = hooksOf(options, inside);
   const provide = providerOf(options);
   if (provide !== undefined && inside.agrees === false) {
     fail("coordination", "must be raft() beside 'provide'", `${coordination.name}()`);
   }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
-  const evictAfterMs = integer("evictAfterMs", options.evictAfterMs ?? 60_000, 1_000, 2 ** 31);
+  const evictAfterMs = integer(
+    "evictAfterMs",
+    options.evictAfterMs ?? Math.max(60_000, Math.ceil(4 * (inside.leaseMs ?? 0))),
+    1_000,
+    2 ** 31,
+  );
   return {
     name: text("name", options.name),
     clusterName: text("clusterName", options.clusterName) ?? "default",
@@ -180,68 +191,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
     hooks,
     provide,
-    secret: text("secret", options.secret ?? environment("CLUSTER_SECRET")),
+    secret: secretOf(options),
     tls,
     logger: harmless(logger ?? logtape()),
     registry: options.registry,
     member: memberOptions(options),
-  };
-}
-
-function providerOf({ provide, replicas }: ClusterOptions): DataProvider | undefined {
-  if (provide === undefined) return undefined;
-  if (typeof provide !== "object" || provide === null) {
-    fail("provide", "must be an object", provide);
-  }
-  for (const name of ["export", "import", "remove"] as const) {
-    if (typeof provide[name] !== "function") {
-      fail(`provide.${name}`, "must be a function", provide[name]);
-    }
-  }
-  if (typeof provide.durable !== "boolean") {
-    fail("provide.durable", "must be true or false", provide.durable);
-  }
-  const { limits = {} } = provide;
-  if (typeof limits !== "object" || limits === null) {
-    fail("provide.limits", "must be an object", limits);
-  }
-  for (const [name, value] of Object.entries(limits)) {
-    if (name !== "entriesPerSecond" && name !== "bytesPerSecond") {
-      fail("provide.limits", "must be of entriesPerSecond, bytesPerSecond", name);
-    }
-    if (value !== undefined && !(typeof value === "number" && value > 0)) {
-      fail(`provide.limits.${name}`, "must be more than 0", value);
-    }
-  }
-  if (replicas === undefined) {
-    fail("replicas", "must be given beside 'provide': you write to each of them", replicas);
-  }
-  return provide;
-}
-
-/** Checks what a member says of itself. Throws as {@link resolveOptions} does. */
-export function memberOptions(options: MemberOptions): MemberOptions {
-  const { zone, weight, services = {}, metadata = {} } = options;
-  text("zone", zone);
-  if (weight !== undefined && !(weight >= 0 && weight <= 1_000)) {
-    fail("weight", "must be from 0 to 1,000", weight);
-  }
-  for (const [name, addr] of Object.entries(services)) {
-    const split = splitHostPort(String(addr).replace(/^:/, "host:"));
-    if (name === "" || split?.port === undefined) {
-      fail(`services.${name}`, "must be host:port or :port", addr);
-    }
-  }
-  const bytes = new TextEncoder().encode(JSON.stringify([services, metadata])).length;
-  if (bytes > 4_096) fail("metadata", "must have at most 4 KiB with 'services'", `${bytes} bytes`);
-  for (const [name, value] of Object.entries(metadata)) {
-    if (typeof value !== "string") fail(`metadata.${name}`, "must be a text", value);
-  }
-  return {
-    ...(zone !== undefined && { zone }),
-    ...(weight !== undefined && { weight }),
-    services,
-    metadata,
   };
 }
 
@@ -279,13 +233,21 @@ export function restingMember({ member }: ResolvedOptions, name: string, addr: s
 /** All options as they hold, without secrets. */
 export function configOf(
   options: ResolvedOptions,
-  now: { readonly name: string; readonly addr: string; readonly partitions: number },
+  now: {
+    readonly name: string;
+    readonly addr: string;
+    readonly partitions: number;
+    readonly hash?: string | undefined;
+  },
 ): Readonly<Record<string, unknown>> {
   const { coordination, tls, secret, logger: _, registry: __, hooks, provide, ...others } = options;
   const { member, discovery, ...rest } = others;
   return Object.freeze({
     ...rest,
+    weight: 1,
     ...member,
+    leaseMs: insideOf(coordination)!.leaseMs,
+    hash: now.hash || (rest.hash ?? "xxh64"),
     name: now.name,
     advertiseAddr: now.addr,
     partitions: now.partitions || rest.partitions,
@@ -296,50 +258,4 @@ export function configOf(
     tls: tls !== undefined,
     secret: secret !== undefined,
   });
-}
-
-/** Seeds as people type them. @throws {TypeError} When one is no `host:port`. */
-export function seedsOf(seeds: readonly string[] | undefined): readonly string[] {
-  const given = seeds ?? [environment("CLUSTER_SEEDS") ?? ""];
-  if (!Array.isArray(given)) fail("seeds", "must be a list", given);
-  const texts = addressTexts(given).filter((text) => text !== "");
-  return [
-    ...new Set(texts.map((text) => {
-      const { host, port } = readAddress(text, {
-        action: "join",
-        subject: "each of 'seeds'",
-        hasDefaultPort: false,
-      });
-      return hostPort(parseIp(host)?.text ?? host, port!);
-    })),
-  ];
-}
-
-function environment(name: string): string | undefined {
-  try {
-    return globalThis.process.env[name] || undefined;
-  } catch {
-    return undefined; // Deno without the permission
-  }
-}
-
-function text(option: string, value: unknown): string | undefined {
-  if (value === undefined) return undefined;
-  // deno-lint-ignore no-control-regex
-  if (typeof value !== "string" || !/^[^\u0000-\u001f\u007f]{1,200}$/u.test(value)) {
-    fail(option, "must be a text of 1 to 200 characters", value);
-  }
-  return value;
-}
-
-function integer(option: string, value: unknown, least: number, most: number): number {
-  if (!Number.isInteger(value) || (value as number) < least || (value as number) > most) {
-    fail(option, `must be an integer from ${least} to ${most}`, value);
-  }
-  return value as number;
-}
-
-function fail(option: string, rule: string, value: unknown): never {
-  const Class = typeof value === "number" ? RangeError : TypeError;
-  throw new Class(`Cannot make a member as '${option}' ${rule}: current value is ${shown(value)}`);
 }

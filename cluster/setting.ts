@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { abortable } from "../kit/abortable.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
+import type { SetSetting } from "./core/commands.ts";
 import type { SettingRecord } from "./core/state.ts";
 import type { Engine } from "./engine.ts";
 import { ClusterError } from "./errors.ts";
@@ -14,7 +16,7 @@ import { textOf, valueOf } from "./plain_data.ts";
 export interface Setting<V> {
   /** As this member knows it; `undefined`: not set. Frozen. */
   readonly value: V | undefined;
-  /** Sets it; `undefined` takes it away. @throws {ClusterError} `tooLarge` */
+  /** Sets it; `undefined` takes it away. @throws {ClusterError} `tooLarge`; `noMajority` after 30 s */
   set(value: V | undefined, options?: CallOptions): Promise<void>;
   /** Replaces the value by what `change` makes of it. When another change comes between, `change` is called again. @returns The new value. */
   update(
@@ -25,8 +27,9 @@ export interface Setting<V> {
   watch(options?: CallOptions): AsyncIterableIterator<V | undefined>;
 }
 
-/** The longest text of a value, and of a name. */
-const MOST_TEXT = 1024 * 1024;
+const ACTION = "change a setting";
+/** The most bytes of a value as text, and characters of a name. */
+const MOST_BYTES = 1024 * 1024;
 const MOST_NAME = 1024;
 
 /** A setting of a running cluster. */
@@ -46,8 +49,10 @@ export function settingOf<V>(
     record: undefined,
     value: undefined,
   };
+  // Kept, as a member that is closing still has values.
+  let known: Engine | undefined;
   const record = () =>
-    engine("read a setting").seen.state.settings.find((one) => one.name === name);
+    (known ??= engine("read a setting")).seen.state.settings.find((one) => one.name === name);
   const current = (): V | undefined => {
     const now = record();
     if (now !== last.record) {
@@ -55,46 +60,31 @@ export function settingOf<V>(
     }
     return last.value;
   };
-  /** @returns Whether nothing came between. */
-  const write = async (value: V | undefined, on: number | undefined, signal?: AbortSignal) => {
-    const text = value === undefined ? null : textOf(value);
-    const outcome = text !== null && text.length > MOST_TEXT
-      ? { done: false, reason: "tooLarge" }
-      : await engine("change a setting").send(
-        { type: "set", name, text, ...(on !== undefined && { on }) },
-        signal,
-      );
-    if (!outcome.done && outcome.reason === "tooLarge") {
-      throw new ClusterError(
-        "tooLarge",
-        `Cannot set ${name} as it must have at most 1 MiB, and all settings 8`,
-      );
-    }
-    return outcome.done;
-  };
   return Object.freeze({
     get value() {
       return current();
     },
-    set: async (value: V | undefined, { signal }: CallOptions = {}) => {
-      await waiting(write(value, undefined, signal));
+    async set(value: V | undefined, { signal }: CallOptions = {}) {
+      const text = textFor(name, value);
+      const own = engine(ACTION);
+      await waiting(
+        inTurn(own, signal, (id) => write(own, { type: "set", name, text, id }, signal)),
+      );
     },
-    update: (
-      change: (old: V | undefined) => V | undefined,
-      { signal }: CallOptions = {},
-    ): Promise<V | undefined> =>
-      waiting((async () => {
+    async update(change: (old: V | undefined) => V | undefined, { signal }: CallOptions = {}) {
+      const own = engine(ACTION);
+      return await waiting(inTurn(own, signal, async (id) => {
         for (;;) {
+          const { state } = own.seen;
           const on = record()?.number ?? 0;
           const value = change(current());
-          if (await write(value, on, signal)) return value;
-          await engine("change a setting").until(
-            () => (record()?.number ?? 0) !== on,
-            "change a setting",
-            signal,
-          );
+          if (await write(own, { type: "set", name, text: textFor(name, value), on, id }, signal)) {
+            return value;
+          }
+          await own.until((now) => now !== state, ACTION, signal);
         }
-      })()),
+      }));
+    },
     watch(options: CallOptions = {}) {
       const { watchers } = engine("watch a setting");
       return watch({
@@ -111,4 +101,62 @@ export function settingOf<V>(
       }, options);
     },
   });
+}
+
+/** The changes of one process. */
+interface Writer {
+  readonly name: string;
+  sequence: number;
+  last: Promise<unknown>;
+}
+
+const writers = new WeakMap<Engine, Writer>();
+
+/** Changes go one at a time, numbered: so the cluster knows a repetition by one number for each process. */
+function inTurn<T>(
+  engine: Engine,
+  signal: AbortSignal | undefined,
+  change: (id: readonly [string, number]) => Promise<T>,
+): Promise<T> {
+  const writer = writers.get(engine) ?? {
+    name: Math.floor(engine.surroundings.random() * 2 ** 52).toString(36),
+    sequence: 0,
+    last: Promise.resolve(),
+  };
+  writers.set(engine, writer);
+  const done = writer.last.then((failure) => {
+    // All that waited behind it fail with it, not each after its own 30 s.
+    if (failure instanceof ClusterError && failure.reason === "noMajority") {
+      throw new ClusterError("noMajority", failure.message);
+    }
+    signal?.throwIfAborted();
+    return change([writer.name, ++writer.sequence]);
+  });
+  const last: Promise<unknown> = done.then(
+    () => {},
+    (error) => writer.last === last ? undefined : error,
+  );
+  writer.last = last;
+  return signal === undefined ? done : abortable(done, signal);
+}
+
+/** @returns Whether nothing came between. */
+async function write(engine: Engine, command: SetSetting, signal?: AbortSignal): Promise<boolean> {
+  const outcome = await engine.send(command, signal);
+  if (!outcome.done && outcome.reason === "tooLarge") throw tooLarge(command.name);
+  return outcome.done;
+}
+
+function textFor(name: string, value: unknown): string | null {
+  if (value === undefined) return null;
+  const text = textOf(value);
+  if (new TextEncoder().encode(text).length > MOST_BYTES) throw tooLarge(name);
+  return text;
+}
+
+function tooLarge(name: string): ClusterError {
+  return new ClusterError(
+    "tooLarge",
+    `Cannot set ${name} as it must have at most 1 MiB, and all settings 8`,
+  );
 }

@@ -5,7 +5,8 @@
  * @module
  */
 import { Streams } from "../../kit/pure/prng.ts";
-import { Founding, type FoundingEffect, type FoundingInput, type Own } from "./founding.ts";
+import { Founding } from "./founding.ts";
+import type { FoundingEffect, FoundingInput, Own } from "./founding_contract.ts";
 import { type ClusterKnowledge, type Hello, isAfter, nextId, type Position } from "./hello.ts";
 import { type MemberId, memberId } from "./state.ts";
 

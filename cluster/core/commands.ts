@@ -82,6 +82,10 @@ export interface Assign {
   readonly settled?: true;
   /** A lease has passed since the cluster was founded anew. */
   readonly calm?: true;
+  /** Members that hold their share by now. */
+  readonly placed?: readonly MemberId[];
+  /** A leader that somebody chose. */
+  readonly pin?: Lead;
   readonly atMs: number;
 }
 
@@ -138,6 +142,8 @@ export interface SetSetting {
   readonly text: string | null;
   /** The `number` of the record that this was decided on; 0: there was none. Without it the value is set whatever there is. */
   readonly on?: number;
+  /** The process that writes, and a number that grows with each of its changes. */
+  readonly id?: readonly [writer: string, sequence: number];
 }
 
 /** All commands. */
@@ -164,6 +170,13 @@ export type Outcome =
     readonly done: false;
     readonly reason: "nameTaken" | "gone" | "alive" | "outdated" | "tooLarge";
   };
+
+// Why a command changed nothing.
+export const outdated: Outcome = Object.freeze({ done: false, reason: "outdated" });
+export const gone: Outcome = Object.freeze({ done: false, reason: "gone" });
+export const alive: Outcome = Object.freeze({ done: false, reason: "alive" });
+export const tooLarge: Outcome = Object.freeze({ done: false, reason: "tooLarge" });
+export const nameTaken: Outcome = Object.freeze({ done: false, reason: "nameTaken" });
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });

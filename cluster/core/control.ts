@@ -4,23 +4,9 @@
  * @module
  */
 import type { Assign, Lead, PartitionChange } from "./commands.ts";
-import {
-  type Copies,
-  electLeaders,
-  type Holder,
-  type Move as Copy,
-  nextMoves,
-  type Plan,
-  plan,
-} from "../../partition/mod.ts";
-import {
-  type MemberId,
-  type MemberRecord,
-  type Move,
-  nameOf,
-  type PartitionRecord,
-  type State,
-} from "./state.ts";
+import { type Move as Copy, nextMoves, type Plan } from "../../partition/mod.ts";
+import { canHold, elected, idsByName, moveOf, planOf, running, sameHolders } from "./planning.ts";
+import type { MemberId, MemberRecord, Move, State } from "./state.ts";
 
 /** Moves that only balance wait for so long after the last change of members: so ten that join are one rebalance. */
 export const BALANCE_DELAY_MS = 1_000;
@@ -89,7 +75,7 @@ export class Control {
         })),
       );
     }
-    const moved = this.#moved(state, mayBalance, wallMs);
+    const moved = this.#moved(state, mayBalance, wallMs) ?? this.#placed(state, wallMs);
     if (moved === undefined) this.#idle = { state, mayBalance };
     return moved;
   }
@@ -101,8 +87,25 @@ export class Control {
     return [...repairs, ...moves].map((copy) => moveOf(copy, ids));
   }
 
+  /** Names new members that have all that is planned for them. During a pause nobody waits for that. */
+  #placed(state: State, wallMs: number): Assign | undefined {
+    const waiting = state.members.filter(({ awaitsShare, session }) => awaitsShare && session);
+    if (waiting.length === 0) return undefined;
+    const targets = new Set([
+      ...wallMs < (state.pausedUntilMs ?? 0) ? [] : this.planned(state).map(({ to }) => to),
+      ...state.partitions.flatMap(({ behind }) => behind.map(({ member }) => member)),
+    ]);
+    const placed = waiting.map(({ id }) => id).filter((id) => !targets.has(id));
+    return placed.length === 0 ? undefined : { ...assign(wallMs, []), placed };
+  }
+
   #planOf(state: State): Plan {
-    if (this.#plan?.state !== state) this.#plan = { state, value: planOf(state) };
+    if (
+      this.#plan?.state.members !== state.members ||
+      this.#plan.state.partitions !== state.partitions
+    ) {
+      this.#plan = { state, value: planOf(state) };
+    }
     return this.#plan.value;
   }
 
@@ -190,6 +193,7 @@ function handOver(
   change: (partition: number, what: { readonly next: MemberId }) => void,
 ): void {
   const able = new Set(state.members.filter(canHold).map(({ id }) => id));
+  const pinned = new Map(state.pinned);
   state.partitions.forEach(({ leader, next, synced }, partition) => {
     if (leader === undefined) return;
     const isUrgent = !able.has(leader.member);
@@ -197,6 +201,9 @@ function handOver(
     const fits = (id: MemberId | undefined): id is MemberId =>
       id !== undefined && able.has(id) && synced.some(({ member }) => member === id);
     const planned = replicas[partition]!.map((name) => ids.get(name));
+    if (!isUrgent && pinned.get(partition) === leader.member && planned.includes(leader.member)) {
+      return;
+    }
     const wanted = isUrgent
       ? planned.find(fits) ?? synced.map(({ member }) => member).find(fits)
       : planned[0];
@@ -218,97 +225,13 @@ function assign(atMs: number, changes: readonly PartitionChange[]): Assign {
   return { type: "assign", changes, atMs };
 }
 
-/** Whether a member can be given something. */
-function canHold({ session, leaving, weight, disk }: MemberRecord): boolean {
-  return session !== undefined && leaving === undefined && weight > 0 && disk !== "fails";
-}
-
-function isMoving({ rebalance }: State): boolean {
+/** Whether a rebalancing is under way. */
+export function isMoving({ rebalance }: State): boolean {
   return rebalance !== undefined && rebalance.durationMs === undefined;
-}
-
-/** Whether the same members hold the same shares. */
-function sameHolders(a: readonly MemberRecord[], b: readonly MemberRecord[]): boolean {
-  return a.length === b.length && a.every((one, i) => {
-    const other = b[i]!;
-    return one.id === other.id && one.weight === other.weight && one.zone === other.zone &&
-      one.leaving === other.leaving && canHold(one) === canHold(other);
-  });
-}
-
-function holdersOf(members: readonly MemberRecord[]): readonly Holder[] {
-  return members.filter(({ isNew }) => isNew === undefined).map((member) => ({
-    name: member.name,
-    zone: member.zone,
-    weight: member.leaving === "for-good" ? 0 : member.weight,
-    live: member.session !== undefined && member.leaving !== "returns" && member.disk !== "fails",
-  }));
-}
-
-function copiesOf({ leader, synced, behind }: PartitionRecord): Copies {
-  const names = synced.map(({ member }) => nameOf(member));
-  const first = leader && nameOf(leader.member);
-  return {
-    replicas: first === undefined ? names : [first, ...names.filter((name) => name !== first)],
-    behind: behind.map(({ member }) => nameOf(member)),
-  };
-}
-
-function planOf(state: State): Plan {
-  const replicas = Math.max(1, ...state.members.map((member) => member.replicas));
-  const minReplicas = Math.min(
-    replicas,
-    Math.max(1, ...state.members.map((member) => member.minReplicas)),
-  );
-  return plan({
-    members: holdersOf(state.members),
-    partitions: state.partitions.length,
-    replicas,
-    minReplicas,
-    today: state.partitions.map(copiesOf),
-  });
-}
-
-/** Leaders for partitions that have none. */
-function elected(
-  members: readonly MemberRecord[],
-  partitions: readonly PartitionRecord[],
-  free: readonly number[],
-): readonly Lead[] {
-  if (free.length === 0) return [];
-  const ids = idsByName(members);
-  const chosen = electLeaders({
-    members: holdersOf(members),
-    today: partitions.map(copiesOf),
-    partitions: free as never,
-  });
-  return chosen.map(({ partition, leader }) => [partition, ids.get(leader)!]);
-}
-
-function idsByName(members: readonly MemberRecord[]): ReadonlyMap<string, MemberId> {
-  return new Map(members.map(({ id, name }) => [name, id]));
-}
-
-function moveOf({ partition, from, to }: Copy, ids: ReadonlyMap<string, MemberId>): Move {
-  const source = from === undefined ? undefined : ids.get(from);
-  return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
 }
 
 function keyOf({ partition, to }: Move): string {
   return `${partition} ${to}`;
-}
-
-/** Copies under way. */
-function running({ members, partitions }: State): readonly Copy[] {
-  const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
-  return partitions.flatMap(({ leader, synced, behind }, partition) =>
-    behind.filter(({ member }) => live.has(member)).map(({ member }) => ({
-      partition: partition as Copy["partition"],
-      from: undefined,
-      to: nameOf(member),
-      sources: [leader?.member ?? synced[0]?.member ?? ""].map(nameOf),
-    }))
-  );
 }
 
 function without(replicas: readonly { readonly member: MemberId }[], id: MemberId): MemberId[] {

@@ -6,7 +6,6 @@ import type {
   PartitionRecord,
   RebalanceRecord,
   Replica,
-  SettingRecord,
   State,
 } from "./state.ts";
 import { compareNames } from "../../kit/pure/names.ts";
@@ -65,9 +64,9 @@ export class Draft {
     return [...this.#members.values()].filter(({ weight }) => weight > 0).length;
   }
 
-  /** The settings as they are. */
-  get settings(): readonly SettingRecord[] {
-    return this.#before.settings;
+  /** The state without the changes. */
+  get before(): State {
+    return this.#before;
   }
 
   /** What is remembered of a name that is no member's. */

@@ -7,84 +7,15 @@
  * @module
  */
 import {
-  belongsTo,
-  type ClusterKnowledge,
-  comparePositions,
-  type Hello,
-  isAfter,
-  NOWHERE,
-} from "./hello.ts";
-import { compareNames } from "../../kit/pure/names.ts";
-import { lifeOf, type MemberId, memberId, nameOf } from "./state.ts";
-
-/** What a member knows of itself. */
-export interface Own {
-  readonly hello: Omit<Hello, "askers" | "seeds" | "knowsYou">;
-  /** Where the members of its cluster are: nobody else's hello is needed there. Only while it hears a leader. */
-  readonly memberAddrs: ReadonlySet<string>;
-  /** Whether it calls seeds that are no members: ten members do it for all. */
-  readonly calls: boolean;
-}
-
-/** What happens to a member that looks for others. */
-export type FoundingInput =
-  /** Its seeds, resolved anew. `partial`: there may be more than these, as with discovery, or a name for many. */
-  | { readonly type: "seeds"; readonly addrs: readonly string[]; readonly partial: boolean }
-  | { readonly type: "own"; readonly own: Own }
-  /** Somebody asked. */
-  | { readonly type: "hello"; readonly hello: Hello }
-  | {
-    readonly type: "answer";
-    readonly round: number;
-    readonly addr: string;
-    readonly hello: Hello;
-  }
-  /** Nobody answers at an address: nobody listens there, or it is silent. */
-  | {
-    readonly type: "failed";
-    readonly round: number;
-    readonly addr: string;
-    readonly refused: boolean;
-    /** What is wrong there, if somebody answers. */
-    readonly why?: string;
-  }
-  /** Something changed here that others wait for. */
-  | { readonly type: "wake" }
-  | { readonly type: "timeout" };
-
-/** What it does. */
-export type FoundingEffect =
-  | { readonly type: "ask"; readonly round: number; readonly addrs: readonly string[] }
-  | { readonly type: "join"; readonly cluster: string; readonly addrs: readonly string[] }
-  /** Founds a cluster, alone. `from`: the lost one whose state it goes on with. */
-  | { readonly type: "found"; readonly from: string | undefined }
-  /** It is a member of its own cluster no more: it begins another life. */
-  | { readonly type: "out"; readonly cluster: string };
-
-/** Why nothing happens yet. */
-export type Waiting =
-  | { readonly type: "silent"; readonly addr: string; readonly why: string | undefined }
-  | { readonly type: "few"; readonly seen: readonly string[]; readonly needed: number }
-  | { readonly type: "first"; readonly addr: string }
-  | { readonly type: "noMajority"; readonly cluster: ClusterKnowledge }
-  | { readonly type: "unknownCluster"; readonly cluster: string }
-  | { readonly type: "two"; readonly clusters: readonly (readonly [id: string, addr: string])[] };
-
-/** All times in milliseconds. */
-export const FOUNDING_TIMES = Object.freeze({
-  /** Between two rounds of questions. */
-  roundMs: 500,
-  /** Nobody founds before it has run for so long: others may have started at the same time. */
-  patienceMs: 1_000,
-  /** For so long who asked is named to others. */
-  askersMs: 5_000,
-  /** For so long a question that came counts as news of who asked: two rounds, and a while. */
-  callsMs: 1_500,
-  /** For so long an answer counts, from when it was asked for. */
-  freshMs: 2_000,
-  /** Whom discovery has not listed for so long is gone. */
-  unlistedMs: 10_000,
-});
+  FOUNDING_TIMES,
+  type FoundingEffect,
+  type FoundingInput,
+  type Own,
+  type Waiting,
+} from "./founding_contract.ts";
+import { isBefore, isLost, Listing, waitingFor } from "./founding_evidence.ts";
+import { belongsTo, type Hello, isAfter } from "./hello.ts";
+import { memberId } from "./state.ts";
 
 /** The latest that is known of an address. */
 interface Reply {
@@ -110,7 +41,8 @@ export class Founding {
   readonly #replies = new Map<string, Reply>();
   /** Since when this member could found a cluster: all must answer once more. */
   #firstMs: number | undefined;
-  readonly #listedMs = new Map<string, number>();
+  readonly #listing = new Listing();
+  #obstacle: string | undefined;
   readonly #askers = new Map<string, { readonly hello: Hello; readonly atMs: number }>();
   #waiting: readonly Waiting[] = [];
 
@@ -143,7 +75,8 @@ export class Founding {
       case "seeds":
         this.#seeds = input.addrs;
         this.#partial = input.partial;
-        for (const addr of input.addrs) this.#listedMs.set(addr, nowMs);
+        this.#obstacle = input.obstacle;
+        this.#listing.add(input, nowMs);
         return [];
       case "own":
         if (input.own.hello.life !== this.#own.hello.life) this.#roundBefore = this.#round;
@@ -202,10 +135,12 @@ export class Founding {
     this.#nextMs = nowMs + FOUNDING_TIMES.roundMs;
     const { hello, memberAddrs, calls } = this.#own;
     const works = hello.cluster?.works === true;
-    const circle = this.#circle(nowMs);
-    const addrs = works
-      ? calls ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
-      : [...new Set([...circle, ...hello.cluster?.voters.map(([, addr]) => addr) ?? []])];
+    const addrs = works ? calls ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : [] : [
+      ...new Set([
+        ...this.#circle(nowMs),
+        ...hello.cluster?.voters.map(([, addr]) => addr) ?? [],
+      ]),
+    ];
     this.#rounds.set(++this.#round, nowMs);
     for (const [round, atMs] of this.#rounds) {
       if (nowMs - atMs >= FOUNDING_TIMES.freshMs) this.#rounds.delete(round);
@@ -237,6 +172,7 @@ export class Founding {
     const { hello: own } = this.#own;
     if (own.cluster?.works === true) {
       this.#waiting = [];
+      this.#firstMs = undefined;
       return [];
     }
     const answers = this.#answers(nowMs - FOUNDING_TIMES.freshMs)
@@ -300,6 +236,7 @@ export class Founding {
     const seen = [...new Set([own, ...answers].map(({ addr }) => addr))];
     const before = hellos.find((one) => isBefore(one, own));
     this.#waiting = [
+      ...this.#obstacle === undefined ? [] : [{ type: "seeds", obstacle: this.#obstacle } as const],
       ...silent.map((addr) =>
         ({ type: "silent", addr, why: this.#replies.get(addr)?.why }) as const
       ),
@@ -323,56 +260,15 @@ export class Founding {
     return [{ type: "found", from: own.cluster?.id }];
   }
 
-  /** What is to be said of a cluster that nobody hears. */
   #left(id: string, hellos: readonly Hello[]): readonly Waiting[] {
-    const known = this.#newest(id, hellos);
-    return [
-      known === undefined
-        ? { type: "unknownCluster", cluster: id }
-        : { type: "noMajority", cluster: known },
-    ];
+    return [waitingFor(id, [this.#own.hello, ...hellos])];
   }
 
-  #newest(id: string, hellos: readonly Hello[]): ClusterKnowledge | undefined {
-    return [this.#own.hello, ...hellos].flatMap(({ cluster }) => cluster?.id === id ? cluster : [])
-      .reduce<ClusterKnowledge | undefined>(
-        (a, b) => a !== undefined && comparePositions(a.position, b.position) >= 0 ? a : b,
-        undefined,
-      );
-  }
-
-  /** Whether so many voters lost their memory that the rest is no majority, for ever. Nothing proves it where there are disks. */
   #isLost(id: string, hellos: readonly Hello[], nowMs: number): boolean {
-    const { hello: own } = this.#own;
-    const known = this.#newest(id, hellos);
-    if (own.disk || known === undefined) return false;
-    const lives = new Map<string, number>();
-    const note = (member: MemberId) => {
-      const name = nameOf(member);
-      lives.set(name, Math.max(lives.get(name) ?? 0, lifeOf(member)));
-    };
-    note(memberId(own.name, own.life));
-    for (const { name, life, askers } of hellos) {
-      note(memberId(name, life));
-      for (const [member] of askers) note(member);
-    }
-    const isUnlisted = (addr: string) =>
-      this.#partial &&
-      nowMs - (this.#listedMs.get(addr) ?? this.#startedMs) >= FOUNDING_TIMES.unlistedMs;
-    const isGone = ([member, addr]: readonly [MemberId, string]) =>
-      (lives.get(nameOf(member)) ?? 0) > lifeOf(member) ||
-      this.#replies.get(addr)?.refused === true || isUnlisted(addr);
-    return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
+    return isLost(
+      id,
+      [{ ...this.#own.hello, askers: [] }, ...hellos],
+      (addr) => this.#replies.get(addr)?.refused === true || this.#listing.lacks(addr, nowMs),
+    );
   }
-}
-
-/** Whether one comes before another when a cluster is founded: who has the newest state, then by name. */
-function isBefore(a: Omit<Hello, "askers" | "seeds">, b: Omit<Hello, "askers" | "seeds">): boolean {
-  const order = comparePositions(
-    a.cluster?.position ?? NOWHERE,
-    b.cluster?.position ?? NOWHERE,
-  );
-  return order !== 0
-    ? order > 0
-    : compareNames(memberId(a.name, a.life), memberId(b.name, b.life)) < 0;
 }

@@ -1,7 +1,8 @@
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { describe, it } from "node:test";
 import { FoundingWorld } from "./_harness_founding.ts";
-import { Founding, type Own } from "./founding.ts";
+import { Founding } from "./founding.ts";
+import type { Own } from "./founding_contract.ts";
 
 function failures(seeds: number, kind: ConstructorParameters<typeof FoundingWorld>[1]): string[] {
   return Array.from({ length: seeds }, (_, seed) => {

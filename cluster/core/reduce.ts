@@ -4,33 +4,28 @@
  *
  * @module
  */
-import type {
-  Assign,
-  Command,
-  End,
-  Found,
-  Join,
-  Open,
-  Outcome,
-  Release,
-  SetSetting,
+import {
+  alive,
+  type Assign,
+  type Command,
+  type Found,
+  gone,
+  type Outcome,
+  outdated,
+  type SetSetting,
+  tooLarge,
 } from "./commands.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { Draft } from "./draft.ts";
+import { end, join, lowerFloors, open, release } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
-import { lifeOf, nameOf, NO_STATE, type PartitionRecord, type State } from "./state.ts";
+import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 
 /** A state after a command, and what became of the command. */
 export interface Reduced {
   readonly state: State;
   readonly outcome: Outcome;
 }
-
-const outdated: Outcome = Object.freeze({ done: false, reason: "outdated" });
-const gone: Outcome = Object.freeze({ done: false, reason: "gone" });
-const alive: Outcome = Object.freeze({ done: false, reason: "alive" });
-const tooLarge: Outcome = Object.freeze({ done: false, reason: "tooLarge" });
-const nameTaken: Outcome = Object.freeze({ done: false, reason: "nameTaken" });
 
 /**
  * Applies a command.
@@ -75,6 +70,9 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
           synced,
           behind: record.behind.filter((one) => one !== replica),
           data: true,
+          // It was to copy from somebody who is gone by now.
+          ...(how === "begun" && record.data === true && (record.lost ?? 0) < added &&
+            { lost: draft.number }),
           ...(record.stored !== undefined && {
             floor: Math.max(record.floor ?? 1, Math.min(draft.minReplicas, synced.length)),
           }),
@@ -104,7 +102,10 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
       return done;
     }
     case "pause":
-      draft.set({ pausedUntilMs: command.atMs + command.forMs });
+      draft.set({
+        pausedUntilMs: command.atMs + command.forMs,
+        ...(command.forMs === 0 && { pinned: [] }),
+      });
       return done;
     case "store": {
       const record = draft.partitions[command.partition];
@@ -164,105 +165,16 @@ function found(state: State, command: Found, index: number): Reduced {
   };
 }
 
-/** A new life takes the name from one that is down, and nothing else: whatever that held is gone. */
-function join(draft: Draft, { member, profile }: Join): Outcome | undefined {
-  const before = draft.named(nameOf(member));
-  if (before?.id === member) return undefined;
-  if (before?.session !== undefined) return nameTaken;
-  if (before !== undefined && lifeOf(member) <= lifeOf(before.id)) return outdated;
-  if (before !== undefined) draft.removeMember(before.id);
-  const { lastSeenMs } = before ?? draft.departed(nameOf(member)) ?? {};
-  draft.setMember({
-    ...profile,
-    id: member,
-    name: nameOf(member),
-    ...(lastSeenMs !== undefined && { lastSeenMs }),
-    ...((before === undefined || before.isNew === true) && { isNew: true }),
-  });
-  return undefined;
-}
-
-/** While a member has a session it gets no other one: so nobody is pushed out by a second process of its name. */
-function open(draft: Draft, { member, start, profile, atMs }: Open): Outcome {
-  const before = draft.member(member);
-  if (before === undefined) return gone;
-  if (before.session !== undefined) {
-    return before.session.start === start
-      ? { done: true, number: before.session.number }
-      : nameTaken;
-  }
-  const { number } = draft;
-  const { id, name, lastSeenMs, weight } = before;
-  draft.setMember({
-    ...profile,
-    ...((before.lastStart ?? start) === start && { weight }), // somebody may have drained it
-    id,
-    name,
-    session: Object.freeze({ number, start }),
-    ...(lastSeenMs !== undefined && { offlineMs: Math.max(0, atMs - lastSeenMs) }),
-  });
-  if (!profile.durable && before.lastStart !== undefined && before.lastStart !== start) {
-    forgetCopies(draft, member);
-  }
-  return { done: true, number };
-}
-
-/** Fewer copies than before are enough where people took somebody out, or where there are no more members. */
-function lowerFloors(draft: Draft, onlyToMembers: boolean): void {
-  const { holders } = draft;
-  draft.partitions.forEach(({ floor = 0, synced }, partition) => {
-    const enough = Math.max(1, synced.length, onlyToMembers ? Math.min(floor, holders) : 0);
-    if (enough < floor) draft.setPartition(partition, { floor: enough });
-  });
-}
-
-/** A process that starts holds nothing unless it is durable: it keeps its places, and copies anew. */
-function forgetCopies(draft: Draft, id: string): void {
-  draft.partitions.forEach((one, partition) => {
-    const isOwn = ({ member }: { readonly member: string }) => member === id;
-    if (one.data === undefined || ![...one.synced, ...one.behind].some(isOwn)) return;
-    draft.setPartition(partition, {
-      synced: one.synced.filter((replica) => !isOwn(replica)),
-      behind: [
-        ...one.behind.filter((replica) => !isOwn(replica)),
-        Object.freeze({ member: id, added: draft.number }),
-      ],
-    });
-  });
-}
-
-function end(draft: Draft, { member, session, atMs, leads }: End): Outcome | undefined {
-  const before = draft.member(member);
-  if (before?.session?.number !== session) return outdated;
-  const { session: over, offlineMs: _, ...rest } = before;
-  draft.setMember({ ...rest, lastSeenMs: atMs, lastStart: over!.start });
-  draft.partitions.forEach(({ leader, next }, partition) => {
-    if (leader?.session !== session) return;
-    draft.setPartition(partition, { leader: undefined });
-    draft.lead(partition, next);
-  });
-  for (const [partition, id] of leads) draft.lead(partition, id);
-  return undefined;
-}
-
-/** What was given up goes to whom it was meant for, in the same step. */
-function release(draft: Draft, { member, tokens }: Release): Outcome | undefined {
-  let any = false;
-  for (const [partition, token] of tokens) {
-    const before = draft.partitions[partition];
-    if (before?.leader?.member !== member || before.leader.token !== token) continue;
-    any = true;
-    draft.setPartition(partition, { leader: undefined });
-    draft.lead(partition, before.next);
-  }
-  return any ? undefined : outdated;
-}
-
 /** All settings together, in characters: every member holds them, and each snapshot. */
 const MOST_SETTINGS = 8 * 1024 * 1024;
+/** Processes whose last change of a setting is remembered. */
+const MOST_WRITERS = 1_024;
 
-function set(draft: Draft, { name, text, on }: SetSetting): Outcome | undefined {
-  const { settings } = draft;
+function set(draft: Draft, { name, text, on, id }: SetSetting): Outcome | undefined {
+  const { settings, writers = [] } = draft.before;
+  if (writers.some(([writer, sequence]) => writer === id?.[0] && sequence >= id[1])) {
+    return undefined;
+  }
   const before = settings.find((one) => one.name === name);
   if (on !== undefined && on !== (before?.number ?? 0)) return outdated;
   const others = settings.filter((one) => one !== before);
@@ -272,10 +184,24 @@ function set(draft: Draft, { name, text, on }: SetSetting): Outcome | undefined 
   if (all.reduce((sum, one) => sum + one.text.length + one.name.length, 0) > MOST_SETTINGS) {
     return tooLarge;
   }
+  if (id !== undefined) {
+    draft.set({
+      writers: [...writers.filter(([writer]) => writer !== id[0]), id].slice(-MOST_WRITERS),
+    });
+  }
   draft.set({ settings: Object.freeze(all.sort((a, b) => compareNames(a.name, b.name))) });
   return undefined;
 }
 
 function assigned(draft: Draft, command: Assign): Outcome | undefined {
-  return assign(draft, command) ? undefined : outdated;
+  const { placed = [], pin } = command;
+  if (!assign(draft, command) && placed.length === 0) return outdated;
+  for (const { awaitsShare: _, ...member } of placed.flatMap((id) => draft.member(id) ?? [])) {
+    draft.setMember(member);
+  }
+  if (pin !== undefined) {
+    const others = draft.before.pinned?.filter(([partition]) => partition !== pin[0]) ?? [];
+    draft.set({ pinned: [...others, pin] });
+  }
+  return undefined;
 }

@@ -29,9 +29,14 @@ export class Silence<Subject extends string | number> {
   /**
    * Looks at all subjects there are.
    *
+   * @param limitOf A limit that a subject has of its own.
    * @returns Those that were silent for too long: they are to be ended, and count as heard no more.
    */
-  look(subjects: Iterable<Subject>, nowMs: number): readonly Subject[] {
+  look(
+    subjects: Iterable<Subject>,
+    nowMs: number,
+    limitOf?: (subject: Subject) => number | undefined,
+  ): readonly Subject[] {
     const all = new Set(subjects);
     for (const subject of this.#subjects.keys()) {
       if (!all.has(subject)) this.#subjects.delete(subject);
@@ -41,7 +46,7 @@ export class Silence<Subject extends string | number> {
       const heard = this.#of(subject, nowMs);
       const sinceMs = nowMs - Math.max(this.#lookedMs, heard.atMs);
       heard.silentMs += Math.min(Math.max(0, sinceMs), this.#mostMs);
-      heard.ending ||= heard.silentMs >= this.#limitMs;
+      heard.ending ||= heard.silentMs >= (limitOf?.(subject) ?? this.#limitMs);
       if (heard.ending) over.push(subject);
     }
     this.#lookedMs = nowMs;

@@ -23,6 +23,8 @@ export interface Profile {
   readonly copies: boolean;
   /** Whether what it holds is there again after a restart of the process. */
   readonly durable: boolean;
+  /** Its lease, which may differ from that of the controller. */
+  readonly leaseMs?: number;
   /** Where it keeps stores on a disk. `fails`: that takes no writes now, so it hands on what it leads and is given nothing. */
   readonly disk?: "works" | "fails";
 }
@@ -49,6 +51,8 @@ export interface MemberRecord extends Profile {
   readonly offlineMs?: number;
   /** It never had a session, and nobody of its name was a member: the application does not see it yet. */
   readonly isNew?: true;
+  /** It has started, and does not hold its share of the data yet. */
+  readonly awaitsShare?: true;
   /** It is about to end, and is given nothing. `for-good`: it hands on all that it has; `returns`: what it leads. */
   readonly leaving?: "for-good" | "returns";
 }
@@ -146,6 +150,10 @@ export interface State {
   readonly anew?: true;
   /** Until then nothing moves but to repair; wall time of a controller. */
   readonly pausedUntilMs?: number;
+  /** Leaders that people chose: balancing leaves them alone until a session opens, or a pause is ended. */
+  readonly pinned?: readonly (readonly [partition: number, member: MemberId])[];
+  /** The last change of a setting by each process, of bounded many: a repetition changes nothing. */
+  readonly writers?: readonly (readonly [writer: string, sequence: number])[];
   /** The latest last, of bounded many. */
   readonly departed: readonly Departed[];
   /** Sorted by name. */

@@ -5,7 +5,7 @@
  */
 import type { Transport } from "../../transport/transport.ts";
 import { type ClusterKnowledge, NOWHERE } from "../core/hello.ts";
-import { type MemberId, memberId, memberOf, NO_STATE, type State } from "../core/state.ts";
+import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { AskMember } from "./doubt.ts";
 import { Group, survive } from "./group.ts";
@@ -16,6 +16,7 @@ import type { Memory, Stores } from "./stores.ts";
 export interface BelongingOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly stores: Stores;
+  readonly snapshotEntries?: number;
   /** The port's part for the Raft group; asked for anew for each group. */
   readonly raftTransport: () => Transport;
   /** Another group, or none: what was known of the own session is over. */
@@ -25,8 +26,6 @@ export interface BelongingOptions extends StrategyOptions {
   readonly askMember: AskMember;
 }
 
-/** Partitions, and how keys find them, where nobody says. */
-const DEFAULTS = { partitions: 64, hash: "xxh64" } as const;
 /** The copy of the state for people is written no more often. */
 const SHOW_EVERY_MS = 1_000;
 
@@ -38,7 +37,7 @@ export class Belonging {
   #group: Group | undefined;
   /** The Raft name under which the own stores were written. */
   #raftId = "";
-  #showing = false;
+  #cancelShow: (() => void) | undefined;
   #closed = false;
 
   constructor(options: BelongingOptions) {
@@ -95,7 +94,7 @@ export class Belonging {
 
   /** Begins a cluster, alone, or goes on with what is left of one. */
   async found(): Promise<void> {
-    const { random, wallMs, stores, logger, profile, partitions, hash } = this.#options;
+    const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
     if (before === undefined || before.position === NOWHERE) { // nobody ever told it anything
       await before?.close();
@@ -110,13 +109,7 @@ export class Belonging {
       await this.#open(next, { id });
     }
     const group = this.#group!;
-    await group.found({
-      partitions: partitions ?? DEFAULTS.partitions,
-      hash: hash ?? DEFAULTS.hash,
-    }, wallMs());
-    if (memberOf(group.state, this.member) === undefined) {
-      await group.controller.answer({ type: "join", member: this.member, profile: profile() });
-    }
+    await group.found();
     logger.info("founded a cluster", { cluster: group.cluster });
   }
 
@@ -150,6 +143,7 @@ export class Belonging {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#cancelShow?.();
     await this.#group?.close();
     await this.#options.stores.close();
   }
@@ -183,6 +177,7 @@ export class Belonging {
         ? await stores.fresh({ ...this.#memory, cluster, raftId: this.#raftId })
         : stores.again(),
       founds,
+      snapshotEntries: this.#options.snapshotEntries,
       leaseMs,
       askMember: this.#options.askMember,
       around: {
@@ -194,6 +189,7 @@ export class Belonging {
       },
     });
     this.#group = group;
+    if (this.#closed) return await group.close();
     const { events } = group.node;
     events.addEventListener("role", ({ detail }) => {
       if (detail.leader !== undefined) led();
@@ -206,11 +202,9 @@ export class Belonging {
   /** Writes the state down for people, where there is a directory. */
   #show(): void {
     const { stores, clock, logger } = this.#options;
-    if (!stores.durable || this.#showing) return;
-    this.#showing = true;
-    clock.setTimer(SHOW_EVERY_MS, () => {
-      this.#showing = false;
-      if (this.#closed) return;
+    if (!stores.durable || this.#closed) return;
+    this.#cancelShow ??= clock.setTimer(SHOW_EVERY_MS, () => {
+      this.#cancelShow = undefined;
       stores.show(this.state).catch((error) =>
         logger.warn("state.json was not written", { error })
       );

@@ -6,18 +6,10 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { Control, doubtful } from "../core/control.ts";
-import { Silence } from "../core/silence.ts";
-import {
-  isAwaited,
-  lifeOf,
-  type MemberId,
-  memberNamed,
-  memberOf,
-  type MemberRecord,
-  nameOf,
-  type State,
-} from "../core/state.ts";
+import { doubtful } from "../core/control.ts";
+import { Reign } from "../core/reign.ts";
+import type { MemberId, State } from "../core/state.ts";
+import { isControllerQuestion } from "./question_check.ts";
 import type {
   ByeQuestion,
   ControllerAnswer,
@@ -59,14 +51,8 @@ interface Renewal {
   readonly answer: (answer: ControllerAnswer) => void;
 }
 
-/** What is known of one reign. */
-interface Reign {
-  readonly sessions: Silence<number>;
-  readonly down: Silence<string>;
-  readonly control: Control;
-  /** When another process first asked for a name that has a session. */
-  readonly wanted: Map<string, number>;
-}
+/** A long lease must not hold up what else is due. */
+const LONGEST_LOOK_MS = 250;
 
 /** Decides from `begin()` to `end()`. */
 export class Controller {
@@ -78,6 +64,9 @@ export class Controller {
   #acting = false;
   #again = false;
   #closed = false;
+  #malformed = 0;
+  /** The last state in which nothing was doubtful. */
+  #certain: State | undefined;
   #cancelLook: () => void = () => {};
 
   constructor(options: ControllerOptions) {
@@ -102,6 +91,12 @@ export class Controller {
 
   /** Answers a member, this one included. */
   async answer(question: ControllerQuestion): Promise<ControllerAnswer> {
+    if (!isControllerQuestion(question)) {
+      if (this.#malformed++ === 0) {
+        this.#options.logger.warn("refused a malformed question: do all members run this library?");
+      }
+      return { type: "refused", reason: "malformed", detail: "the question is malformed" };
+    }
     if (this.#reign === undefined) return this.#elsewhere();
     if (question.type === "join") return await this.#join(question);
     if (question.cluster !== this.#options.state().cluster) return { type: "gone" };
@@ -109,7 +104,10 @@ export class Controller {
       case "renew":
         return await new Promise((answer) => {
           this.#renewals.push({ question, answer });
-          void this.#confirm();
+          // The others wait for the next look: a confirmation for each costs the square of the members.
+          if (question.urgent || question.profile.leaseMs !== this.#options.leaseMs) {
+            void this.#confirm();
+          }
         });
       case "command": {
         const { command } = question;
@@ -130,14 +128,8 @@ export class Controller {
   /** A reign begins. Everything that was committed before must be in the state. */
   begin(): void {
     if (this.#closed || this.#reign !== undefined) return;
-    const { clock, leaseMs, evictAfterMs } = this.#options;
-    const now = clock.now();
-    this.#reign = {
-      sessions: new Silence(leaseMs, leaseMs / 4, now),
-      down: new Silence(evictAfterMs, leaseMs / 4, now),
-      control: new Control(leaseMs, now),
-      wanted: new Map(),
-    };
+    const { clock, state } = this.#options;
+    this.#reign = new Reign(state(), this.#options, clock.now());
     this.#look();
   }
 
@@ -150,11 +142,8 @@ export class Controller {
 
   #look(): void {
     const { clock, leaseMs } = this.#options;
-    this.#cancelLook = clock.setTimer(leaseMs / 20, () => {
-      if (this.#reign === undefined) return;
-      this.#look();
-      void this.#act();
-    });
+    this.#cancelLook = clock.setTimer(Math.min(leaseMs / 20, LONGEST_LOOK_MS), () => this.#look());
+    if (this.#renewals.length > 0) void this.#confirm();
     void this.#act();
   }
 
@@ -162,72 +151,46 @@ export class Controller {
   async #confirm(): Promise<void> {
     if (this.#confirming) return;
     this.#confirming = true;
-    try {
-      while (this.#renewals.length > 0) {
-        const renewals = this.#renewals;
-        this.#renewals = [];
-        const reign = this.#reign;
-        const confirmed = reign !== undefined && await this.#leads(reign);
-        for (const { question, answer } of renewals) {
-          const known = confirmed ? this.#renewed(question, reign) : this.#elsewhere();
-          if (known !== undefined) answer(known);
-          else void this.#opened(question).then(answer);
-        }
-      }
-    } finally {
-      this.#confirming = false;
+    const { state, clock } = this.#options;
+    const renewals = this.#renewals.splice(0);
+    const reign = this.#reign;
+    const confirmed = reign !== undefined && await this.#leads(reign);
+    this.#confirming = false;
+    for (const { question, answer } of renewals) {
+      const known = confirmed ? reign.renewed(state(), question, clock.now()) : this.#elsewhere();
+      if (known !== undefined) answer(known);
+      else void this.#opened(question).then(answer);
     }
+    if (this.#renewals.some(({ question }) => question.urgent)) void this.#confirm();
   }
 
   async #leads(reign: Reign): Promise<boolean> {
     return await this.#options.log.verifyLeader().catch(() => false) && this.#reign === reign;
   }
 
-  /** The answer, unless a session has to be opened first. */
-  #renewed({ member, start }: RenewQuestion, reign: Reign): ControllerAnswer | undefined {
-    const now = this.#options.clock.now();
-    const record = memberOf(this.#options.state(), member);
-    if (record === undefined) return { type: "gone" };
-    if (record.session === undefined) {
-      reign.wanted.delete(record.name);
-      return undefined;
-    }
-    if (record.session.start !== start) return this.#taken(record, reign);
-    // It may lead what others led since, in what was lost: it ends, and the next one has larger tokens.
-    if (record.session.number < this.#options.state().base) return { type: "wait" };
-    return reign.sessions.heard(record.session.number, now)
-      ? { type: "session", number: record.session.number }
-      : { type: "wait" };
-  }
-
   async #opened({ member, start, profile }: RenewQuestion): Promise<ControllerAnswer> {
-    const atMs = this.#options.wallMs();
+    const { state, clock, wallMs } = this.#options;
+    const atMs = wallMs();
     const outcome = await this.#propose({ type: "open", member, start, profile, atMs });
     if (outcome === undefined) return this.#elsewhere();
-    if (outcome.done) return { type: "session", number: outcome.number };
+    // The session may be one that an earlier question opened, and that is ending by now.
+    if (outcome.done) {
+      return this.#reign?.renewed(state(), { member, start }, clock.now()) ?? { type: "wait" };
+    }
     return outcome.reason === "gone" ? { type: "gone" } : { type: "wait" };
   }
 
   /** Takes a member in. A name that has a session waits for its end, and is refused once that is renewed. */
   async #join(question: JoinQuestion): Promise<ControllerAnswer> {
-    const { state } = this.#options;
-    const reign = this.#reign!;
+    const { state, clock } = this.#options;
     const { cluster, partitions, hash } = state();
-    if (cluster === "") return { type: "wait" };
     const { member, profile } = question;
-    const other = question.partitions !== undefined && question.partitions !== partitions.length
-      ? `this cluster has ${partitions.length} partitions, and ${question.partitions} were asked for`
-      : question.hash !== undefined && question.hash !== hash
-      ? `this cluster finds partitions by ${hash}, and ${question.hash} was asked for`
-      : undefined;
-    if (other !== undefined) return { type: "refused", reason: "otherSettings", detail: other };
-    const name = nameOf(member);
-    const known = memberNamed(state(), name);
-    if (known !== undefined && known.id !== member) {
-      if (lifeOf(member) <= lifeOf(known.id)) return { type: "older", life: lifeOf(known.id) };
-      if (known.session !== undefined) return this.#taken(known, reign);
-    }
-    reign.wanted.delete(name);
+    const objection = this.#reign!.objection(
+      state(),
+      { ...question, addr: profile.addr },
+      clock.now(),
+    );
+    if (objection !== undefined) return objection;
     const outcome = await this.#propose({ type: "join", member, profile });
     if (outcome === undefined) return this.#elsewhere();
     if (!outcome.done) return { type: "wait" };
@@ -235,23 +198,12 @@ export class Controller {
     return { type: "joined", cluster, partitions: partitions.length, hash };
   }
 
-  /** A name that has a session: perhaps of a process that has just died. It is refused once that one was heard after the first question. */
-  #taken({ name, session, addr }: MemberRecord, { wanted, sessions }: Reign): ControllerAnswer {
-    const now = this.#options.clock.now();
-    const sinceMs = wanted.get(name) ?? now;
-    wanted.set(name, sinceMs);
-    if ((sessions.heardMs(session!.number) ?? 0) <= sinceMs) return { type: "wait" };
-    wanted.delete(name);
-    return { type: "refused", reason: "nameTaken", detail: addr };
-  }
-
   /** Ends a member's session at its own wish, and its place if it does not return. */
   async #bye({ member, session, returns }: ByeQuestion): Promise<ControllerAnswer> {
     const { clock, wallMs, state } = this.#options;
-    const reign = this.#reign!;
-    reign.sessions.end(session, clock.now());
-    const leads = reign.control.successors(state(), session);
-    const ended = await this.#propose({ type: "end", member, session, atMs: wallMs(), leads });
+    const ended = await this.#propose(
+      this.#reign!.end(state(), { member, session, atMs: wallMs() }, clock.now()),
+    );
     if (ended === undefined) return this.#elsewhere();
     if (returns) return { type: "outcome", outcome: ended };
     const outcome = await this.#propose({ type: "evict", member, reason: "left", atMs: wallMs() });
@@ -263,19 +215,20 @@ export class Controller {
     this.#again = true;
     if (this.#acting) return;
     this.#acting = true;
+    const { state, clock, wallMs } = this.#options;
     try {
       while (this.#again) {
         this.#again = false;
         const reign = this.#reign;
         if (reign === undefined) return;
-        const command = this.#next(reign);
+        const command = reign.next(state(), clock.now(), wallMs());
         if (command === undefined) break;
         const outcome = await this.#propose(command);
         if (outcome?.done) this.#again = true;
       }
       if (this.#reign !== undefined) {
         this.#options.log.idle();
-        void this.#doubt();
+        if (state() !== this.#certain) void this.#doubt();
       }
     } finally {
       this.#acting = false;
@@ -295,30 +248,8 @@ export class Controller {
     }
     if (doubtful(before).length > 0) {
       await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 10, resolve));
-    }
+    } else this.#certain = before;
     this.#doubting = false;
-  }
-
-  #next(reign: Reign): Command | undefined {
-    const { clock, wallMs, state } = this.#options;
-    const now = clock.now();
-    const current = state();
-    if (current.cluster === "") return undefined;
-    const live = current.members.flatMap(({ session }) => session?.number ?? []);
-    const [over] = reign.sessions.look(live, now);
-    const down = current.members.filter(({ id, session }) =>
-      session === undefined && !isAwaited(current, id)
-    );
-    const [gone] = reign.down.look(down.map(({ id }) => id), now);
-    if (over !== undefined) {
-      const { id } = current.members.find(({ session }) => session?.number === over)!;
-      const leads = reign.control.successors(current, over);
-      return { type: "end", member: id, session: over, atMs: wallMs(), leads };
-    }
-    if (gone !== undefined) {
-      return { type: "evict", member: gone, reason: "evicted", atMs: wallMs() };
-    }
-    return reign.control.next(current, now, wallMs());
   }
 
   /** Has a command committed; `undefined`: this member leads no more, or it took too long. */

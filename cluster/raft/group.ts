@@ -7,7 +7,7 @@ import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { nextId, NOWHERE, type Position } from "../core/hello.ts";
-import type { MemberId, State } from "../core/state.ts";
+import { type MemberId, memberOf, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Controller } from "./controller.ts";
 import type { AskMember } from "./doubt.ts";
@@ -28,6 +28,7 @@ export interface GroupOptions {
   /** Whether it begins the group, alone. */
   readonly founds: boolean;
   readonly leaseMs: number;
+  readonly snapshotEntries: number | undefined;
   readonly around: StrategyOptions;
   readonly askMember: AskMember;
 }
@@ -41,10 +42,12 @@ export class Group {
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
   readonly #machine: Machine;
+  readonly #complete: () => Promise<void>;
 
   private constructor(
     cluster: string,
-    { node, machine, controller }: {
+    { node, machine, controller, complete }: {
+      readonly complete: () => Promise<void>;
       readonly node: RaftNode<Outcome>;
       readonly machine: Machine;
       readonly controller: Controller;
@@ -54,6 +57,7 @@ export class Group {
     this.node = node;
     this.controller = controller;
     this.#machine = machine;
+    this.#complete = complete;
   }
 
   /** Takes part. */
@@ -61,6 +65,7 @@ export class Group {
     const { cluster, member, addr, transport, stores, founds, leaseMs, around, askMember } =
       options;
     const { clock, wallMs, random, defer, logger, evictAfterMs } = around;
+    const { snapshotEntries = 1_024 } = options;
     const id = options.id ?? raftId(member, cluster);
     const parts: { controller?: Controller } = {};
     const machine = new Machine((state) => {
@@ -76,7 +81,11 @@ export class Group {
       ...stores,
       stateMachine: machine,
       ...(founds && { bootstrap: [{ id, address: addr }] }),
-      maxCommandBytes: 2 * 1024 * 1024,
+      maxCommandBytes: 4 * 1024 * 1024, // a setting of 1 MiB, escaped
+      // Whoever joins reads the log from the last snapshot on.
+      snapshotEntries,
+      trailingEntries: snapshotEntries / 4,
+      learnerHeartbeatIntervalMs: 2 * electionTimeoutMs,
       electionTimeoutMs,
       heartbeatIntervalMs: electionTimeoutMs / 3,
       clock,
@@ -87,6 +96,9 @@ export class Group {
       await transport.close(); // the next try needs the port
       throw error;
     });
+    let completing: Promise<void> | undefined;
+    const complete = () =>
+      completing ??= completeFounding(node, machine, options).finally(() => completing = undefined);
     const controller = parts.controller = raftController(node, {
       state: () => machine.state,
       clock,
@@ -95,8 +107,8 @@ export class Group {
       evictAfterMs,
       logger,
       askMember,
-    });
-    return new Group(cluster, { node, machine, controller });
+    }, complete);
+    return new Group(cluster, { node, machine, controller, complete });
   }
 
   /** What is committed, as far as this member has heard. */
@@ -106,8 +118,8 @@ export class Group {
 
   /** How new that is. */
   get position(): Position {
-    const { lastIndex } = this.node.status;
-    return lastIndex === 0 ? NOWHERE : [this.state.base, 0, lastIndex];
+    const { lastIndex, lastTerm } = this.node.status;
+    return lastIndex === 0 ? NOWHERE : [this.state.base, lastTerm, lastIndex];
   }
 
   /** Who votes, and where they are reached. */
@@ -121,29 +133,39 @@ export class Group {
     });
   }
 
-  /** Begins a cluster: leads alone, and commits the first command. */
-  async found(
-    what: { readonly partitions: number; readonly hash: string },
-    wallMs: number,
-  ): Promise<void> {
-    await this.#leads();
-    const base = Math.max(
-      Math.floor((wallMs - BEGINNING_MS) / 1_000) * 2 ** 20,
-      this.state.version + 2 ** 20,
-    );
-    await this.node.propose(encodeCommand({ type: "found", cluster: this.cluster, base, ...what }));
-  }
-
-  async #leads(): Promise<void> {
+  /** Begins a cluster: leads alone, and waits for the first commands. */
+  async found(): Promise<void> {
     this.node.campaign();
-    for await (const { role } of this.node.watch()) if (role === "leader") return;
-    throw new Error("Cannot found a cluster as this member was closed");
+    for await (const { role } of this.node.watch()) {
+      if (role === "leader") return await this.#complete();
+    }
+    throw this.node.failure ?? new Error("Cannot found a cluster as this member was closed");
   }
 
   /** Takes part no more. What the stores hold stays. */
   async close(): Promise<void> {
     this.controller.close();
     await this.node.close();
+  }
+}
+
+/** Commits the first commands of a cluster, as far as they are missing: its founder may have died between them. */
+async function completeFounding(
+  node: RaftNode<Outcome>,
+  machine: Machine,
+  { cluster, member, around }: GroupOptions,
+): Promise<void> {
+  const { partitions = 64, hash = "xxh64", wallMs, profile } = around;
+  if (machine.state.cluster !== cluster) {
+    await node.barrier();
+    const base = Math.max(
+      Math.floor((wallMs() - BEGINNING_MS) / 1_000) * 2 ** 20,
+      machine.state.version + 2 ** 20,
+    );
+    await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
+  }
+  if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
+    await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
   }
 }
 

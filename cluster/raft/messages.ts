@@ -5,6 +5,7 @@
  */
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Hello } from "../core/hello.ts";
+import type { Verdict } from "../core/reign.ts";
 import type { MemberId, Profile } from "../core/state.ts";
 
 /** Who begins to be a member, or begins another life. */
@@ -18,11 +19,13 @@ export interface JoinQuestion {
 }
 
 /** A member says that it lives, and opens a session where it has none. */
-export interface RenewQuestion {
+export interface RenewQuestion extends Pick<JoinQuestion, "partitions" | "hash"> {
   readonly type: "renew";
   readonly cluster: string;
   readonly member: MemberId;
   readonly start: string;
+  /** The renewal before was not answered: this one must not wait for others. */
+  readonly urgent?: true;
   readonly profile: Profile;
 }
 
@@ -49,6 +52,8 @@ export type ControllerQuestion = JoinQuestion | RenewQuestion | CommandQuestion 
 /** All questions. */
 export type Question =
   | { readonly type: "hello"; readonly hello: Hello }
+  /** Answered with the name of the process. */
+  | { readonly type: "who" }
   /** For what stands on the strategy. */
   | { readonly type: "member"; readonly question: unknown }
   | ControllerQuestion;
@@ -63,14 +68,7 @@ export type ControllerAnswer =
     readonly partitions: number;
     readonly hash: string;
   }
-  /** The name has a session, which may be that of a process that has just died. */
-  | { readonly type: "wait" }
-  | { readonly type: "refused"; readonly reason: string; readonly detail: string }
-  /** The life must be above this. */
-  | { readonly type: "older"; readonly life: number }
-  | { readonly type: "session"; readonly number: number }
-  /** The asking one is no member. */
-  | { readonly type: "gone" }
+  | Verdict
   | { readonly type: "outcome"; readonly outcome: Outcome };
 
 /** All answers. */

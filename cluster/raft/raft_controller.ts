@@ -8,10 +8,11 @@ import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "./controller.ts";
 import { Votes } from "./votes.ts";
 
-/** A controller that decides while its node leads the Raft group. */
+/** A controller that decides while its node leads the Raft group. `prepare` is awaited before each reign. */
 export function raftController(
   node: RaftNode<Outcome>,
   options: Omit<ControllerOptions, "log">,
+  prepare: () => Promise<void>,
 ): Controller {
   const { leaseMs } = options;
   const votes = new Votes({ ...options, node });
@@ -37,11 +38,15 @@ export function raftController(
     const { role, term } = node.status;
     if (controller.active && (role !== "leader" || term !== reignTerm)) controller.end();
     if (role !== "leader" || controller.active) return;
-    node.barrier().then(() => {
+    node.barrier().then(prepare).then(() => {
       if (node.status.role !== "leader" || node.status.term !== term || controller.active) return;
       reignTerm = term;
       controller.begin();
-    }, () => {}); // it leads no more, or will be told again
+    }, () => {
+      const { role, term: now } = node.status;
+      // A timeout: no event will tell of this term again.
+      if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
+    });
   };
   node.events.addEventListener("role", roleChanged);
   roleChanged();

@@ -9,11 +9,11 @@ import { Asking, NoAnswerError } from "../wire/asking.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Hello } from "../core/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
-import { ClusterError } from "../errors.ts";
+import { assertOwnAddress } from "../start/own_address.ts";
+import type { SeedListOptions } from "../start/seed_list.ts";
 import type { Decider, Strategy, StrategyOptions } from "../strategy.ts";
 import { Belonging } from "./belonging.ts";
 import { ControllerLine } from "./controller_line.ts";
-import { electionTimeoutOf } from "./group.ts";
 import type { Question } from "./messages.ts";
 import { memberOfRaftId } from "./raft_id.ts";
 import { Search } from "./search.ts";
@@ -21,7 +21,9 @@ import { Session } from "./session.ts";
 import type { Stores } from "./stores.ts";
 
 /** Options of {@link RaftStrategy} beside those of every strategy. */
-export interface RaftStrategyOptions extends StrategyOptions {
+export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptions, "resolve"> {
+  /** Commands between two snapshots; a multiple of 4. @default {1024} */
+  readonly snapshotEntries?: number;
   readonly leaseMs: number;
   readonly stores: Stores;
   /** Where the stores lie, for messages. */
@@ -39,6 +41,8 @@ export class RaftStrategy implements Strategy {
   readonly #belonging: Belonging;
   readonly #controller: ControllerLine;
   readonly #session: Session;
+  /** Resolves once it is known what the directory holds. */
+  readonly #awake = Promise.withResolvers<void>();
   #ledSinceMs = 0;
   #closed = false;
 
@@ -59,7 +63,14 @@ export class RaftStrategy implements Strategy {
     this.#belonging = new Belonging({
       ...options,
       raftTransport: () => this.protocols.transport("raft"),
-      groupChanged: () => this.#session.forget(),
+      changed: (state) => {
+        options.changed(state);
+        this.#search.changed();
+      },
+      groupChanged: () => {
+        this.#session.forget();
+        this.#search.changed();
+      },
       askMember: (addr, question) =>
         addr === options.profile().addr ? options.answer(question) : this.ask(addr, question),
       led: () => {
@@ -81,8 +92,12 @@ export class RaftStrategy implements Strategy {
       join: (addrs) => void this.#session.once(() => this.#session.join(addrs)),
       found: () => void this.#session.once(() => this.#found()),
       out: (cluster) => void this.#session.once(() => this.#belonging.forget(cluster)),
-      works: (addr) => this.#controller.hint(addr),
-      denied: ({ message }) => this.#session.refuse(new ClusterError("otherSecret", message)),
+      addr: options.profile().addr,
+      watching: this.protocols.transport("seed-watch"),
+      works: () => this.works,
+      worksUntilMs: () => this.#worksUntilMs,
+      hint: (addr) => this.#controller.hint(addr),
+      denied: (error) => this.#session.refuse(error),
     });
   }
 
@@ -107,8 +122,12 @@ export class RaftStrategy implements Strategy {
   }
 
   get works(): boolean {
-    const { clock, leaseMs } = this.#options;
-    return clock.now() - this.#session.heardMs < Math.max(2_000, 2 * electionTimeoutOf(leaseMs));
+    return this.#options.clock.now() < this.#worksUntilMs;
+  }
+
+  /** Longer than an election, and than two renewals. */
+  get #worksUntilMs(): number {
+    return this.#session.heardMs + Math.max(2_000, 0.6 * this.#options.leaseMs);
   }
 
   get hasVote(): boolean {
@@ -145,7 +164,11 @@ export class RaftStrategy implements Strategy {
 
   start(signal?: AbortSignal): Promise<void> {
     return this.#session.open(async () => {
-      await this.#belonging.wake();
+      const { clock, newTransport, profile } = this.#options;
+      const { start } = this.#session;
+      if (newTransport) await assertOwnAddress(profile().addr, { start, clock, newTransport });
+      if (!this.#closed) await this.#belonging.wake();
+      this.#awake.resolve();
       if (!this.#closed) this.#search.start();
     }, signal);
   }
@@ -160,7 +183,8 @@ export class RaftStrategy implements Strategy {
   }
 
   async recover(): Promise<void> {
-    if (!this.works) await this.#found();
+    await this.#awake.promise;
+    if (!this.works && !this.#closed) await this.#found();
   }
 
   async close(returns: boolean): Promise<void> {
@@ -169,6 +193,7 @@ export class RaftStrategy implements Strategy {
     this.#session.giveUp();
     if (this.works && this.#belonging.state.members.length > 1) await this.#session.bye(returns);
     this.#closed = true;
+    this.#awake.resolve();
     this.#session.close();
     await this.#belonging.close();
     this.#asking.close();
@@ -203,7 +228,12 @@ export class RaftStrategy implements Strategy {
   async #answer(question: Question): Promise<unknown> {
     const { group, state } = this.#belonging;
     if (question.type === "member") return await this.#options.answer(question.question);
+    if (question.type === "who") return this.#session.start;
     if (question.type !== "hello") {
+      // Who is of an earlier founding keeps its life and its data: a hello tells it to join.
+      if ("cluster" in question && question.cluster !== group?.cluster) {
+        return { type: "notController" };
+      }
       return await group?.controller.answer(question) ?? { type: "notController" };
     }
     const { name, life, cluster } = question.hello;

@@ -3,26 +3,27 @@
  *
  * @module
  */
-import type { Clock } from "../../kit/clock.ts";
-import type { Logger } from "../../kit/logger.ts";
-import { hostPort, splitHostPort } from "../../kit/ip.ts";
-import type { Discovery } from "../../discovery/discovery.ts";
+import { ClusterError } from "../errors.ts";
+import { SeedList, type SeedListOptions } from "../start/seed_list.ts";
+import { SeedWatch } from "../start/seed_watch.ts";
 import type { Asking } from "../wire/asking.ts";
-import { Founding, type FoundingInput, type Own } from "../core/founding.ts";
+import { Founding } from "../core/founding.ts";
+import type { FoundingInput, Own } from "../core/founding_contract.ts";
 import { type Hello, readHello } from "../core/hello.ts";
 import type { MemberRecord } from "../core/state.ts";
 import type { Answer } from "./messages.ts";
-import { UnreachableError } from "../../transport/transport.ts";
+import { type Transport, UnreachableError } from "../../transport/transport.ts";
 import { SecretError } from "../wire/secret.ts";
 import { textOf } from "./waiting.ts";
 
 /** Options of {@link Search}. */
-export interface SearchOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
   readonly clusterName: string;
-  readonly seeds: readonly string[];
-  readonly discovery?: Discovery | undefined;
+  readonly dir?: string | undefined;
+  /** For {@link SeedWatch}. */
+  readonly watching: Transport;
+  /** When it will hear a leader no more, unless one answers. */
+  readonly worksUntilMs: () => number;
   readonly asking: Asking;
   readonly own: () => Own["hello"];
   readonly members: () => readonly MemberRecord[];
@@ -30,9 +31,9 @@ export interface SearchOptions {
   readonly found: () => void;
   readonly out: (cluster: string) => void;
   /** Somebody who hears the leader of the own cluster answers at an address. */
-  readonly works: (addr: string) => void;
-  /** Nobody answered yet but one who has another secret. */
-  readonly denied: (error: SecretError) => void;
+  readonly hint: (addr: string) => void;
+  /** Nobody answered yet but one who has another secret, or another cluster. */
+  readonly denied: (error: ClusterError) => void;
 }
 
 /** How long an answer to a hello may take. */
@@ -50,13 +51,30 @@ export class Search {
   /** Names of members that answered at addresses by which they do not call themselves. */
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
+  readonly #foreign = new Set<string>();
+  readonly #list: SeedList;
+  readonly #watch: SeedWatch;
+  #seeds: readonly string[] = [];
   #running = false;
+  /** Whether the last round asked anybody. */
+  #asked = false;
+  /** With a leader, and nobody to call, there are no rounds. */
+  #resting = false;
   /** Whether anybody but itself answered. */
   #answered = false;
   #sayMs: number;
 
   constructor(options: SearchOptions) {
     this.#options = options;
+    this.#watch = new SeedWatch(options.watching, () => this.changed());
+    this.#list = new SeedList({
+      ...options,
+      listed: (seeds) => {
+        this.#seeds = seeds.addrs;
+        this.#feed({ type: "seeds", ...seeds });
+        this.changed();
+      },
+    });
     const now = options.clock.now();
     this.#founding = new Founding(this.#own(), now);
     this.#sayMs = now + SAY_AFTER_MS;
@@ -64,15 +82,27 @@ export class Search {
 
   /** What this member waits for, one line each. */
   get waiting(): readonly string[] {
-    return this.#founding.waiting.map((waiting) => textOf(waiting));
+    if (this.#options.works()) return [];
+    return this.#founding.waiting.map((waiting) => textOf(waiting, this.#options));
   }
 
   /** Begins. */
   start(): void {
     this.#running = true;
-    void this.#discover();
-    this.#feed({ type: "seeds", addrs: this.#options.seeds, partial: false });
+    this.#list.start();
     this.#tick();
+  }
+
+  /** There may be somebody to call now. */
+  changed(): void {
+    if (!this.#resting || !this.#running) return;
+    const { clock } = this.#options;
+    this.#resting = false;
+    this.#cancel();
+    this.#cancel = clock.setTimer(
+      Math.max(0, this.#founding.deadline - clock.now()),
+      () => this.#tick(),
+    );
   }
 
   /** Tells the others at once what has changed here. */
@@ -85,15 +115,17 @@ export class Search {
   /** Looks no more. */
   stop(): void {
     this.#running = false;
+    this.#list.stop();
     this.#cancel();
   }
 
   /** Somebody says hello. @returns What to answer; `undefined` when it is none. */
   heard(value: unknown): Hello | undefined {
     const hello = readHello(value);
-    if (hello === undefined) return undefined;
+    // Before the start it does not know yet what its directory holds.
+    if (hello === undefined || !this.#running) return undefined;
     const isOurs = hello.clusterName === this.#options.clusterName;
-    if (this.#running && isOurs) this.#feed({ type: "hello", hello });
+    if (isOurs) this.#feed({ type: "hello", hello });
     return this.#founding.hello(this.#options.clock.now());
   }
 
@@ -103,22 +135,36 @@ export class Search {
     const live = members.filter(({ session }) => session !== undefined);
     const names = new Set(live.map(({ name }) => name));
     const aliases = [...this.#aliases].flatMap(([addr, name]) => names.has(name) ? addr : []);
+    const addrs = [...live.map(({ addr }) => addr), ...aliases];
     return {
       hello,
-      memberAddrs: new Set([...live.map(({ addr }) => addr), ...aliases]),
+      memberAddrs: new Set(
+        this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
+      ),
       calls: live.findIndex(({ name }) => name === hello.name) < CALLERS,
     };
+  }
+
+  /** A seed need not watch the others: they ask it before they found anything. */
+  #isSeed(name: string): boolean {
+    return this.#seeds.some((addr) =>
+      addr === this.#options.addr || this.#aliases.get(addr) === name
+    );
   }
 
   #tick(): void {
     if (!this.#running) return;
     const { clock } = this.#options;
+    const { deadline } = this.#founding;
+    this.#cancel();
+    this.#asked = false;
     this.#feed({ type: "timeout" });
     this.#say();
-    this.#cancel = clock.setTimer(
-      Math.max(1, this.#founding.deadline - clock.now()),
-      () => this.#tick(),
-    );
+    this.#resting = !this.#asked && this.#options.works();
+    const dueMs = this.#resting && clock.now() >= deadline
+      ? this.#options.worksUntilMs()
+      : this.#founding.deadline;
+    this.#cancel = clock.setTimer(Math.max(1, dueMs - clock.now()), () => this.#tick());
   }
 
   #feed(input: FoundingInput): void {
@@ -127,6 +173,7 @@ export class Search {
     for (const effect of this.#founding.step(input, now)) {
       switch (effect.type) {
         case "ask":
+          this.#asked = true;
           for (const addr of effect.addrs) void this.#ask(effect.round, addr);
           break;
         case "join":
@@ -150,46 +197,45 @@ export class Search {
       const hello = answer.type === "hello" ? readHello(answer.hello) : undefined;
       if (!this.#running) return;
       if (hello?.clusterName !== clusterName) {
+        if (hello !== undefined) this.#foreignAt(addr, hello.clusterName);
         const why = hello === undefined
           ? "another program answers there"
           : `it belongs to the cluster '${hello.clusterName}', not to '${clusterName}'`;
         return this.#feed({ type: "failed", round, addr, refused: false, why });
       }
-      this.#answered ||= hello.start !== this.#options.own().start;
+      const { cluster, start, name } = this.#options.own();
+      this.#answered ||= hello.start !== start;
       if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
-      const { cluster } = this.#options.own();
-      if (hello.cluster?.works && hello.cluster.id === cluster?.id) this.#options.works(addr);
+      if (hello.cluster?.works && hello.cluster.id === cluster?.id) {
+        this.#options.hint(addr);
+        if (cluster.works && !this.#isSeed(name)) this.#watch.add(addr);
+      }
       this.#feed({ type: "answer", round, addr, hello });
     } catch (error) {
       if (!this.#running) return;
+      this.#watch.delete(addr);
       const refused = error instanceof UnreachableError &&
         (error as { readonly refused?: boolean }).refused === true;
       const why = error instanceof SecretError ? error.message : undefined;
       this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
-      if (error instanceof SecretError && !this.#answered) this.#options.denied(error);
+      if (error instanceof SecretError && !this.#answered) {
+        this.#options.denied(new ClusterError("otherSecret", error.message));
+      }
     }
   }
 
-  /** Asks the discovery again and again, as pods come and go. */
-  async #discover(): Promise<void> {
-    const { discovery, clock, logger, own, seeds } = this.#options;
-    if (discovery === undefined) return;
-    while (this.#running) {
-      try {
-        const port = splitHostPort(own().addr)?.port;
-        const found = await discovery.discover({});
-        const addrs = found.flatMap((text) => {
-          const split = splitHostPort(text);
-          const at = split?.port ?? port;
-          return split === undefined || at === undefined ? [] : hostPort(split.host, at);
-        });
-        if (!this.#running) return;
-        this.#feed({ type: "seeds", addrs: [...new Set([...seeds, ...addrs])], partial: true });
-      } catch (error) {
-        logger.warn("discovery failed; trying again", { error });
-      }
-      await new Promise<void>((resolve) => void clock.setTimer(2_000, resolve));
-    }
+  /** Gives up a start when all other seeds belong to a cluster of another name. */
+  #foreignAt(addr: string, other: string): void {
+    const { seeds, clusterName, denied, addr: own } = this.#options;
+    if (!seeds.includes(addr) || this.#answered) return;
+    this.#foreign.add(addr);
+    if (!seeds.every((seed) => seed === own || this.#foreign.has(seed))) return;
+    denied(
+      new ClusterError(
+        "otherSettings",
+        `Cannot join as the settings must be the cluster's: ${addr} belongs to '${other}', and 'clusterName' is '${clusterName}'`,
+      ),
+    );
   }
 
   /** Says what it waits for: once it has taken a while, and now and then. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Calls } from "../../kit/calls.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, Lease } from "../core/lease.ts";
@@ -10,7 +11,8 @@ import type { MemberId, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { ControllerLine } from "./controller_line.ts";
-import type { ControllerAnswer } from "./messages.ts";
+import type { JoinQuestion } from "./messages.ts";
+import { refusal, sendCommand } from "./send_command.ts";
 
 /** To which cluster a member belongs, and as whom. */
 export interface Belongs {
@@ -41,6 +43,9 @@ export class Session {
   /** Whether the own place is being changed. */
   #busy = false;
   #heardMs = -Infinity;
+  /** Whether anybody may have seen that the session was in doubt, since the last renewal. */
+  #lapsed = true;
+  readonly #calls = new Calls();
   #givenUp = false;
   #closed = false;
   #cancelRenewal: () => void = () => {};
@@ -61,7 +66,9 @@ export class Session {
 
   /** Whether it lives for certain. */
   get holds(): boolean {
-    return this.#lease.holds(this.#now());
+    const holds = this.#lease.holds(this.#now());
+    if (!holds) this.#lapsed = true;
+    return holds;
   }
 
   /** Until when it does, on the monotonic clock. */
@@ -120,19 +127,28 @@ export class Session {
   close(): void {
     this.giveUp();
     this.#closed = true;
+    this.#calls.stop();
     this.#started.reject(new StoppedError("start"));
   }
 
-  /** Has a command committed, and tries until somebody says what became of it. */
-  async send(command: Command, signal?: AbortSignal): Promise<Outcome> {
-    for (;;) {
-      signal?.throwIfAborted();
-      if (this.#closed) throw new StoppedError("change the cluster");
-      const { cluster } = this.#belonging.state;
-      const answer = await this.#controller.ask({ type: "command", cluster, command });
-      if (answer?.type === "outcome") return answer.outcome;
-      await this.#pause(this.#options.leaseMs / 20);
-    }
+  /** Has a command committed; see {@link sendCommand}. */
+  send(command: Command, signal?: AbortSignal): Promise<Outcome> {
+    return this.#calls.run(
+      "change the cluster",
+      signal ? { signal } : {},
+      (scope) =>
+        sendCommand(command, {
+          ask: () =>
+            this.#controller.ask({
+              type: "command",
+              cluster: this.#belonging.state.cluster,
+              command,
+            }),
+          pause: () => this.#pause(this.#options.leaseMs / 20),
+          clock: this.#options.clock,
+          signal: scope,
+        }),
+    );
   }
 
   /** One change of the own place at a time. What fails is tried again when the strategy says so. */
@@ -153,15 +169,12 @@ export class Session {
 
   /** Becomes a member of a cluster that works. */
   async join(addrs: readonly string[]): Promise<void> {
-    const { profile, partitions, hash, leaseMs, name } = this.#options;
+    const { leaseMs, name } = this.#options;
     let tries = [...addrs];
     for (let asked = 0; asked < 100 && tries.length > 0 && !this.#closed; asked++) {
       const answer = await this.#controller.askAt(tries.shift()!, {
         type: "join",
-        member: this.#belonging.member,
-        profile: profile(),
-        ...(partitions !== undefined && { partitions }),
-        ...(hash !== undefined && { hash }),
+        ...this.#asker(),
       });
       if (this.#closed) return;
       switch (answer?.type) {
@@ -193,30 +206,45 @@ export class Session {
     if (this.#givenUp || group === undefined) return;
     const isNew = this.#lease.session === 0; // the first answer is waited for
     this.#cancelRenewal = clock.setTimer(leaseMs / (isNew ? 20 : 4), () => this.renew());
+    if (!isNew && (!this.holds || clock.now() - this.#heardMs > leaseMs * 0.4)) {
+      this.#lapsed = true;
+      this.#options.sessionChanged();
+    }
     void this.renewed(group);
   }
 
   /** Says once that it lives. */
   async renewed(group: { readonly cluster: string }): Promise<void> {
-    const { profile, sessionChanged, name } = this.#options;
+    const { sessionChanged, name } = this.#options;
     const asked = this.#now();
     const { cluster } = group;
-    const { member } = this.#belonging;
     const answer = await this.#controller.ask({
       type: "renew",
       cluster,
-      member,
+      ...this.#asker(),
       start: this.start,
-      profile: profile(),
+      ...((!this.holds || this.#lapsed) && { urgent: true }),
     });
     if (group !== this.#belonging.group || this.#givenUp || answer === undefined) return;
     if (answer.type !== "notController") this.#heardMs = asked.monotonicMs;
     if (answer.type === "session") {
+      const isNews = !this.holds || this.#lapsed || answer.number !== this.number;
+      this.#lapsed = false;
       this.#lease.renewed(answer.number, asked);
-      sessionChanged();
+      if (isNews) sessionChanged();
       this.#started.resolve();
     } else if (answer.type === "gone") void this.once(() => this.#belonging.forget(cluster));
     else if (answer.type === "refused") this.#started.reject(refusal(answer, name));
+  }
+
+  #asker(): Omit<JoinQuestion, "type"> {
+    const { profile, leaseMs, partitions, hash } = this.#options;
+    return {
+      member: this.#belonging.member,
+      profile: { ...profile(), leaseMs },
+      ...(partitions !== undefined && { partitions }),
+      ...(hash !== undefined && { hash }),
+    };
   }
 
   #now(): Instant {
@@ -225,18 +253,6 @@ export class Session {
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#options.clock.setTimer(ms, resolve));
+    return new Promise((resolve) => void this.#options.clock.setTimer(Math.min(ms, 250), resolve));
   }
-}
-
-function refusal(
-  { reason, detail }: Extract<ControllerAnswer, { readonly type: "refused" }>,
-  name: string,
-): ClusterError {
-  return new ClusterError(
-    reason,
-    reason === "nameTaken"
-      ? `Cannot join as the name must be free: ${name} runs at ${detail}`
-      : `Cannot join as the settings must be the cluster's: ${detail}`,
-  );
 }

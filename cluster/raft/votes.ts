@@ -27,9 +27,12 @@ export class Votes {
     readonly done: (in_: boolean) => void;
   }[] = [];
   #changing = false;
+  /** Members for whom nothing is left to change, until the group does. */
+  #settled: State["members"] | undefined;
 
   constructor(options: VotesOptions) {
     this.#options = options;
+    options.node.events.addEventListener("config", () => this.#settled = undefined);
   }
 
   /** Lets a member into the Raft group, without a vote. All who come meanwhile are one change. */
@@ -47,7 +50,8 @@ export class Votes {
 
   /** Makes the next change, if there is one to make. */
   look(): void {
-    if (!this.#changing) void this.#change();
+    const isSettled = this.#waiting.length === 0 && this.#settled === this.#options.state().members;
+    if (!this.#changing && !isSettled) void this.#change();
   }
 
   async #change(): Promise<void> {
@@ -82,7 +86,10 @@ export class Votes {
     const moved = this.#moved();
     if (moved.length > 0) return void await node.changeMembership(moved);
     const change = nextSeats(seats, status.id);
-    if (change === undefined) return;
+    if (change === undefined) {
+      if (seats.every(({ ready }) => ready)) this.#settled = this.#options.state().members;
+      return;
+    }
     const changes = changesOf(change, seats, new Map(status.config.addresses));
     if (changes.length > 0) {
       await node.changeMembership(changes, { expectedConfigIndex: status.configIndex });

@@ -1,8 +1,11 @@
-import type { Waiting } from "../core/founding.ts";
+import type { Waiting } from "../core/founding_contract.ts";
 import { nameOf } from "../core/state.ts";
 
 /** What a member waits for, and what helps, in one line. */
-export function textOf(waiting: Waiting): string {
+export function textOf(
+  waiting: Waiting,
+  { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
+): string {
   switch (waiting.type) {
     case "silent":
       if (waiting.why !== undefined) return `waits for ${waiting.addr}: ${waiting.why}`;
@@ -13,17 +16,27 @@ export function textOf(waiting: Waiting): string {
       }`;
     case "first":
       return `waits for ${waiting.addr}, which begins the cluster`;
+    case "seeds":
+      return waiting.obstacle;
     case "noMajority": {
-      const voters = waiting.cluster.voters.map(([id, addr]) => `${nameOf(id)} (${addr})`);
-      return `waits for cluster ${waiting.cluster.id}, which has no majority: start ${
-        voters.join(" or ")
-      }`;
+      const { cluster, missing, newest } = waiting;
+      if (missing.length === 0) return `waits for cluster ${cluster} to elect a leader`;
+      const voters = missing.map(([id, addr]) => `${nameOf(id)} (${addr})`).join(" or ");
+      return `waits for cluster ${cluster}, which has no majority: start ${voters}` +
+        (dir === undefined
+          ? ""
+          : `; if they are gone for good: recover() on one member, with the newest state: ${newest}`);
     }
     case "unknownCluster":
-      return `waits for cluster ${waiting.cluster}, which nobody answers for`;
-    case "two":
-      return `found ${waiting.clusters.length} clusters of one name: ${
-        waiting.clusters.map(([id, addr]) => `${id} at ${addr}`).join(" and ")
-      }. Stop the members of one`;
+      return dir === undefined
+        ? `waits for cluster ${waiting.cluster}, which nobody answers for: start its members`
+        : `${dir} belongs to cluster ${waiting.cluster}, which nobody answers for: start its members, or delete ${dir} to begin anew`;
+    case "two": {
+      const { length } = waiting.clusters;
+      const all = waiting.clusters.map(([id, addr]) => `${id} at ${addr}`).join(", ");
+      return `found ${
+        length === 2 ? "two" : length
+      } clusters named ${clusterName}: ${all}. Stop the members of one`;
+    }
   }
 }

@@ -49,8 +49,13 @@ export function healthOf({ state, member, works, waiting }: HealthInput): Cluste
     ...down.length === 0 ? [] : [`silent: ${listed(down.map(({ name }) => name), ", ")}`],
     ...few === 0 ? [] : [`${count(few)} with fewer than ${wanted} copies`],
   ];
+  // Who serves already stays ready while it gets more: after a death all members do at once.
+  const isEmpty = own?.awaitsShare === true ||
+    (filling > 0 && !partitions.some(({ synced }) => synced.some((one) => one.member === member)));
   const notReady = [
-    ...filling === 0 ? [] : [`gets the data of ${count(filling)}`],
+    ...!isEmpty
+      ? []
+      : [filling === 0 ? "waits for its share of the data" : `gets the data of ${count(filling)}`],
     ...own?.leaving === undefined ? [] : ["is about to end"],
   ];
   return Object.freeze({

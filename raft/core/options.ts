@@ -5,6 +5,8 @@ export type Prng = () => number;
 export interface RaftOptions {
   /** A leader tells its followers each time that it lives. 1 or more. @default {100} */
   readonly heartbeatMs?: number;
+  /** A learner that has everything gets no heartbeat for so long after it answered one. 0 or more. @default {0} */
+  readonly learnerHeartbeatMs?: number;
   /**
    * T: a follower that hears nothing campaigns after a time drawn from [T, 2T), and a leader that does not hear a quorum for T steps down.
    * More than `heartbeatMs`; ten times that, and ten times the 99.9th percentile of the event loop's lag, is sound. @default {1000}
@@ -66,6 +68,7 @@ export const hardMaxEntryBytes = 64 * 1024 * 1024;
 /** The defaults of {@link RaftOptions}. */
 export const defaultRaftSettings: RaftSettings = Object.freeze({
   heartbeatMs: 100,
+  learnerHeartbeatMs: 0,
   electionTimeoutMs: 1000,
   preVote: true,
   checkQuorum: true,
@@ -111,6 +114,7 @@ export function raftSettings(options: RaftOptions = {}): RaftSettings {
       `Cannot use raft settings as '${name}' must be ${rule}: current value is ${settings[name]}`,
     );
   };
+  if (!(settings.learnerHeartbeatMs >= 0)) fail("learnerHeartbeatMs", "0 or more");
   if (!(settings.heartbeatMs >= 1 && settings.heartbeatMs < Infinity)) {
     fail("heartbeatMs", "1 or more");
   }

@@ -44,6 +44,8 @@ export interface RaftStatus {
   readonly firstIndex: Index;
   /** The last one. */
   readonly lastIndex: Index;
+  /** The term of that entry. */
+  readonly lastTerm: Term;
   /** The last one that is on the disk. */
   readonly durableIndex: Index;
   /** The last one known to be committed. */
@@ -81,6 +83,7 @@ export function statusOf(s: RaftState): RaftStatus {
     votedFor: s.votedFor,
     firstIndex: s.log.offset + 1,
     lastIndex: s.log.last,
+    lastTerm: s.log.lastTerm,
     durableIndex: s.log.durable,
     commitIndex: s.commit,
     appliedIndex: s.applied,

@@ -27,6 +27,7 @@ export function createCore<Result>(
     random: options.random,
     now: options.clock.now(),
     heartbeatMs: options.heartbeatIntervalMs,
+    learnerHeartbeatMs: options.learnerHeartbeatIntervalMs,
     electionTimeoutMs: options.electionTimeoutMs,
     leaseReads: options.leaseReads,
     maxClockDrift: options.maxClockDrift,

@@ -56,6 +56,11 @@ export interface RaftNodeOptions<Result = unknown> {
   /** How often a leader is heard from. @default {60} */
   readonly heartbeatIntervalMs?: number;
   /**
+   * Time between heartbeats to a learner that has everything, in milliseconds: saves work in groups with many learners. The silence of
+   * such a learner is noticed so much later. 0 or more. @default {0} as often as to voters
+   */
+  readonly learnerHeartbeatIntervalMs?: number;
+  /**
    * Silence after which a new leader is elected; the real timeout is drawn from one to two of it. At least 2 heartbeats. @default {600}
    */
   readonly electionTimeoutMs?: number;
@@ -137,6 +142,7 @@ export type RaftNodeNumbers = Required<
   Pick<
     RaftNodeOptions,
     | "heartbeatIntervalMs"
+    | "learnerHeartbeatIntervalMs"
     | "electionTimeoutMs"
     | "enqueueTimeoutMs"
     | "timeoutMs"
@@ -173,6 +179,7 @@ export type ResolvedRaftNodeOptions<Result> =
 
 const NUMBERS: RaftNodeNumbers = {
   heartbeatIntervalMs: 60,
+  learnerHeartbeatIntervalMs: 0,
   // Two followers draw from one to two of it, so that the next leader commits after about 1.3 of it: within a second.
   electionTimeoutMs: 600,
   enqueueTimeoutMs: 5_000,
@@ -198,7 +205,7 @@ const MOST: Partial<RaftNodeNumbers> = {
   maxBatchCommands: 32_768,
 };
 
-const MAY_BE_ZERO = ["trailingEntries", "lingerMs"];
+const MAY_BE_ZERO = ["trailingEntries", "lingerMs", "learnerHeartbeatIntervalMs"];
 
 const OTHERS = [
   "id",

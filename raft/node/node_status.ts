@@ -31,6 +31,8 @@ export interface RaftNodeStatus {
   readonly configCommitted: boolean;
   /** The last index of the log. */
   readonly lastIndex: Index;
+  /** The term of that entry. */
+  readonly lastTerm: Term;
   /** The last one that is on the own disk. */
   readonly durableIndex: Index;
   /** The last index known to be committed. */

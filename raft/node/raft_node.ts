@@ -110,7 +110,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /** The node as it is now. */
   get status(): RaftNodeStatus {
     const { core, view, applier, snapshots, options } = this.#engine;
-    const { lastIndex, durableIndex, commitIndex, progress } = core.status;
+    const { lastIndex, lastTerm, durableIndex, commitIndex, progress } = core.status;
     return Object.freeze({
       id: options.id,
       role: view.role,
@@ -120,6 +120,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       configIndex: view.configIndex,
       configCommitted: view.configCommitted,
       lastIndex,
+      lastTerm,
       durableIndex,
       commitIndex,
       appliedIndex: applier.position.index,

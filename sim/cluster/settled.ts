@@ -18,7 +18,7 @@ export function unsettled(living: readonly Process[]): string | undefined {
 }
 
 /** Whoever has a share leads and holds a fair one, the others nothing. */
-function unbalanced({ cluster, drained, strategy }: Process): string | undefined {
+function unbalanced({ cluster, drained, strategy, state }: Process): string | undefined {
   const holders = cluster.members.filter(({ weight }) => weight > 0).length;
   const { weight } = cluster.self;
   if (drained !== undefined && drained === strategy?.member && weight > 0) {
@@ -31,7 +31,9 @@ function unbalanced({ cluster, drained, strategy }: Process): string | undefined
     weight === 0
       ? count === 0
       : count >= Math.floor(all / holders) && count <= Math.ceil(all / holders);
-  if (!isFair(led, PARTITIONS)) return `leads ${led} of ${PARTITIONS} partitions`;
+  if (!state?.pinned?.length && !isFair(led, PARTITIONS)) {
+    return `leads ${led} of ${PARTITIONS} partitions`;
+  }
   if (!isFair(held, PARTITIONS * Math.min(REPLICAS, holders))) return `holds ${held} copies`;
   return undefined;
 }

@@ -56,9 +56,9 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "impatient-controller",
     what: "A controller ends sessions after a quarter of a lease.",
     patches: [{
-      file: "raft/controller.ts",
-      search: "sessions: new Silence(leaseMs, leaseMs / 4, now),",
-      replace: "sessions: new Silence(leaseMs / 4, leaseMs / 4, now),",
+      file: "core/silence.ts",
+      search: "heard.silentMs >=",
+      replace: "4 * heard.silentMs >=",
     }],
   },
   {
@@ -74,25 +74,25 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "session-inherited",
     what: "A process gets the session of the one before it.",
     patches: [{
-      file: "raft/controller.ts",
-      search: "if (record.session.start !== start) return this.#taken(record, reign);",
-      replace: "",
+      file: "core/reign.ts",
+      search: "record.session.start !== asker.start",
+      replace: "false",
     }],
   },
   {
     name: "session-outlives-its-cluster",
     what: "What was led in a lost cluster is led on in the one that follows it.",
     patches: [{
-      file: "raft/controller.ts",
-      search: "if (record.session.number < this.#options.state().base) return",
-      replace: "if (record.session.number < 0) return",
+      file: "core/reduce.ts",
+      search: '...(state.cluster !== "" && {',
+      replace: "...(false && {",
     }],
   },
   {
     name: "restart-keeps-copies",
     what: "A process that starts without its data counts as a holder.",
     patches: [{
-      file: "core/reduce.ts",
+      file: "core/reduce_members.ts",
       search: "before.lastStart !== undefined && before.lastStart !== start",
       replace: "before.lastStart === start",
     }],
@@ -152,7 +152,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "lost-with-one-voter",
     what: "A cluster counts as lost as soon as one voter is gone.",
     patches: [{
-      file: "core/founding.ts",
+      file: "core/founding_evidence.ts",
       search: "!isGone(voter)).length <= known.voters.length / 2",
       replace: "!isGone(voter)).length < known.voters.length",
     }],
@@ -161,7 +161,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "oldest-state-survives",
     what: "Who has the oldest state goes on with what is left of a cluster.",
     patches: [{
-      file: "core/founding.ts",
+      file: "core/founding_evidence.ts",
       search: "? order > 0",
       replace: "? order < 0",
     }],
@@ -231,7 +231,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "no-share-may-hold",
     what: "Who has no share is given partitions.",
     patches: [{
-      file: "core/control.ts",
+      file: "core/planning.ts",
       search: 'weight: member.leaving === "for-good" ? 0 : member.weight,',
       replace: 'weight: member.leaving === "for-good" ? 0 : Math.max(1, member.weight),',
     }],

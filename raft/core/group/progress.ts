@@ -30,6 +30,8 @@ export class Progress {
   pendingSnapshot: Index = 0;
   /** When it was last heard, or taken in. */
   contactAt: number;
+  /** Until when it needs no heartbeat, if it is a learner that has everything. */
+  restsUntil: number = -Infinity;
   /** Whether it was heard in this reign, or was taken in during it (L13). */
   heard = false;
   /** The latest round of reads that it answered (R2). */

@@ -58,6 +58,7 @@ export function receiveHeartbeatReply(s: RaftState, m: HeartbeatReplyMessage): v
   const p = s.tracker.of(m.from);
   if (p === undefined || p.id === s.id) return;
   hear(s, p);
+  p.restsUntil = s.now + s.settings.learnerHeartbeatMs;
   p.heartbeatTimer.answered(m.round, s.now);
   p.paused = false;
   // An empty append through a full window, or behind what was lost, is answered; a silent wait is not (L8).

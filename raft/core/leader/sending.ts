@@ -4,6 +4,7 @@
  * @module
  */
 import type { Entry } from "../entry.ts";
+import { isVoter } from "../group/config.ts";
 import type { Progress } from "../group/progress.ts";
 import type { RaftState } from "../state.ts";
 
@@ -81,6 +82,10 @@ export function broadcastCommit(s: RaftState): void {
 export function broadcastHeartbeat(s: RaftState): void {
   s.heartbeatAt = s.now + s.settings.heartbeatMs;
   for (const p of s.tracker.peers) {
+    if (rests(s, p)) {
+      p.contactAt = s.now; // who is not asked is not silent: it may count for the quorum soon
+      continue;
+    }
     const commit = Math.min(p.match, s.commit);
     s.outbox.send({
       type: "heartbeat",
@@ -93,4 +98,9 @@ export function broadcastHeartbeat(s: RaftState): void {
     if (p.sentCommit < commit) p.sentCommit = commit;
     p.heartbeatTimer.sent(s.reads.round, s.now);
   }
+}
+
+function rests(s: RaftState, p: Progress): boolean {
+  return s.now < p.restsUntil && p.state === "replicate" && p.match === s.log.last &&
+    p.sentCommit === s.commit && p.departedAt === 0 && !isVoter(s.configs.latest.config, p.id);
 }

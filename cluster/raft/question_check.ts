@@ -1,0 +1,105 @@
+/**
+ * Checks what comes to the controller: whatever it commits, every member has to live with.
+ *
+ * @module
+ */
+type Fields = Readonly<Record<string, unknown>>;
+type Check = (value: unknown) => boolean;
+
+const isObject = (value: unknown): value is Fields =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+const isText: Check = (value) => typeof value === "string" && value.length <= 4_096;
+const isFlag: Check = (value) => typeof value === "boolean";
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
+const isMember: Check = (value) => isText(value) && /^.+~\d{1,16}$/s.test(value as string);
+const isTexts: Check = (value) =>
+  isObject(value) && Object.values(value).every(isText) && JSON.stringify(value).length <= 65_536;
+const within = (least: number, most: number): Check => (value) =>
+  typeof value === "number" && value >= least && value <= most;
+const isReplicas: Check = (value) => isCount(value) && within(1, 7)(value);
+const optional = (check: Check): Check => (value) => value === undefined || check(value);
+const listOf = (check: Check): Check => (value) => Array.isArray(value) && value.every(check);
+const pairOf = (first: Check, second: Check): Check => (value) =>
+  Array.isArray(value) && first(value[0]) && second(value[1]);
+const absent: Check = (value) => value === undefined;
+
+function shape(checks: Readonly<Record<string, Check>>): Check {
+  const entries = Object.entries(checks);
+  return (value) => isObject(value) && entries.every(([name, check]) => check(value[name]));
+}
+
+function byType(checks: Readonly<Record<string, Check>>): Check {
+  return (value) =>
+    isObject(value) && typeof value.type === "string" && Object.hasOwn(checks, value.type) &&
+    checks[value.type]!(value);
+}
+
+/** What a member may change of itself while it runs. */
+const CHANGEABLE: Readonly<Record<string, Check>> = {
+  zone: optional(isText),
+  weight: within(0, 1_000),
+  services: isTexts,
+  metadata: isTexts,
+  durable: isFlag,
+  disk: optional(isText),
+};
+
+const isProfile = shape({
+  ...CHANGEABLE,
+  addr: isText,
+  replicas: isReplicas,
+  minReplicas: isReplicas,
+  copies: isFlag,
+  leaseMs: optional(within(1, 60_000)),
+  session: absent,
+});
+
+const isChange: Check = (value) =>
+  isObject(value) &&
+  Object.entries(value).every(([name, one]) =>
+    Object.hasOwn(CHANGEABLE, name) && CHANGEABLE[name]!(one)
+  );
+
+const members = optional(listOf(isMember));
+
+/** Commands that members send. Foundings, joins and sessions are the controller's own. */
+const isCommand = byType({
+  release: shape({ member: isMember, tokens: listOf(pairOf(isCount, isCount)) }),
+  copied: shape({ member: isMember, copies: listOf(pairOf(isCount, isCount)) }),
+  assign: shape({
+    changes: listOf(shape({ partition: isCount, on: isCount, synced: members, behind: members })),
+    pin: optional(pairOf(isCount, isMember)),
+    moves: absent,
+    calm: absent,
+  }),
+  update: shape({ name: isText, profile: isChange }),
+  leave: shape({ member: isMember, returns: isFlag }),
+  evict: shape({
+    member: isMember,
+    reason: (value) => value === "removed" || value === "left",
+    atMs: isCount,
+  }),
+  pause: shape({ forMs: within(0, 86_400_000), atMs: isCount }),
+  store: shape({ partition: isCount, token: isCount }),
+  set: shape({
+    name: isText,
+    text: (value) => value === null || (typeof value === "string" && value.length <= 2 ** 21),
+    on: optional(isCount),
+    id: optional(pairOf(isText, isCount)),
+  }),
+});
+
+const ASKER = {
+  member: isMember,
+  profile: isProfile,
+  partitions: optional(isCount),
+  hash: optional(isText),
+};
+
+/** Whether a question has all that its kind must have, within the limits. */
+export const isControllerQuestion: Check = byType({
+  join: shape(ASKER),
+  renew: shape({ ...ASKER, cluster: isText, start: isText }),
+  command: shape({ cluster: isText, command: isCommand }),
+  bye: shape({ cluster: isText, member: isMember, session: isCount, returns: isFlag }),
+});

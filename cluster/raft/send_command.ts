@@ -1,0 +1,64 @@
+import type { Clock } from "../../kit/clock.ts";
+import type { Command, Outcome } from "../core/commands.ts";
+import { ClusterError } from "../errors.ts";
+import type { ControllerAnswer } from "./messages.ts";
+
+/** Options of {@link sendCommand}. */
+export interface SendCommandOptions {
+  /** One try. */
+  readonly ask: () => Promise<ControllerAnswer | undefined>;
+  /** Waits between two tries. */
+  readonly pause: () => Promise<void>;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** What a caller waits for is given up after so long. */
+const PATIENCE_MS = 30_000;
+
+/**
+ * Tries until the controller says what became of a command: without an end, unless the application waits for it.
+ *
+ * @throws {ClusterError} `noMajority`; `malformed`.
+ */
+export async function sendCommand(
+  command: Command,
+  { ask, pause, clock, signal }: SendCommandOptions,
+): Promise<Outcome> {
+  const untilMs = isOfCaller(command) ? clock.now() + PATIENCE_MS : Infinity;
+  do {
+    signal.throwIfAborted();
+    const answer = await ask();
+    if (answer?.type === "outcome") return answer.outcome;
+    if (answer?.type === "refused") {
+      throw new ClusterError(answer.reason, `Cannot change the cluster as ${answer.detail}`);
+    }
+    await pause();
+  } while (clock.now() < untilMs);
+  throw new ClusterError(
+    "noMajority",
+    `Cannot change the cluster as no majority answered within ${
+      PATIENCE_MS / 1_000
+    } s: see health.reasons`,
+    { outcome: "unknown" },
+  );
+}
+
+function isOfCaller(command: Command): boolean {
+  if (command.type === "assign") return command.pin !== undefined;
+  if (command.type === "update") return command.profile.disk === undefined;
+  return command.type === "set" || command.type === "pause" || command.type === "evict";
+}
+
+/** Why a member was not let in. */
+export function refusal(
+  { reason, detail }: Extract<ControllerAnswer, { readonly type: "refused" }>,
+  name: string,
+): ClusterError {
+  return new ClusterError(
+    reason,
+    reason === "nameTaken"
+      ? `Cannot join as the name must be free: ${name} runs at ${detail}: give this one another name`
+      : `Cannot join as the settings must be the cluster's: ${detail}`,
+  );
+}

@@ -1,0 +1,156 @@
+/**
+ * Checks of single options. Each throws a `TypeError` or `RangeError` that names the option.
+ *
+ * @module
+ */
+import { addressTexts, readAddress } from "../../kit/addresses.ts";
+import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
+import { shown } from "../../kit/pure/words.ts";
+import type { Inside } from "../coordination.ts";
+import type { Hooks } from "../hooks.ts";
+import type { ClusterOptions, MemberOptions } from "../options.ts";
+import type { DataProvider } from "../provide/provider.ts";
+
+const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
+
+/** The hooks, which virtual time waits for where there is one. */
+export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Inside): Hooks {
+  for (const [name, hook] of Object.entries(record("hooks", hooks))) {
+    if (!HOOKS.includes(name)) fail("hooks", `must be of ${HOOKS.join(", ")}`, name);
+    if (hook !== undefined && typeof hook !== "function") {
+      fail(`hooks.${name}`, "must be a function", hook);
+    }
+  }
+  if (hold === undefined) return hooks;
+  const { partitionAssigned, partitionUnassigned, leaderElected } = hooks;
+  return {
+    ...(partitionAssigned &&
+      { partitionAssigned: (event) => hold(partitionAssigned.call(hooks, event)) }),
+    ...(partitionUnassigned &&
+      { partitionUnassigned: (event) => hold(partitionUnassigned.call(hooks, event)) }),
+    ...(leaderElected && { leaderElected: leaderElected.bind(hooks) }),
+  };
+}
+
+/** The secret. No message shows it. */
+export function secretOf(
+  { secret = environment("CLUSTER_SECRET") }: ClusterOptions,
+): string | undefined {
+  try {
+    return text("secret", secret);
+  } catch {
+    throw new TypeError(
+      "Cannot make a member as 'secret' must be a text of 1 to 200 characters, without a line break",
+    );
+  }
+}
+
+export function providerOf({ provide, replicas }: ClusterOptions): DataProvider | undefined {
+  if (provide === undefined) return undefined;
+  if (typeof provide !== "object" || provide === null) {
+    fail("provide", "must be an object", provide);
+  }
+  for (const name of ["export", "import", "remove"] as const) {
+    if (typeof provide[name] !== "function") {
+      fail(`provide.${name}`, "must be a function", provide[name]);
+    }
+  }
+  if (typeof provide.durable !== "boolean") {
+    fail("provide.durable", "must be true or false", provide.durable);
+  }
+  const { limits = {} } = provide;
+  if (typeof limits !== "object" || limits === null) {
+    fail("provide.limits", "must be an object", limits);
+  }
+  for (const [name, value] of Object.entries(limits)) {
+    if (name !== "entriesPerSecond" && name !== "bytesPerSecond") {
+      fail("provide.limits", "must be of entriesPerSecond, bytesPerSecond", name);
+    }
+    if (value !== undefined && !(typeof value === "number" && value > 0)) {
+      fail(`provide.limits.${name}`, "must be more than 0", value);
+    }
+  }
+  if (replicas === undefined) {
+    fail("replicas", "must be given beside 'provide': you write to each of them", replicas);
+  }
+  return provide;
+}
+
+/** Checks what a member says of itself. */
+export function memberOptions(options: MemberOptions): MemberOptions {
+  const { zone, weight, services = {}, metadata = {} } = options;
+  text("zone", zone);
+  if (weight !== undefined && !(typeof weight === "number" && weight >= 0 && weight <= 1_000)) {
+    fail("weight", "must be from 0 to 1,000", weight);
+  }
+  for (const [name, addr] of Object.entries(record("services", services))) {
+    const split = splitHostPort(String(addr).replace(/^:/, "host:"));
+    if (name === "" || typeof addr !== "string" || split?.port === undefined) {
+      fail(`services.${name}`, "must be host:port or :port", addr);
+    }
+  }
+  const bytes = new TextEncoder().encode(JSON.stringify([services, metadata])).length;
+  if (bytes > 4_096) fail("metadata", "must have at most 4 KiB with 'services'", `${bytes} bytes`);
+  for (const [name, value] of Object.entries(record("metadata", metadata))) {
+    if (typeof value !== "string") fail(`metadata.${name}`, "must be a text", value);
+  }
+  return {
+    ...(zone !== undefined && { zone }),
+    ...(weight !== undefined && { weight }),
+    services: Object.freeze({ ...services }),
+    metadata: Object.freeze({ ...metadata }),
+  };
+}
+
+/** Seeds as people type them. @throws {TypeError} When one is no `host:port`. */
+export function seedsOf(seeds: readonly string[] | undefined): readonly string[] {
+  const given = seeds ?? [environment("CLUSTER_SEEDS") ?? ""];
+  if (!Array.isArray(given)) fail("seeds", "must be a list", given);
+  const texts = addressTexts(given).filter((text) => text !== "");
+  return [
+    ...new Set(texts.map((text) => {
+      const { host, port } = readAddress(text, {
+        action: "join",
+        subject: "each of 'seeds'",
+        hasDefaultPort: false,
+      });
+      return hostPort(parseIp(host)?.text ?? host, port!);
+    })),
+  ];
+}
+
+function environment(name: string): string | undefined {
+  try {
+    return globalThis.process.env[name] || undefined;
+  } catch {
+    return undefined; // Deno without the permission
+  }
+}
+
+export function text(option: string, value: unknown): string | undefined {
+  if (value === undefined) return undefined;
+  // deno-lint-ignore no-control-regex
+  if (typeof value !== "string" || !/^[^\u0000-\u001f\u007f]{1,200}$/u.test(value)) {
+    fail(option, "must be a text of 1 to 200 characters", value);
+  }
+  return value;
+}
+
+export function integer(option: string, value: unknown, least: number, most: number): number {
+  if (!Number.isInteger(value) || (value as number) < least || (value as number) > most) {
+    fail(option, `must be an integer from ${least} to ${most}`, value);
+  }
+  return value as number;
+}
+
+export function fail(option: string, rule: string, value: unknown): never {
+  const Class = typeof value === "number" ? RangeError : TypeError;
+  throw new Class(`Cannot make a member as '${option}' ${rule}: current value is ${shown(value)}`);
+}
+
+function record<T extends object>(option: string, value: T): T {
+  if (typeof value !== "object" || value === null || Symbol.iterator in value) {
+    fail(option, "must be an object", value);
+  }
+  return value;
+}

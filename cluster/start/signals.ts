@@ -1,0 +1,83 @@
+/**
+ * SIGTERM and SIGINT close a member before they end its process.
+ *
+ * @module
+ */
+import type { Cluster } from "../cluster.ts";
+import { insideOf } from "../coordination.ts";
+import type { State } from "../core/state.ts";
+import type { Engine } from "../engine.ts";
+import { internalsOf } from "../internals.ts";
+
+const SIGNALS = ["SIGTERM", "SIGINT"] as const;
+/** Marks the listeners of members, in whichever copy of this module. */
+const OURS = Symbol.for("@ck/cluster signal");
+/** Who left within so long is taken to be restarting. */
+const RESTART_MS = 60_000;
+
+/**
+ * Closes a member when the process is asked to end, then lets the signal do what it would have done, unless the program listens to it, too. A
+ * second SIGINT does not wait.
+ *
+ * @returns Takes that back.
+ */
+export function closeOnSignals(cluster: Cluster): () => void {
+  const { process } = globalThis;
+  const hurry = new AbortController();
+  let closing = false;
+  const stop = () => {
+    for (const signal of SIGNALS) process.removeListener(signal, heard);
+  };
+  const heard = Object.assign((signal: NodeJS.Signals) => {
+    const isProgramListening = process.listeners(signal).some((listener) => !(OURS in listener));
+    const end = () => {
+      stop();
+      // Of several members the last one ends the process.
+      if (!isProgramListening && process.listenerCount(signal) === 0) {
+        process.kill(process.pid, signal);
+      }
+    };
+    if (!closing) closeAfterSignal(cluster, hurry).then(end, end);
+    else if (signal === "SIGINT") {
+      hurry.abort();
+      end();
+    }
+    closing = true;
+  }, { [OURS]: true });
+  // First, so that a listener that the program added with `once` is still there to be counted.
+  for (const signal of SIGNALS) process.prependListener(signal, heard);
+  return stop;
+}
+
+/** Closes within `drainTimeoutMs`. The last member waits for one that has just left: else two that restart one after the other lose all. */
+export async function closeAfterSignal(
+  cluster: Cluster,
+  limit: AbortController = new AbortController(),
+): Promise<void> {
+  const { signal } = limit;
+  let engine: Engine | undefined;
+  internalsOf(cluster, "close").withEngine((one) => engine = one);
+  if (engine === undefined || !awaitsNewcomer(engine)) return await cluster.close({ signal });
+  const { clock, options: { drainTimeoutMs, logger }, strategy } = engine;
+  logger.warn(
+    `waits up to ${
+      drainTimeoutMs / 1_000
+    } s for a member that takes its data; a second SIGINT ends it at once`,
+  );
+  const cancel = clock.setTimer(drainTimeoutMs, () => limit.abort());
+  await engine.until((state) => !isLast(state, strategy.member), "close", signal).catch(() => {});
+  await cluster.close({ signal }).finally(cancel);
+}
+
+function awaitsNewcomer({ seen: { state }, strategy, options, surroundings }: Engine): boolean {
+  const { durable, agrees = true } = insideOf(options.coordination)!;
+  const hasData = state.settings.length > 0 || state.partitions.some(({ data }) => data);
+  return agrees && !durable && hasData && strategy.works && isLast(state, strategy.member) &&
+    state.departed.some(({ reason, lastSeenMs }) =>
+      reason === "left" && surroundings.wallMs() - lastSeenMs < RESTART_MS
+    );
+}
+
+function isLast({ members }: State, own: string): boolean {
+  return members.every(({ id, session }) => id === own || session === undefined);
+}
