@@ -61,10 +61,11 @@ describe("Cluster", () => {
   });
 
   it("who closes hands on everything at once", async () => {
-    const { members: [a, b, c] } = await cluster(["a", "b", "c"]);
+    const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const reasons: string[] = [];
     b!.addEventListener("leave", ({ detail }) => reasons.push(detail.reason));
     await a!.close();
+    await coordination.advance(10); // b may hear of it a moment later
     assertEquals([led(b!) + led(c!), namesOf(b!.members), reasons], [64, ["b", "c"], ["left"]]);
     assertThrows(() => a!.watch(), Error, "stopped");
     await a!.close(); // once more does nothing

@@ -52,19 +52,31 @@ export interface MemoryOptions {
  */
 export function memory(options: MemoryOptions = {}): MemoryCoordination {
   assertKnown("make a cluster in memory", options, ["seed"]);
-  return inMemory("memory", {
+  const world = new World(options.seed ?? 1);
+  // Every member knows who runs, so that whoever is left can go on.
+  const discovery = { source: "memory", discover: () => Promise.resolve(world.addrs) };
+  return inWorld("memory", {
     durable: false,
     load: async () => {
       const { MemoryStores, RaftStrategy } = await import("./raft/mod.ts");
       return (around) =>
-        new RaftStrategy({ ...around, leaseMs: 2_500, stores: new MemoryStores() });
+        new RaftStrategy({
+          ...around,
+          seeds: [],
+          discovery,
+          leaseMs: 2_500,
+          stores: new MemoryStores(),
+        });
     },
-  }, options.seed);
+  }, world);
 }
 
 /** Any coordination, in a world of its own. */
 export function inMemory(name: string, inside: Inside, seed = 1): MemoryCoordination {
-  const world = new World(seed);
+  return inWorld(name, inside, new World(seed));
+}
+
+function inWorld(name: string, inside: Inside, world: World): MemoryCoordination {
   return coordination(name, {
     ...inside,
     place: (name) => world.place(name),
@@ -96,6 +108,10 @@ class World {
   constructor(seed: number) {
     this.#streams = new Streams(seed);
     this.#network = new SimNetwork(this.time, this.#streams.named("network"));
+  }
+
+  get addrs(): readonly string[] {
+    return [...this.#network.places.keys()];
   }
 
   of(name: string): SimTransport {

@@ -116,7 +116,7 @@ export class Founding {
   }
 
   /** Those who answered what was asked since an instant. */
-  #answers(sinceMs: number): readonly Hello[] {
+  answers(sinceMs: number): readonly Hello[] {
     return [...this.#replies.values()]
       .flatMap(({ askedMs, hello }) => hello !== undefined && askedMs >= sinceMs ? hello : []);
   }
@@ -154,7 +154,7 @@ export class Founding {
   /** All who must answer before a cluster begins: the own seeds, and whom a hello names. */
   #circle(nowMs: number): readonly string[] {
     const hellos = [
-      ...this.#answers(nowMs - FOUNDING_TIMES.freshMs),
+      ...this.answers(nowMs - FOUNDING_TIMES.freshMs),
       ...this.#lately(nowMs, FOUNDING_TIMES.askersMs),
     ];
     return [
@@ -175,7 +175,7 @@ export class Founding {
       this.#firstMs = undefined;
       return [];
     }
-    const answers = this.#answers(nowMs - FOUNDING_TIMES.freshMs)
+    const answers = this.answers(nowMs - FOUNDING_TIMES.freshMs)
       .filter(({ start }) => start !== own.start);
     const callers = this.#lately(nowMs, FOUNDING_TIMES.callsMs);
     const hellos = [...answers, ...callers];

@@ -7,7 +7,7 @@ import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { Asking, NoAnswerError } from "../wire/asking.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import type { Hello } from "../core/hello.ts";
+import { type Hello, NOWHERE } from "../core/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import { assertOwnAddress } from "../start/own_address.ts";
 import type { SeedListOptions } from "../start/seed_list.ts";
@@ -137,7 +137,7 @@ export class RaftStrategy implements Strategy {
 
   get decider(): Decider | undefined {
     const { group, state } = this.#belonging;
-    const { leader, id, term, role, config, lastIndex, commitIndex, appliedIndex } =
+    const { leader, id, term, role, config, lastIndex, lastTerm, commitIndex, appliedIndex } =
       group?.node.status ?? {};
     if (leader === undefined) return undefined;
     const member = memberOf(state, memberOfRaftId(leader.id));
@@ -150,8 +150,19 @@ export class RaftStrategy implements Strategy {
       state: role!,
       voters: config!.voters.length,
       lastIndex: lastIndex!,
+      lastTerm: lastTerm!,
       commitIndex: commitIndex!,
       appliedIndex: appliedIndex!,
+    };
+  }
+
+  get remembered(): Strategy["remembered"] {
+    const { group, state } = this.#belonging;
+    const voters = group?.voters.map(([id, addr]) => ({ name: nameOf(id), addr })) ?? [];
+    const all = [...voters, ...state.members, ...this.#search.answering];
+    return {
+      position: group?.position ?? NOWHERE,
+      members: [...new Map(all.map(({ name, addr }) => [name, { name, addr }])).values()],
     };
   }
 

@@ -86,6 +86,11 @@ export class Search {
     return this.#founding.waiting.map((waiting) => textOf(waiting, this.#options));
   }
 
+  /** Who answered lately. */
+  get answering(): readonly Hello[] {
+    return this.#founding.answers(-Infinity);
+  }
+
   /** Begins. */
   start(): void {
     this.#running = true;

@@ -3,7 +3,9 @@ import type { Process } from "./process.ts";
 
 /** Looks at every state that is committed, on every member. */
 export class States {
-  readonly #texts = new Map<string, string>();
+  readonly #first = new Map<string, State>();
+  /** For each process the state that its last one was equal to. */
+  readonly #twins = new Map<Process, State>();
   /** The latest state of each cluster. */
   readonly #latest = new Map<string, State>();
   readonly #living: () => readonly Process[];
@@ -13,14 +15,18 @@ export class States {
   }
 
   /** A member was told of a state. @returns What is wrong, if anything is. */
-  committed({ name }: Process, state: State): string | undefined {
+  committed(process: Process, state: State): string | undefined {
     const key = `${state.cluster} ${state.version}`;
-    const text = JSON.stringify(state);
-    const known = this.#texts.get(key);
+    const known = this.#first.get(key);
+    const twin = this.#twins.get(process);
+    this.#twins.set(process, known ?? state);
     if (known !== undefined) {
-      return known === text ? undefined : `${name} has another state ${key}: ${text}, not ${known}`;
+      if (isEqual(state, known, process.state, twin)) return undefined;
+      return `${process.name} has another state ${key}: ${JSON.stringify(state)}, not ${
+        JSON.stringify(known)
+      }`;
     }
-    this.#texts.set(key, text);
+    this.#first.set(key, state);
     const before = this.#latest.get(state.cluster);
     if (before !== undefined && before.version > state.version) return undefined;
     this.#latest.set(state.cluster, state);
@@ -71,4 +77,22 @@ export class States {
       ? undefined
       : `none of ${whole.map(({ member }) => member)} keeps it, though they live`;
   }
+}
+
+type Fields = Readonly<Record<string, unknown>> | undefined;
+
+/** Deep equality that skips what both kept from two values which are known to be equal. */
+function isEqual(a: unknown, b: unknown, oldA: unknown, oldB: unknown): boolean {
+  if (a === b || (a === oldA && b === oldB)) return true;
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+  const at = (key: string | number) =>
+    isEqual(
+      (a as Fields)![key],
+      (b as Fields)![key],
+      (oldA as Fields)?.[key],
+      (oldB as Fields)?.[key],
+    );
+  if (Array.isArray(a)) return a.length === (b as unknown[]).length && a.every((_, i) => at(i));
+  const keys = Object.keys(a);
+  return keys.length === Object.keys(b).length && keys.every(at);
 }

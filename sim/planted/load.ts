@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { existsSync } from "node:fs";
-import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { GossipStrategy } from "../../gossip/strategy.ts";
 import type { playCluster } from "../cluster/play.ts";
 import { DEFAULT_SCENARIO } from "../cluster/scenario.ts";
@@ -13,6 +12,8 @@ import type { ClusterBug } from "./cluster.ts";
 import { type Patch, patched, type PlantedBug } from "./patch.ts";
 
 const ROOT = new URL("../../", import.meta.url);
+/** Folders that no simulated cluster imports. */
+const NO_SOURCES = /^(\.|(bench|dist|docs|examples|interop|links|node_modules|tasks|tests)$)/;
 
 /**
  * Plants a bug.
@@ -46,23 +47,9 @@ export async function plantInCluster(
   scenarioName: string = DEFAULT_SCENARIO,
 ): Promise<typeof playCluster> {
   const folder = await patchedSources(`${scenarioName}-${name}`, patches, {
-    rooms: [
-      "advertise",
-      "cluster",
-      "discovery",
-      "gossip",
-      "kit",
-      "membership",
-      "metrics",
-      "partition",
-      "raft",
-      "shard",
-      "sim",
-      "transport",
-      "etcd",
-      "memconn",
-      "objects",
-    ].filter((room) => existsSync(new URL(room, ROOT))),
+    rooms: (await readdir(ROOT, { withFileTypes: true })).filter((entry) =>
+      entry.isDirectory() && !NO_SOURCES.test(entry.name)
+    ).map(({ name }) => name),
     patchedRoom: "cluster",
   });
   const module = await import(new URL("sim/cluster/play.ts", folder).href) as {
