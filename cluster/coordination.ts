@@ -6,6 +6,7 @@
 import { assertKnown, misuse } from "../kit/pure/options.ts";
 import type { Transport } from "../transport/transport.ts";
 import { ClusterError } from "./errors.ts";
+import type { OpenJournal } from "./store/keeping.ts";
 import type { Strategy, StrategyOptions, Surroundings } from "./strategy.ts";
 
 /** What is inside a {@link Coordination}. */
@@ -34,6 +35,8 @@ export interface Place extends Surroundings {
   readonly addr: string;
   readonly seeds: readonly string[];
   readonly transport: Transport;
+  /** Its disk, if it has one. */
+  readonly openJournal?: OpenJournal | undefined;
   /** Lets virtual time pass while somebody waits. */
   readonly during: <T>(promise: Promise<T>) => Promise<T>;
 }
@@ -77,7 +80,7 @@ export function assertAgrees(made: Coordination, action: string): void {
 
 /** Options of {@link raft}. */
 export interface RaftCoordinationOptions {
-  /** A directory that outlives the process, one for each member: the cluster then survives a stop of all. @default {undefined} all in memory */
+  /** A directory that outlives the process, one for each member: the cluster and its data then survive a stop of all. @default {undefined} all in memory */
   readonly dir?: string;
   /** After a crash, keys have a new leader within twice this. 500 to 60,000 ms. @default {2500} */
   readonly leaseMs?: number;

@@ -6,17 +6,23 @@
 import { StoppedError } from "../kit/stopped_error.ts";
 import { Watchers } from "../kit/watch.ts";
 import type { Command, Outcome } from "./core/commands.ts";
-import { memberOf, NO_STATE, type State } from "./core/state.ts";
+import { isAwaited, memberOf, NO_STATE, type State } from "./core/state.ts";
 import { type ClusterEvent, eventsBetween, type Seen } from "./seen/events.ts";
 import { type ClusterHealth, healthOf } from "./seen/health.ts";
 import { type HoldingCall, Holdings } from "./holdings.ts";
 import { Leaderships } from "./leaderships.ts";
 import { Calls } from "../kit/calls.ts";
 import { isPageQuestion } from "./provide/entries.ts";
-import { Giving } from "./provide/giving.ts";
-import { RequestIds } from "./store/asking_leaders.ts";
-import { Data } from "./store/data.ts";
-import type { DataQuestion } from "./store/questions.ts";
+import { assertRemembered, givingOf } from "./provide/carry.ts";
+import type { Giving } from "./provide/giving.ts";
+import { SoleCopies } from "./provide/sole_copies.ts";
+import { until } from "./seen/until.ts";
+import type { Data } from "./store/data.ts";
+import type { Keeping } from "./store/keeping.ts";
+import type { CopiesQuestion } from "./store/questions.ts";
+import type { Requests } from "./store/requests.ts";
+import type { Transfer } from "./store/transfer.ts";
+import { storesOf } from "./store/wiring.ts";
 import type { ResolvedOptions } from "./options.ts";
 import type { Strategy, StrategyOptions, Surroundings } from "./strategy.ts";
 import { isTopicQuestion, Topics } from "./wire/topics.ts";
@@ -32,6 +38,7 @@ export interface EngineOptions extends Surroundings {
   ) => Strategy;
   /** Names this process to the stores: unique. */
   readonly writer: string;
+  readonly keeping: Keeping;
   /** Gets or deletes the data of a partition. */
   readonly carry: (partition: number, call: HoldingCall) => unknown;
   readonly tell: (event: ClusterEvent) => void;
@@ -47,7 +54,9 @@ export class Engine {
   readonly data: Data;
   readonly giving: Giving;
   readonly calls: Calls = new Calls();
-  readonly requests: RequestIds;
+  readonly requests: Requests;
+  readonly keeping: Keeping;
+  readonly soleCopies: SoleCopies = new SoleCopies(this);
   readonly clock: StrategyOptions["clock"];
   readonly surroundings: Surroundings;
   /** As they were at the start. */
@@ -72,7 +81,7 @@ export class Engine {
     this.clock = clock;
     this.surroundings = options;
     this.options = options.options;
-    this.requests = new RequestIds(options.writer);
+    this.keeping = options.keeping;
     this.#views = new Views(options.name);
     this.seen = { state: NO_STATE, view: this.#views.of(NO_STATE) };
     this.strategy = options.strategy({
@@ -83,7 +92,7 @@ export class Engine {
           ? this.topics.answer(question)
           : isPageQuestion(question)
           ? this.giving.answer(question)
-          : this.data.answer(question as DataQuestion),
+          : this.data.say(question as CopiesQuestion),
     });
     this.leaderships = new Leaderships({
       clock,
@@ -105,27 +114,8 @@ export class Engine {
         this.#send({ type: "copied", member: this.strategy.member, copies: own });
       },
     });
-    const { hooks, provide } = options.options;
-    const carries = hooks.partitionAssigned !== undefined || provide !== undefined;
-    this.giving = new Giving({
-      provider: provide,
-      clock,
-      logger,
-      leaseMs: this.strategy.leaseMs,
-      holds: (partition) =>
-        this.seen.state.partitions[partition]?.synced
-          .some(({ member }) => member === this.strategy.member) === true,
-    });
-    this.data = new Data({
-      clock,
-      logger,
-      leaseMs: this.strategy.leaseMs,
-      member: () => this.strategy.member,
-      ask: (addr, question) => this.strategy.ask(addr, question),
-      commit: async (command) => (await this.send(command)).done,
-      leads: (partition) => this.leaderships.tokenOf(partition),
-      isCarried: (partition, added) => !carries || this.holdings.isWhole(partition, added),
-    });
+    this.giving = givingOf(this);
+    ({ data: this.data, requests: this.requests } = storesOf(this, options.writer));
     // The leader of a name decides about its lock or job, also where the program has none.
     this.topics.serve("jobs", async (question) => {
       const { participantOf } = await import("../objects/jobs/participant.ts");
@@ -134,14 +124,25 @@ export class Engine {
     this.#health = this.health;
   }
 
-  /** Finds the others. Resolves once this member has a session. */
+  /** Reads its disk, and finds the others. Resolves once this member has a session. */
   async start(signal?: AbortSignal): Promise<void> {
+    assertRemembered(this.options);
+    await this.keeping.open();
+    if (this.#closed) throw new StoppedError("start");
     await this.strategy.start(signal);
+  }
+
+  /** Partitions that this member is sending now. */
+  get moving(): readonly Readonly<Transfer>[] {
+    return [...this.data.transfers, ...this.giving.transfers];
   }
 
   /** How the cluster is, as this member sees it. */
   get health(): ClusterHealth {
+    const { unheard, stalled } = this.strategy;
     return healthOf({
+      ...(unheard !== undefined && { unheard }),
+      ...(stalled !== undefined && { stalled }),
       state: this.seen.state,
       member: this.strategy.member,
       works: !this.#closed && this.#current && this.strategy.works,
@@ -161,25 +162,7 @@ export class Engine {
 
   /** Resolves once something holds of the state, as the application sees it. @throws What `signal` aborts with, or {@link StoppedError}. */
   until(holds: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const settle = (act: () => void) => {
-        unsubscribe();
-        signal?.removeEventListener("abort", abort);
-        act();
-      };
-      const abort = () => settle(() => reject(signal!.reason));
-      const look = () => {
-        if (holds(this.seen.state)) settle(resolve);
-      };
-      let unsubscribe = () => {};
-      unsubscribe = this.watchers.subscribe(
-        look,
-        () => settle(() => reject(new StoppedError(action))),
-      );
-      signal?.addEventListener("abort", abort, { once: true });
-      if (signal?.aborted) abort();
-      else look();
-    });
+    return until(this.watchers, () => holds(this.seen.state), action, signal);
   }
 
   /** Looks whether the health is another one. */
@@ -195,11 +178,13 @@ export class Engine {
   async close(returns: boolean): Promise<void> {
     this.#closed = true;
     this.calls.stop();
+    this.requests.close();
     this.holdings.close();
     this.giving.close();
     this.data.close();
     this.leaderships.close();
-    await this.strategy.close(returns);
+    await this.strategy.close(returns || isAwaited(this.#latest, this.strategy.member))
+      .finally(() => this.keeping.close());
     this.watchers.end();
   }
 
@@ -213,7 +198,7 @@ export class Engine {
     if (session === 0) this.#current = false;
     this.#look();
     if (!this.#current) return;
-    this.leaderships.update(this.seen.state);
+    this.leaderships.update(this.soleCopies.led(this.seen.state));
     this.data.update(this.seen.state);
     this.lookAtHealth();
   }
@@ -228,13 +213,17 @@ export class Engine {
     this.#current ||= own !== undefined && own === strategy.session;
     if (!this.#current || state === this.seen.state) return;
     const before = this.seen;
-    this.seen = { state, view: this.#views.of(state) };
+    this.seen = { state, view: this.#views.of(this.soleCopies.shown(state)) };
     if (wasCurrent || before.state !== NO_STATE) {
       for (const event of eventsBetween(before, this.seen)) this.#options.tell(event);
     }
-    this.leaderships.update(state);
+    this.leaderships.update(this.soleCopies.led(state));
     this.holdings.update(state);
+    this.keeping.update(state, strategy.member);
     this.data.update(state);
+    this.requests.changed(state);
+    const changes = this.soleCopies.shortcuts(state);
+    if (changes.length > 0) this.#send({ type: "assign", changes, atMs: 0 });
     this.lookAtHealth();
     this.watchers.changedSoon();
   }

@@ -2,11 +2,12 @@ import type { PartitionId } from "../partition/mod.ts";
 import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Inside, Place } from "./coordination.ts";
+import { type Inside, insideOf, type Place } from "./coordination.ts";
 import { Engine, type EngineOptions } from "./engine.ts";
 import { carryByHooks, leadByHook } from "./hooks.ts";
 import { profileOf, type ResolvedOptions } from "./options.ts";
 import { carryByProvider } from "./provide/carry.ts";
+import { Keeping } from "./store/keeping.ts";
 import { secured } from "./wire/secret.ts";
 import { machineSurroundings } from "./surroundings.ts";
 
@@ -28,11 +29,19 @@ export function engineOf(
   cluster: Cluster,
   { options, addr, place, transport, seeds, create, tell }: EngineOfOptions,
 ): Engine {
-  const { advertiseAddr: _, coordination: __, member: ___, ...rest } = options();
+  const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, logger } = rest;
   const name = place?.name ?? rest.name ?? addr;
   const { clock, wallMs, random, defer } = place ?? machineSurroundings();
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;
+  const keeping = new Keeping({
+    clock,
+    defer,
+    logger,
+    dir: place?.openJournal ?? insideOf(coordination)!.dir,
+    forgets: provide === undefined ? hooks.partitionAssigned !== undefined : !provide.durable,
+    announce: (profile) => engine.send({ type: "update", name, profile }),
+  });
   const engine: Engine = new Engine({
     options: options(),
     name,
@@ -41,6 +50,7 @@ export function engineOf(
     random,
     defer,
     writer,
+    keeping,
     strategy: (calls) =>
       create({
         ...calls,
@@ -58,7 +68,7 @@ export function engineOf(
           newTransport: () =>
             secured(http2(rest.tls && { tls: rest.tls }), { secret, refused: () => {} }),
         }),
-        profile: () => profileOf(options(), addr, false),
+        profile: () => ({ ...profileOf(options(), addr, false), ...keeping.profile }),
         seeds: place?.seeds ?? seeds,
       }),
     carry: async (partition, call) => {
@@ -71,7 +81,9 @@ export function engineOf(
     tell,
   });
   if (hooks.leaderElected !== undefined) {
-    engine.leaderships.add(leadByHook(cluster, { hooks, clock, logger }));
+    engine.leaderships.add(
+      engine.soleCopies.awaited(leadByHook(cluster, { hooks, clock, logger })),
+    );
   }
   return engine;
 }

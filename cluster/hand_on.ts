@@ -3,63 +3,99 @@ import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { PartitionRecord } from "./core/state.ts";
 import type { Engine } from "./engine.ts";
-import type { DataProvider } from "./provide/provider.ts";
 
 /** How a member ends. */
 export interface HandOnOptions {
   /** Whether it gives away its copies, too: it does not come back. */
   readonly forGood: boolean;
-  /** Data that the library carries. */
-  readonly provide: DataProvider | undefined;
   readonly drainTimeoutMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
 }
 
+/** Waits as long as something is so, and there is time. */
+type Wait = (goesOn: () => boolean) => Promise<void>;
+
 /** How often it looks whether it may end. */
 const LOOK_MS = 20;
 
 /** Gives away what a member has. It ends all the same if that takes too long, or if nobody is there to take it. */
 export async function handOn(engine: Engine, options: HandOnOptions): Promise<void> {
-  const { forGood, provide, drainTimeoutMs, clock, logger, signal } = options;
-  const { strategy } = engine;
-  const { member } = strategy;
+  const { forGood, drainTimeoutMs, clock, logger, signal } = options;
+  const { strategy, requests } = engine;
   const limit = new AbortController();
   const stop = () => limit.abort(signal?.reason);
   signal?.addEventListener("abort", stop, { once: true });
+  if (signal?.aborted) stop();
   const cancel = clock.setTimer(drainTimeoutMs, stop);
-  const othersStay = () =>
-    engine.seen.state.members.some(({ id, session, leaving }) =>
-      id !== member && session !== undefined && leaving === undefined
-    );
-  const holds = ({ synced }: PartitionRecord) => synced.some((one) => one.member === member);
-  // Whatever starts holds nothing of it: somebody else must have it.
-  const isLast = (partition: PartitionRecord) =>
-    (partition.stored !== undefined || provide !== undefined) && partition.synced.length === 1 &&
-    holds(partition);
-  // The planner moves a last copy only for who leaves for good.
-  const givesAll = forGood || engine.seen.state.partitions.some(isLast);
-  const hasSomething = () =>
-    strategy.hasVote ||
-    engine.seen.state.partitions.some((partition) =>
-      partition.leader?.member === member || isLast(partition) || (givesAll && holds(partition))
-    );
-  try {
-    if (strategy.session === 0 || !strategy.works || !othersStay()) return;
-    await engine.send({ type: "leave", member, returns: !givesAll }, limit.signal);
-    while (hasSomething() && othersStay() && strategy.works && !limit.signal.aborted) {
+  const wait: Wait = async (goesOn) => {
+    while (goesOn() && strategy.works && !limit.signal.aborted) {
       await new Promise<void>((resolve) => void clock.setTimer(LOOK_MS, resolve));
     }
-    if (limit.signal.aborted) {
-      logger.warn(`closed after drainTimeoutMs (${drainTimeoutMs} ms), with something in hand`);
+  };
+  try {
+    if (strategy.session !== 0 && strategy.works) {
+      await giveAway(engine, forGood, wait);
+      const untilMs = clock.now() + strategy.leaseMs;
+      await wait(() => requests.size > 0 && clock.now() < untilMs);
+      if (!limit.signal.aborted) await stopLeading(engine, wait);
     }
-  } catch (error) {
-    if (!limit.signal.aborted) logger.warn("could not hand on everything", { error });
-  } finally {
+    if (limit.signal.aborted && !signal?.aborted) {
+      logger.warn(`closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${leftOver(engine)}`);
+    }
     const drained = [...engine.drains].map(async (drain) => await drain(limit.signal));
     await abortable(Promise.allSettled(drained), limit.signal).catch(() => {});
+  } finally {
     cancel();
     signal?.removeEventListener("abort", stop);
   }
+}
+
+async function giveAway(engine: Engine, forGood: boolean, wait: Wait): Promise<void> {
+  const { strategy, keeping, options: { provide } } = engine;
+  const { member } = strategy;
+  const staying = () =>
+    engine.seen.state.members.filter(({ id, session, leaving }) =>
+      id !== member && session !== undefined && leaving === undefined
+    );
+  if (staying().length === 0) return;
+  const { durable, disk } = keeping.profile;
+  const holds = ({ synced }: PartitionRecord) => synced.some((one) => one.member === member);
+  const wouldBeLost = (partition: PartitionRecord) =>
+    ((partition.stored !== undefined && !disk) || (provide !== undefined && !durable)) &&
+    partition.synced.length === 1 && holds(partition);
+  // The planner moves a last copy only for who leaves for good.
+  const givesAll = forGood || engine.seen.state.partitions.some(wouldBeLost);
+  const hasPartitions = () =>
+    staying().some(({ weight }) => weight > 0) &&
+    engine.seen.state.partitions.some((one) =>
+      givesAll ? holds(one) : one.leader?.member === member &&
+        one.synced.some((other) => staying().some(({ id }) => id === other.member))
+    );
+  let isSaid = false;
+  engine.send({ type: "leave", member, returns: !givesAll }).then(() => isSaid = true, () => {});
+  await wait(() => staying().length > 0 && (!isSaid || strategy.hasVote || hasPartitions()));
+}
+
+/** What nobody could take over ends all the same, and may save what it has. */
+async function stopLeading(engine: Engine, wait: Wait): Promise<void> {
+  const { strategy, leaderships } = engine;
+  const tokens = engine.seen.state.partitions.map((_, id) => leaderships.tokenOf(id));
+  const leads = () =>
+    tokens.some((one, id) => one !== undefined && one === leaderships.tokenOf(id));
+  if (!leads()) return;
+  strategy.send({ type: "leave", member: strategy.member, returns: true }).catch(() => {});
+  leaderships.giveUpAll();
+  await Promise.resolve(); // without work under them they are released at once
+  await wait(leads);
+}
+
+function leftOver({ seen, strategy: { member } }: Engine): string {
+  const { length } = seen.state.partitions.filter(({ data, synced }) =>
+    data === true && synced.length === 1 && synced[0]!.member === member
+  );
+  return length === 0
+    ? "a hook had not ended, or the others had not taken over everything"
+    : `${length} partition${length === 1 ? "" : "s"} had no second copy yet`;
 }

@@ -1,8 +1,11 @@
 import type { PartitionId } from "../../partition/mod.ts";
+import { insideOf } from "../coordination.ts";
 import { memberOf } from "../core/state.ts";
 import type { Engine } from "../engine.ts";
 import type { HoldingCall } from "../holdings.ts";
+import type { ResolvedOptions } from "../options.ts";
 import type { PageAnswer } from "./entries.ts";
+import { Giving } from "./giving.ts";
 import type { DataProvider } from "./provider.ts";
 import { type Source, takePartition } from "./taking.ts";
 
@@ -15,6 +18,31 @@ export interface CarryOptions {
   readonly writer: string;
   readonly partition: number;
   readonly call: HoldingCall;
+}
+
+/** @throws {TypeError} When data outlives the process, and the knowledge of who has which does not. */
+export function assertRemembered({ provide, coordination }: ResolvedOptions): void {
+  const { dir, place } = insideOf(coordination)!;
+  if (provide?.durable !== true || dir !== undefined || place !== undefined) return;
+  throw new TypeError(
+    `Cannot start as 'provide.durable' needs a directory, where the member remembers which partitions it has: add coordination: ${coordination.name}({ dir }), on the disk of your data`,
+  );
+}
+
+/** What gives the partitions of a member to others. */
+export function givingOf(engine: Engine): Giving {
+  const { clock, strategy, soleCopies, options: { provide, logger } } = engine;
+  return new Giving({
+    provider: provide,
+    clock,
+    logger,
+    leaseMs: strategy.leaseMs,
+    holds: (partition) =>
+      engine.seen.state.partitions[partition]?.synced
+        .some(({ member }) => member === strategy.member) === true,
+    mayBegin: (partition, version) =>
+      engine.seen.state.version >= version && soleCopies.isQuiet(partition),
+  });
 }
 
 /** Gets or deletes the data of a partition, as the user's `provide` says. */
@@ -42,6 +70,7 @@ export async function carryByProvider(
     partition,
     from,
     to: name,
+    version: engine.seen.state.version,
     attempt: () => `${writer} ${clock.now()} ${++attempts}`,
     clock,
     find,

@@ -4,6 +4,7 @@
  * @module
  */
 import { decodeBase64, encodeBase64 } from "../../kit/pure/base64.ts";
+import { crc32 } from "../../kit/pure/crc32.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { DataEntry } from "./provider.ts";
 
@@ -13,6 +14,8 @@ export interface PageQuestion {
   readonly partition: number;
   /** The name of who takes. */
   readonly to: string;
+  /** Of a state in which it is to get the partition. */
+  readonly version: number;
   /** Unique: another one begins anew. */
   readonly attempt: string;
   /** Counts from 0. The same again: the answer was lost. `keep`: the next one is asked for later; `end`: never. */
@@ -24,6 +27,8 @@ export interface Page {
   readonly type: "page";
   readonly entries: readonly WireEntry[];
   readonly isLast: boolean;
+  /** Of all entries of the attempt so far. */
+  readonly checksum: number;
 }
 
 /** What the giving member says. */
@@ -69,6 +74,11 @@ export function wireOf(entry: unknown): { readonly wire: WireEntry; readonly byt
     );
   }
   return { wire: isBytes ? [key, encodeBase64(value), 1] : [key, value as string], bytes };
+}
+
+/** CRC-32 of entries, going on from that of those before. */
+export function checksumOf(entries: readonly WireEntry[], before: number): number {
+  return crc32(encoder.encode(JSON.stringify(entries)), { before });
 }
 
 /** Reads an entry. */

@@ -1,6 +1,6 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { PartitionId } from "../../partition/mod.ts";
-import { type Page, type WireEntry, wireOf } from "./entries.ts";
+import { checksumOf, type Page, type WireEntry, wireOf } from "./entries.ts";
 import type { Pace } from "./pace.ts";
 import type { DataEntry, DataProvider } from "./provider.ts";
 
@@ -43,6 +43,9 @@ export class Export {
   /** The one after that, so that no time is lost while a page travels. */
   #ahead: Promise<Page> | undefined;
   #done = false;
+  #checksum = 0;
+  /** What was read so far. */
+  readonly read: { bytes: number; entries: number } = { bytes: 0, entries: 0 };
 
   constructor(options: ExportOptions) {
     this.#options = options;
@@ -91,13 +94,16 @@ export class Export {
         }
         if (atMs > dueMs) break;
         entries.push(wire);
+        this.read.entries++;
+        this.read.bytes += this.#ready.bytes;
         bytes += this.#ready.bytes + ENTRY_BYTES;
         this.#ready = undefined;
       }
     } finally {
       cancel();
     }
-    return { type: "page", entries, isLast: this.#done };
+    this.#checksum = checksumOf(entries, this.#checksum);
+    return { type: "page", entries, isLast: this.#done, checksum: this.#checksum };
   }
 
   /** @returns `undefined` at the end, or when it is `late`. */

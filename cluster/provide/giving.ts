@@ -1,6 +1,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { wordOf } from "../../kit/pure/words.ts";
+import type { Transfer } from "../store/transfer.ts";
 import type { PageAnswer, PageQuestion } from "./entries.ts";
 import { Export } from "./export.ts";
 import { Pace } from "./pace.ts";
@@ -14,6 +15,8 @@ export interface GivingOptions {
   readonly leaseMs: number;
   /** Whether this member has all of a partition. */
   readonly holds: (partition: number) => boolean;
+  /** Whether no write can miss the receiver any more, which knows the state of that version. */
+  readonly mayBegin: (partition: number, version: number) => boolean;
 }
 
 /** Who asks for nothing for so long takes no more. */
@@ -22,6 +25,7 @@ const SILENT_MS = 60_000;
 interface Receiver {
   readonly attempt: string;
   readonly partition: number;
+  readonly to: string;
   readonly entries: Export;
   heardMs: number;
   cancel: () => void;
@@ -42,9 +46,14 @@ export class Giving {
     this.pace = new Pace(options.provider?.limits);
   }
 
+  get transfers(): readonly Transfer[] {
+    return [...this.#receivers.values()]
+      .map(({ partition, to, entries }) => ({ partition, to, ...entries.read }));
+  }
+
   /** Answers another member. */
-  async answer({ partition, to, attempt, page }: PageQuestion): Promise<PageAnswer> {
-    const { provider, clock, logger, holds } = this.#options;
+  async answer({ partition, to, version, attempt, page }: PageQuestion): Promise<PageAnswer> {
+    const { provider, clock, logger, holds, mayBegin } = this.#options;
     if (provider === undefined) return { type: "failed", why: "it has no option 'provide'" };
     const key = `${partition} ${to}`;
     const known = this.#receivers.get(key);
@@ -53,13 +62,14 @@ export class Giving {
       this.#end(key);
       return gone;
     }
-    if (known?.attempt !== attempt && page !== 0) return gone;
+    if (known?.attempt !== attempt && (page !== 0 || !mayBegin(partition, version))) return gone;
     if (page === "end") {
       this.#end(key);
       return gone;
     }
     const receiver = known?.attempt === attempt ? known : this.#begin(key, provider, {
       partition,
+      to,
       attempt,
     });
     receiver.heardMs = clock.now();
@@ -101,7 +111,7 @@ export class Giving {
   #begin(
     key: string,
     provider: DataProvider,
-    { partition, attempt }: Pick<Receiver, "partition" | "attempt">,
+    { partition, to, attempt }: Pick<Receiver, "partition" | "to" | "attempt">,
   ): Receiver {
     this.#end(key);
     const { clock, leaseMs } = this.#options;
@@ -112,7 +122,7 @@ export class Giving {
       pace: this.pace,
       pageMs: leaseMs / 4,
     });
-    const receiver = { partition, attempt, entries, heardMs: clock.now(), cancel: () => {} };
+    const receiver = { partition, to, attempt, entries, heardMs: clock.now(), cancel: () => {} };
     this.#receivers.set(key, receiver);
     this.#watch(key, receiver);
     return receiver;

@@ -12,8 +12,8 @@ export interface DataLimits {
 }
 
 /**
- * Data in your own files or tables, which the library carries when a partition moves. It copies and does not replicate: write to all
- * `replicas()`, and to `partitions[n].adding`, yourself.
+ * Data in your own files or tables, which the library carries when a partition moves. It copies and does not replicate. With `replicas: 1`
+ * nobody leads a partition while it moves; with more, write to all `replicas()`, and to `partitions[n].adding`, yourself.
  *
  * @example Usage
  * ```ts
@@ -49,8 +49,8 @@ export interface DataLimits {
  */
 export interface DataProvider {
   /**
-   * Whether the data is still there after a restart of the process. A member that starts gets its partitions from the others all the same. Where
-   * nobody has a partition, as after a stop of all, it begins with what lies on one member if this is `true`, and empty if not: keep a backup.
+   * Whether the data is still there after a restart of the process. Then a member keeps its partitions through restarts and a stop of all.
+   * `true` needs a directory, `raft({ dir })` or `etcd({ dir })`, in which it remembers them: without one the start throws a `TypeError`.
    */
   readonly durable: boolean;
   /** All entries of a partition. What it throws is logged, and it is called again. `signal` aborts when nobody wants the rest. */

@@ -6,7 +6,7 @@
 import { abortable } from "../../kit/abortable.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { PartitionId } from "../../partition/mod.ts";
-import { entryOf, type Page, type PageAnswer, type PageQuestion } from "./entries.ts";
+import { checksumOf, entryOf, type Page, type PageAnswer, type PageQuestion } from "./entries.ts";
 import type { DataEntry, DataProvider } from "./provider.ts";
 
 /** Options of {@link takePartition}. */
@@ -17,6 +17,8 @@ export interface TakingOptions {
   readonly from: readonly string[];
   /** The own name. */
   readonly to: string;
+  /** Of a state in which this member is to get the partition. */
+  readonly version: number;
   /** Names an attempt: unique over all processes. */
   readonly attempt: () => string;
   readonly clock: Clock;
@@ -33,7 +35,7 @@ export interface Source {
   readonly live: boolean;
 }
 
-/** A question without an answer is asked again after so long. */
+/** A question without an answer is asked again after so long, at most. */
 const RETRY_MS = 250;
 /** A member that lives but gives no answer for so long is passed over. */
 const MOST_SILENT_MS = 30_000;
@@ -86,8 +88,10 @@ class Pages {
   }
 
   async *entries(): AsyncGenerator<DataEntry, void, void> {
-    for (let number = 0, isLast = false; !isLast; number++) {
+    for (let number = 0, checksum = 0, isLast = false; !isLast; number++) {
       const page = await this.#page(number);
+      checksum = checksumOf(page.entries, checksum);
+      if (checksum !== page.checksum) throw this.#fail("sent other entries than arrived");
       for (const entry of page.entries) yield entryOf(entry);
       isLast = page.isLast;
     }
@@ -120,8 +124,9 @@ class Pages {
       // At the beginning it may not know yet that it has everything.
       if (answer?.type === "gone" && page > 0) throw this.#fail("does not know how far it was");
       if (clock.now() - sinceMs >= MOST_SILENT_MS) throw this.#fail("does not answer");
+      const pauseMs = Math.min(RETRY_MS, 5 + clock.now() - sinceMs);
       await abortable(
-        new Promise<void>((resolve) => void clock.setTimer(RETRY_MS, resolve)),
+        new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve)),
         signal,
       );
     }
@@ -147,7 +152,7 @@ class Pages {
   }
 
   #ask(addr: string, page: PageQuestion["page"]): Promise<PageAnswer> {
-    const { partition, to, ask } = this.#options;
-    return ask(addr, { type: "provide", partition, to, attempt: this.#attempt, page });
+    const { partition, to, version, ask } = this.#options;
+    return ask(addr, { type: "provide", partition, to, version, attempt: this.#attempt, page });
   }
 }

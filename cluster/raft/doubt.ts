@@ -28,14 +28,17 @@ export async function settleDoubt(
   const answers = await Promise.all(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, question) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly Held[] }[];
-  return partitions.flatMap((partition) => {
+  return partitions.flatMap((partition): PartitionChange | [] => {
     const copies = answers.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1]);
-    const { number: on, synced } = state.partitions[partition]!;
+    const { number: on, synced, behind } = state.partitions[partition]!;
     const [newest, ...others] = copies;
     if (newest === undefined) return { partition, on, chosen: true, empty: true, lost: true };
-    if (!newest.isCarried) return []; // it gets what the application keeps itself, first
+    if (!newest.isCarried) { // it gets what the application keeps itself, first
+      const placed = behind.map(({ member }) => member);
+      return placed.includes(newest.id) ? [] : { partition, on, behind: [...placed, newest.id] };
+    }
     const isKnown = synced.some(({ member, added }) => newest.copy === `${member}#${added}`);
     return {
       partition,

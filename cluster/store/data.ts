@@ -5,59 +5,80 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
+import type { Transport } from "../../transport/transport.ts";
 import type { Command } from "../core/commands.ts";
-import { type MemberId, NO_STATE, type PartitionRecord, type State } from "../core/state.ts";
-import type { Answer, Append, CopyId, Fill, Piece } from "./core/change.ts";
-import { Copy } from "./core/copy.ts";
+import type { PartitionRecord, State } from "../core/state.ts";
+import { NoAnswerError } from "../wire/asking.ts";
+import { Commits } from "./commits.ts";
+import type { Copies } from "./copies.ts";
+import type { Answer } from "./core/change.ts";
+import type { Copy } from "./core/copy.ts";
+import type { Message, Reply } from "./core/messages.ts";
 import type { Operation, Result } from "./core/operation.ts";
+import { Following, type FollowingOptions } from "./following.ts";
+import { KnownState } from "./known_state.ts";
 import { Leading } from "./leading.ts";
 import type { LedData } from "./led_data.ts";
-import type { CopiesQuestion, DataQuestion, Held } from "./questions.ts";
-import { copyId, partsOf, rootOf, tableOf } from "./tables.ts";
+import { Links } from "./links.ts";
+import type { CopiesQuestion, Held } from "./questions.ts";
+import { tableOf } from "./tables.ts";
+import type { Transfer } from "./transfer.ts";
 
 /** Options of {@link Data}. */
-export interface DataOptions {
+export interface DataOptions extends Pick<FollowingOptions, "member" | "isCarried"> {
+  readonly copies: Copies;
   readonly clock: Clock;
+  readonly defer: (act: () => void) => void;
   readonly logger: Logger;
   readonly leaseMs: number;
-  readonly member: () => MemberId;
-  /** Asks the member at an address. */
-  readonly ask: (addr: string, question: DataQuestion) => Promise<unknown>;
-  readonly commit: (command: Command) => Promise<boolean>;
+  readonly transport: Transport;
+  readonly commit: (command: Command) => Promise<unknown>;
   /** The token under which this member leads a partition at this moment. */
   readonly leads: (partition: number) => number | undefined;
-  /** Whether the application has what it keeps itself of a partition. */
-  readonly isCarried: (partition: number, added: number) => boolean;
 }
-
-interface HeldCopy {
-  readonly id: CopyId;
-  /** Which beginning of the partition it belongs to. */
-  readonly stored: number;
-  readonly copy: Copy;
-}
-
-/** Confirmed changes are kept up to so many bytes, over all partitions. */
-const MOST_KEPT_BYTES = 64 * 1024 * 1024;
 
 /** The data of one member. */
 export class Data {
   readonly #options: DataOptions;
-  readonly #copies = new Map<number, HeldCopy>();
+  readonly #known: KnownState;
+  readonly #links: Links;
+  readonly #commits: Commits;
+  readonly #following: Following;
   readonly #leading = new Map<number, Leading>();
-  readonly #waiting = new Set<() => void>();
   readonly #beginning = new Map<number, Promise<unknown>>();
-  #state: State = NO_STATE;
-  #addrs: ReadonlyMap<MemberId, string> = new Map();
+  readonly transfers: Set<Transfer> = new Set();
+  /** Bytes of entries from which on {@link LedData.append} adds no more. They are counted four times a lease. */
+  mostBytes: number = 1024 ** 3;
+  #bytes = 0;
+  #progress = 0;
+  #isBusy = false;
+  #closed = false;
+  #cancelBeat: (() => void) | undefined;
 
   constructor(options: DataOptions) {
     this.#options = options;
+    this.#known = new KnownState(options.clock, options.leaseMs / 4);
+    this.#commits = new Commits(options.commit, options.defer);
+    this.#following = new Following({
+      ...options,
+      commits: this.#commits,
+      record: (partition) => this.#known.state.partitions[partition]!,
+      isFull: this.#isFull,
+    });
+    this.#links = new Links({
+      ...options,
+      timeoutMs: 2 * options.leaseMs,
+      answer: (partition, number, message) =>
+        this.#known.knows(partition, number)
+          ? this.#answer(partition, message)
+          : this.#known.soon(partition, number).then(() => this.#answer(partition, message)),
+    });
   }
 
   /** What this member has of a partition, if it has everything. */
   copy(partition: number): Copy | undefined {
-    const held = this.#copies.get(partition);
-    return held?.copy.whole === true ? held.copy : undefined;
+    const held = this.#options.copies.get(partition);
+    return held?.isSynced === true ? held.copy : undefined;
   }
 
   /** The own reign over a partition, once what it confirmed may be read. */
@@ -66,210 +87,138 @@ export class Data {
     return leading?.ready === true ? leading : undefined;
   }
 
-  /** Takes a new state, or another belief in the own session. A member keeps what its table names, and deletes the rest. */
-  update(state: State): void {
-    const before = this.#state;
-    this.#state = state;
-    if (before.members !== state.members) {
-      this.#addrs = new Map(state.members.map(({ id, addr }) => [id, addr]));
-    }
-    if (rootOf(before) !== rootOf(state)) this.#copies.clear();
-    const own = this.#options.member();
-    state.partitions.forEach((record, partition) => {
-      if (record.stored === undefined && !this.#copies.has(partition)) return;
-      this.#keep(partition, record, own);
-      this.#lead(partition, record);
-    });
-    for (const look of [...this.#waiting]) look();
-  }
-
-  /** Answers another member. */
-  async answer(question: DataQuestion): Promise<Answer | readonly Held[] | Result> {
-    if (question.type === "copies") return this.#said(question);
-    const { partition, number } = question;
-    if (this.#numberOf(partition) < number) await this.#known(partition, number);
-    return question.type === "do"
-      ? await this.serve(partition, question.operation)
-      : this.#follow(partition, question.message);
-  }
-
-  /** Carries out what somebody asks of the leader of a partition. */
-  async serve(partition: number, operation: Operation): Promise<Result> {
-    const token = this.#options.leads(partition);
-    if (token === undefined) return { type: "elsewhere" };
-    if (this.#state.partitions[partition]!.stored === undefined) {
-      if (operation.type !== "write") return { type: "value", text: null, position: 0 };
-      await this.#begin(partition, token);
-    }
-    const leading = this.#leading.get(partition);
-    if (leading?.token !== token) return { type: "elsewhere" };
-    return await leading.serve(operation);
-  }
-
   /** Whether anything was ever written to a partition. If not, there is nothing to read, and it moves without a copy. */
   isStored(partition: number): boolean {
-    return this.#state.partitions[partition]?.stored !== undefined;
+    return this.#known.state.partitions[partition]?.stored !== undefined;
   }
 
   /** Waits until the data of a partition can be read and written here; it is stored from now on. `undefined`: that leadership is over. */
   async lead(partition: number, token: number): Promise<LedData | undefined> {
     if (this.#options.leads(partition) !== token) return undefined;
-    if (!this.isStored(partition)) await this.#begin(partition, token).catch(() => {});
+    if (!this.isStored(partition)) await this.#begin(partition, token);
     const leading = this.#leading.get(partition);
     if (leading?.token !== token) return undefined;
     if (!leading.ready) await leading.settled();
     return leading.ready ? leading : undefined;
   }
 
-  /** Has it committed, once, that there will be entries. */
-  #begin(partition: number, token: number): Promise<unknown> {
-    const underWay = this.#beginning.get(partition);
-    if (underWay !== undefined) return underWay;
-    const begun = this.#options.commit({ type: "store", partition, token })
-      .finally(() => this.#beginning.delete(partition));
-    this.#beginning.set(partition, begun);
-    return begun;
+  /** Takes a new state, or another belief in the own session. */
+  update(state: State): void {
+    if (this.#closed) return;
+    const before = this.#known.state;
+    this.#known.update(state);
+    state.partitions.forEach((record, partition) => {
+      if (record.stored === undefined && !this.#options.copies.get(partition)) return;
+      const isNew = record !== before.partitions[partition] || state.members !== before.members;
+      if (isNew) this.#following.keep(partition);
+      this.#lead(partition, record, isNew);
+      if (this.#cancelBeat === undefined) this.#beat();
+    });
+  }
+
+  /** Tells the controller what is left of partitions. */
+  async say(question: CopiesQuestion): Promise<readonly Held[]> {
+    if (this.#known.state.version < question.reign) throw new NoAnswerError("it lags behind");
+    const held = this.#following.say(question);
+    await this.#options.copies.journal?.synced();
+    return held;
+  }
+
+  /** Asks whoever leads a partition now, once. @throws {Error} When no answer comes. */
+  ask(partition: number, operation: Operation): Result | Promise<Result> {
+    const { leader, number = 0 } = this.#known.state.partitions[partition] ?? {};
+    const member = leader && this.#known.member(leader.member);
+    if (member === undefined) return { type: "elsewhere" };
+    return this.#leading.has(partition) || member.id === this.#options.member()
+      ? this.#serve(partition, operation)
+      : this.#links.ask(member.addr, partition, number, operation) as Promise<Result>;
   }
 
   /** Ends everything. */
   close(): void {
-    for (const leading of this.#leading.values()) leading.close();
-    this.#leading.clear();
-    for (const look of [...this.#waiting]) look();
+    this.#closed = true;
+    this.#cancelBeat?.();
+    for (const { replication } of this.#leading.values()) replication.close();
+    this.#known.close();
+    this.#links.close();
   }
 
-  #numberOf(partition: number): number {
-    return this.#state.partitions[partition]?.number ?? 0;
+  readonly #isFull = (): boolean => this.#bytes >= this.mostBytes;
+
+  #answer(partition: number, message: Message): Reply | Promise<Reply> {
+    if (!("to" in message)) return this.#serve(partition, message);
+    const { journal, fails } = this.#options.copies;
+    if (fails || this.#closed || !this.#known.knows(partition, 1)) {
+      throw new NoAnswerError("it takes nothing now");
+    }
+    const answer = this.#following.follow(partition, message);
+    return journal === undefined ? answer : journal.synced().then(() => answer);
   }
 
-  /** Waits until a commit is known here that is known elsewhere already, but not for long. */
-  #known(partition: number, number: number): Promise<void> {
-    return new Promise((resolve) => {
-      const settle = () => {
-        cancel();
-        this.#waiting.delete(look);
-        resolve();
-      };
-      const look = () => {
-        if (this.#numberOf(partition) >= number) settle();
-      };
-      const { clock, leaseMs } = this.#options;
-      const cancel = clock.setTimer(leaseMs / 4, settle);
-      this.#waiting.add(look);
+  #serve(partition: number, operation: Operation): Result | Promise<Result> {
+    const leading = this.#leading.get(partition);
+    if (leading !== undefined) return leading.serve(operation);
+    const token = this.#options.leads(partition);
+    if (token === undefined || this.isStored(partition)) return { type: "elsewhere" };
+    if (operation.type !== "write") return { type: "value", text: null, position: 0 };
+    return this.#begin(partition, token)
+      .then(() => this.#leading.get(partition)?.serve(operation) ?? { type: "elsewhere" });
+  }
+
+  /** Has it committed, once, that there will be entries. */
+  #begin(partition: number, token: number): Promise<unknown> {
+    const underWay = this.#beginning.get(partition);
+    if (underWay !== undefined) return underWay;
+    const over = () => this.#beginning.delete(partition);
+    const begun = this.#options.commit({ type: "store", partition, token }).then(over, over);
+    this.#beginning.set(partition, begun);
+    return begun;
+  }
+
+  #beat(): void {
+    const { clock, leaseMs, copies: { bytes, progress } } = this.#options;
+    this.#cancelBeat = clock.setTimer(leaseMs / 4, () => {
+      this.#beat();
+      for (const { replication } of this.#leading.values()) replication.beat();
     });
+    this.#bytes = bytes;
+    this.#isBusy = progress !== this.#progress &&
+      !this.#known.state.members.some(({ leaving }) => leaving === "for-good");
+    this.#progress = progress;
   }
 
-  get #keptBytes(): number {
-    return MOST_KEPT_BYTES / Math.max(1, this.#copies.size);
-  }
-
-  #keep(partition: number, record: PartitionRecord, own: MemberId): void {
-    const { number, stored, synced, behind, doubt, chosen } = record;
-    const before = this.#copies.get(partition);
-    if (stored === undefined || before?.stored !== stored) this.#copies.delete(partition);
-    if (stored === undefined || doubt === true || synced.length === 0) return; // the copies decide
-    const held = this.#copies.get(partition);
-    const place = synced.find(({ member }) => member === own);
-    if (place === undefined) {
-      const other = behind.find(({ member }) => member === own);
-      if (other === undefined || copyId(other) !== held?.id) this.#copies.delete(partition);
-      return;
-    }
-    const id = copyId(place);
-    if (held?.id === id) return;
-    if (held?.copy.whole === true && place.added === chosen) {
-      this.#copies.set(partition, { ...held, id });
-    } else if (place.added < stored) {
-      // Who held it when its first entry was about to be written has everything: nothing.
-      this.#copies.set(partition, { id, stored, copy: new Copy(true) });
-    } else {
-      this.#copies.delete(partition);
-      const others = synced.flatMap(({ member }) => member === own ? [] : member);
-      const change = { partition, on: number, synced: others, gone: true } as const;
-      this.#options.commit({ type: "assign", changes: [change], atMs: 0 }).catch(() => {});
-    }
-  }
-
-  #lead(partition: number, record: PartitionRecord): void {
-    const { clock, logger, leaseMs, commit, leads } = this.#options;
+  #lead(partition: number, record: PartitionRecord, isNew: boolean): void {
+    const { copies, leads } = this.#options;
     const token = leads(partition);
-    const table = tableOf(record);
-    const held = this.#copies.get(partition);
-    const mayLead = token !== undefined && table?.reign === token && held?.id === table.leader &&
-      held.copy.whole && held.copy.reign <= token;
+    const held = copies.get(partition);
     const known = this.#leading.get(partition);
-    if (mayLead && known?.token === token && known.copy === held.copy) return known.update(table);
-    known?.close();
+    const mayLead = token !== undefined && token === record.leader?.token &&
+      held?.isSynced === true && held.copy.reign <= token;
+    const table = () => tableOf(record, (id) => this.#known.member(id)?.session === undefined)!;
+    if (
+      mayLead && known?.token === token && known.copy === held.copy && !known.replication.closed
+    ) {
+      return isNew ? known.replication.update(table()) : undefined;
+    }
+    known?.replication.close();
     this.#leading.delete(partition);
     if (!mayLead) return;
     const leading = new Leading({
+      ...this.#options,
       partition,
-      copy: held.copy,
-      table,
-      clock,
-      logger,
-      leaseMs,
-      keptBytes: () => this.#keptBytes,
-      ask: async (to, message, number) => {
-        const addr = this.#addrs.get(partsOf(to)[0]);
-        if (addr === undefined) throw new Error(`${to} is no member's any more`);
-        const question = { type: "data", partition, number, message } as const;
-        return await this.#options.ask(addr, question) as Answer;
+      held,
+      table: table(),
+      transfers: this.transfers,
+      commits: this.#commits,
+      ask: (to, message, number) => {
+        const addr = this.#known.addrOf(to);
+        if (addr === undefined) return Promise.reject(new NoAnswerError("it is no member"));
+        return this.#links.ask(addr, partition, number, message) as Promise<Answer>;
       },
-      commit,
       holds: () => leads(partition) === token,
+      isFull: this.#isFull,
+      isBusy: () => this.#isBusy,
     });
     this.#leading.set(partition, leading);
-  }
-
-  #follow(partition: number, message: Append | Fill | Piece): Answer {
-    const gone: Answer = { type: "gone", number: this.#numberOf(partition) };
-    if (message.type === "fill") return this.#fill(partition, message) ?? gone;
-    const held = this.#copies.get(partition);
-    if (held?.id !== message.to) return gone;
-    const { copy } = held;
-    if (message.type === "piece") return copy.piece(message);
-    if (message.synced && !copy.whole) return gone;
-    const answer = copy.receive(message);
-    copy.forget(this.#keptBytes);
-    return answer.type !== "has" || this.#isCarried(partition, held.id)
-      ? answer
-      : { ...answer, waits: true };
-  }
-
-  /** Only a leader's filling makes a copy, never a table. */
-  #fill(partition: number, fill: Fill): Answer | undefined {
-    const { stored, behind } = this.#state.partitions[partition] ?? {};
-    const held = this.#copies.get(partition);
-    if (held?.id === fill.to) return held.copy.fill(fill);
-    const own = this.#options.member();
-    const place = behind?.find(({ member }) => member === own);
-    if (stored === undefined || place === undefined || copyId(place) !== fill.to) return undefined;
-    const copy = new Copy(false);
-    this.#copies.set(partition, { id: fill.to, stored, copy });
-    return copy.fill(fill);
-  }
-
-  /** Whether the application has what it keeps itself. */
-  #isCarried(partition: number, id: CopyId): boolean {
-    return this.#state.partitions[partition]!.synced.some((one) => copyId(one) === id) ||
-      this.#options.isCarried(partition, partsOf(id)[1]);
-  }
-
-  /** Says what it has, and refuses all earlier leaders from now on. */
-  #said({ partitions, reign }: CopiesQuestion): readonly Held[] {
-    return partitions.flatMap((partition) => {
-      const held = this.#copies.get(partition);
-      if (held === undefined) return [];
-      const { id, copy } = held;
-      copy.reign = Math.max(copy.reign, reign);
-      if (!copy.whole) return [];
-      return {
-        partition,
-        copy: id,
-        last: [copy.reignAt(copy.last) ?? 0, copy.last],
-        isCarried: this.#isCarried(partition, id),
-      };
-    });
   }
 }

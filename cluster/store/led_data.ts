@@ -15,7 +15,7 @@ export type Refusal =
   | "overloaded"
   /** The change has more than 16 MiB. */
   | "tooLarge"
-  /** A holder has 1 GiB, and the change would add to that. */
+  /** A holder has 1 GiB, and the change would add to that; or the own disk takes no writes. */
   | "full";
 
 /** One reign over one partition, from `engine.data.lead()`. A key is `groupOf(…) + name`. Reads show only what is confirmed. */

@@ -1,27 +1,9 @@
 /**
- * What members ask each other about the data of partitions.
+ * What the controller asks members about the data of partitions.
  *
  * @module
  */
-import type { Append, CopyId, Fill, Piece } from "./core/change.ts";
-import type { Operation } from "./core/operation.ts";
-
-/** Questions between members. */
-export type DataQuestion =
-  | {
-    readonly type: "data";
-    readonly partition: number;
-    /** The answering one must know the partition as of this commit. */
-    readonly number: number;
-    readonly message: Append | Fill | Piece;
-  }
-  | {
-    readonly type: "do";
-    readonly partition: number;
-    readonly number: number;
-    readonly operation: Operation;
-  }
-  | CopiesQuestion;
+import type { CopyId } from "./core/change.ts";
 
 /** The controller looks for what is left of partitions. */
 export interface CopiesQuestion {

@@ -7,8 +7,7 @@ import type { CallOptions } from "../../kit/calls.ts";
 import type { Engine } from "../engine.ts";
 import { ClusterError } from "../errors.ts";
 import { textOf, valueOf } from "../plain_data.ts";
-import { askLeader } from "./asking_leaders.ts";
-import type { RequestId } from "./core/change.ts";
+import type { Write } from "./requests.ts";
 
 /** Options of what writes to a {@link Store}. */
 export interface WriteOptions extends CallOptions {
@@ -70,119 +69,78 @@ export function storeOf<V>(name: string, { engine, partition, waiting }: StoreOp
   if (typeof name !== "string" || name === "" || name.length > MOST_NAME || name.includes("\0")) {
     fail(`its name must have 1 to ${MOST_NAME} characters`, name);
   }
+  const prefix = `${name}\0`;
   const read = (text: string | null) => text === null ? undefined : valueOf(text) as V;
   const keyOf = (key: string) => {
     if (typeof key !== "string" || key.length > MOST_KEY) {
       fail(`a key must be a text of at most ${MOST_KEY} characters`, key);
     }
-    return `${name}\0${key}`;
+    return prefix + key;
   };
-  const write = async (
-    key: string,
-    value: V | undefined,
-    { by, on, confirm, signal }: {
-      readonly by: RequestId;
-      readonly on?: number;
-      readonly confirm: WriteOptions["confirm"];
-      readonly signal: AbortSignal;
-    },
-  ) => {
-    const text = value === undefined ? null : textOf(value);
-    if (text !== null && text.length > MOST_VALUE) {
-      throw new ClusterError("tooLarge", `Cannot store ${key} as a value has at most 1 MiB`);
-    }
-    return await askLeader(engine("write"), partition(key), {
-      signal,
-      operation: {
-        type: "write",
-        sets: [[keyOf(key), text]],
-        by,
-        ...(on !== undefined && { on }),
-        ...(confirm === "leader" && { hurry: true }),
-      },
-    });
-  };
-  /** Runs a write under a name of its own. */
-  const during = <T>(
-    key: string,
-    { id, signal }: WriteOptions,
-    run: (by: RequestId, signal: AbortSignal) => Promise<T>,
-  ): Promise<T> => {
+  const writeOf = (key: string, { id, confirm = "all", signal }: WriteOptions): Write => {
     if (id !== undefined && (typeof id !== "string" || id === "" || id.length > MOST_NAME)) {
       fail(`'id' must have 1 to ${MOST_NAME} characters`, id);
     }
-    const { calls, requests } = engine("write");
-    const call = calls.run(
-      "write",
-      signal === undefined ? {} : { signal },
-      (scope) => requests.during(id && `${keyOf(key)}\0${id}`, (by) => run(by, scope)),
-    );
-    return waiting(call);
+    if (confirm !== "all" && confirm !== "leader") fail("'confirm' must be all or leader", confirm);
+    return { key: keyOf(key), partition: partition(key), id, hurry: confirm === "leader", signal };
   };
   return Object.freeze({
-    get: async (key: string, { from, signal }: ReadOptions = {}) => {
-      const { data, calls } = engine("read");
+    get: async (key: string, { from = "leader", signal }: ReadOptions = {}) => {
+      if (from !== "leader" && from !== "nearest") fail("'from' must be leader or nearest", from);
+      signal?.throwIfAborted();
+      const { data, requests } = engine("read");
       const whole = keyOf(key);
       const at = partition(key);
       const copy = from === "nearest" ? data.copy(at) : undefined;
-      if (copy !== undefined) return read(copy.get(whole)?.text ?? null);
-      const operation = { type: "get", key: whole } as const;
-      const { text } = await waiting(calls.run(
-        "read",
-        signal === undefined ? {} : { signal },
-        (scope) => askLeader(engine("read"), at, { signal: scope, operation }),
-      ));
-      return read(text);
+      if (copy !== undefined) return read(copy.entries.get(whole)?.text ?? null);
+      return read(await waiting(requests.get(at, whole, signal)));
     },
     set: async (key: string, value: V, options: WriteOptions = {}) => {
       if (value === undefined) fail("a value must be plain data: delete() takes it away", value);
-      const { confirm } = options;
-      await during(key, options, (by, signal) => write(key, value, { by, confirm, signal }));
+      await waiting(engine("write").requests.set(writeOf(key, options), checkedText(key, value)));
     },
     delete: async (key: string, options: WriteOptions = {}) => {
-      const { confirm } = options;
-      await during(key, options, (by, signal) => write(key, undefined, { by, confirm, signal }));
+      await waiting(engine("write").requests.set(writeOf(key, options), null));
     },
-    update: (
+    update: async (
       key: string,
       change: (old: V | undefined) => V | undefined,
       options: WriteOptions = {},
-    ): Promise<V | undefined> =>
-      during(key, options, async (by, signal) => {
-        const { confirm } = options;
-        const operation = { type: "look", key: keyOf(key), by } as const;
-        let seen = await askLeader(engine("write"), partition(key), { signal, operation });
-        while (seen.type === "value") {
-          const value = change(read(seen.text));
-          seen = await write(key, value, { by, on: seen.position, confirm, signal });
-        }
-        return read(seen.text);
-      }),
+    ): Promise<V | undefined> => {
+      const changeText = (old: string | null) => checkedText(key, change(read(old)));
+      return read(
+        await waiting(engine("write").requests.update(writeOf(key, options), changeText)),
+      );
+    },
     async *entries({ led = false, signal }: EntriesOptions = {}): AsyncIterableIterator<
       [string, V]
     > {
-      const prefix = `${name}\0`;
       const { length } = engine("read").seen.state.partitions;
       for (let at = 0; at < length; at++) {
-        const { data, leaderships, calls } = engine("read");
+        const { data, leaderships, requests } = engine("read");
         if (led && leaderships.of(at) !== undefined && data.leading(at) === undefined) {
           // It has just begun: soon it knows what was confirmed before.
-          const operation = { type: "get", key: prefix } as const;
-          await waiting(calls.run(
-            "read",
-            signal === undefined ? {} : { signal },
-            (scope) => askLeader(engine("read"), at, { signal: scope, operation }),
-          ));
+          await waiting(requests.get(at, prefix, signal));
         }
-        const copy = led ? data.leading(at)?.copy : data.copy(at);
-        for (const key of copy?.keys() ?? []) {
+        const entries = (led ? data.leading(at)?.copy : data.copy(at))?.entries;
+        for (const key of entries?.keys() ?? []) {
           signal?.throwIfAborted();
-          const entry = key.startsWith(prefix) ? copy!.get(key) : undefined;
+          const entry = key.startsWith(prefix) ? entries!.get(key) : undefined;
           if (entry !== undefined) yield [key.slice(prefix.length), read(entry.text) as V];
         }
       }
     },
   });
+}
+
+function checkedText(key: string, value: unknown): string | null {
+  if (value === undefined) return null;
+  const text = textOf(value);
+  if (text.length <= MOST_VALUE) return text;
+  throw new ClusterError(
+    "tooLarge",
+    `Cannot store ${key} as a value has at most 1 MiB as JSON: current value is ${text.length} characters`,
+  );
 }
 
 function fail(rule: string, value: unknown): never {

@@ -25,6 +25,7 @@ export function rootOf({ cluster }: State): string {
 /** What a partition's record says of a store. */
 export function tableOf(
   { number, synced, behind, leader, floor = 1 }: PartitionRecord,
+  isDown: (member: string) => boolean,
 ): Table | undefined {
   const own = synced.find(({ member }) => member === leader?.member);
   if (leader === undefined || own === undefined) return undefined;
@@ -34,6 +35,7 @@ export function tableOf(
     reign: leader.token,
     synced: synced.map(copyId),
     behind: behind.map(copyId),
+    down: [...synced, ...behind].filter(({ member }) => isDown(member)).map(copyId),
     floor,
   };
 }

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import { type Conn, ConnResetError, type Transport } from "../../transport/transport.ts";
-import { frameOf, Frames } from "./frames.ts";
+import { Bundles, readBundles } from "./bundles.ts";
 import { Outbox } from "./outbox.ts";
 
 /** Options of {@link Asking}. */
@@ -14,7 +14,9 @@ export interface AskingOptions {
   readonly transport: Pick<Transport, "dial">;
   readonly clock: Clock;
   /** Answers what others ask. What it throws is told to nobody: the other side hears that there is no answer. */
-  readonly answer: (question: unknown, from: string) => Promise<unknown>;
+  readonly answer: (question: unknown, from: string) => unknown;
+  /** All that is said until it calls back travels as one. @default {queueMicrotask} */
+  readonly defer?: (act: () => void) => void;
 }
 
 /** Options of {@link Asking.ask}. */
@@ -49,17 +51,18 @@ export class Asking {
    * @throws {UnreachableError} When nobody is there. The question was not heard.
    * @throws {NoAnswerError} When no answer came.
    */
-  async ask(addr: string, question: unknown, { timeoutMs }: AskOptions): Promise<unknown> {
-    if (this.#closed) throw new NoAnswerError("Cannot ask as this member is closed");
+  ask(addr: string, question: unknown, { timeoutMs }: AskOptions): Promise<unknown> {
+    if (this.#closed) {
+      return Promise.reject(new NoAnswerError("Cannot ask as this member is closed"));
+    }
     let stream = this.#streams.get(addr);
     if (stream === undefined) {
-      const { transport, clock } = this.#options;
-      const made = new Stream(transport, addr, clock, () => {
+      const made = new Stream(this.#options, addr, () => {
         if (this.#streams.get(addr) === made) this.#streams.delete(addr);
       });
       this.#streams.set(addr, stream = made);
     }
-    return await stream.ask(question, timeoutMs);
+    return stream.ask(question, timeoutMs);
   }
 
   /** Answers what comes on a stream that another member opened. */
@@ -67,17 +70,9 @@ export class Asking {
     if (this.#closed) return conn.abort();
     this.#accepted.add(conn);
     try {
-      const frames = new Frames();
       const outbox = new Outbox(Promise.resolve(conn), () => {}); // reading fails, too
-      for (;;) {
-        const chunk = await conn.read();
-        if (chunk === undefined) break;
-        for (const { id, value } of frames.push(chunk)) {
-          void this.#answer(value, conn.remoteAddr)
-            .then((answer) => outbox.push(frameOf(id, answer)))
-            .catch(() => outbox.push(frameOf(id, undefined))); // too long to be sent
-        }
-      }
+      const bundles = new Bundles(outbox, this.#options.defer);
+      await readBundles(conn, (id, question) => void this.#answer(bundles, id, question, conn));
       await conn.close();
     } catch {
       conn.abort();
@@ -86,8 +81,12 @@ export class Asking {
     }
   }
 
-  #answer(question: unknown, from: string): Promise<unknown> {
-    return this.#options.answer(question, from).catch(() => undefined);
+  async #answer(bundles: Bundles, id: number, question: unknown, conn: Conn): Promise<void> {
+    try {
+      bundles.push(id, await this.#options.answer(question, conn.remoteAddr));
+    } catch {
+      bundles.push(id, undefined);
+    }
   }
 
   /** Ends all streams. Idempotent. */
@@ -99,6 +98,8 @@ export class Asking {
 }
 
 interface Pending {
+  readonly askedMs: number;
+  readonly timeoutMs: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -110,81 +111,81 @@ class Stream {
   readonly #ended: () => void;
   readonly #pending = new Map<number, Pending>();
   readonly #conn: Promise<Conn>;
-  readonly #outbox: Outbox;
+  readonly #bundles: Bundles;
   #lastId = 0;
   #over = false;
   #usedMs: number;
-  #heardMs = -Infinity;
-  #cancelIdle: () => void = () => {};
+  /** The last question that had been asked when something was heard. */
+  #heardUpTo = 0;
+  /** One timer serves all questions, and the end of an idle stream. */
+  #dueMs = Infinity;
+  #cancel: () => void = () => {};
 
-  constructor(
-    transport: Pick<Transport, "dial">,
-    addr: string,
-    clock: Clock,
-    ended: () => void,
-  ) {
+  constructor({ transport, clock, defer }: AskingOptions, addr: string, ended: () => void) {
     this.#addr = addr;
     this.#clock = clock;
     this.#ended = ended;
     this.#usedMs = clock.now();
     this.#conn = transport.dial(addr);
-    this.#outbox = new Outbox(this.#conn, (error) => this.end(error));
+    this.#bundles = new Bundles(new Outbox(this.#conn, (error) => this.end(error)), defer);
     this.#conn.then((conn) => this.#read(conn), (error) => this.end(error));
   }
 
   ask(question: unknown, timeoutMs: number): Promise<unknown> {
     const id = ++this.#lastId;
-    const frame = frameOf(id, question);
     const askedMs = this.#usedMs = this.#clock.now();
     return new Promise((resolve, reject) => {
-      const cancel = this.#clock.setTimer(timeoutMs, () => {
-        const error = new NoAnswerError(`${this.#addr} did not answer within ${timeoutMs} ms`);
-        this.#pending.get(id)?.reject(error);
-        // What comes next shall not wait behind a stream whose other end vanished.
-        if (this.#heardMs < askedMs) this.end(error);
-      });
-      const settled = (settle: (value: unknown) => void) => (value: unknown) => {
-        cancel();
-        this.#pending.delete(id);
-        settle(value);
-      };
-      this.#pending.set(id, { resolve: settled(resolve), reject: settled(reject) });
-      this.#outbox.push(frame);
+      this.#bundles.push(id, question);
+      this.#pending.set(id, { askedMs, timeoutMs, resolve, reject });
+      if (askedMs + timeoutMs < this.#dueMs) this.#lookAt(askedMs + timeoutMs);
     });
   }
 
   async #read(conn: Conn): Promise<void> {
     if (this.#over) return conn.abort();
-    this.#watchIdle();
     try {
-      const frames = new Frames();
-      for (let chunk = await conn.read(); chunk !== undefined; chunk = await conn.read()) {
-        for (const { id, value } of frames.push(chunk)) {
-          this.#usedMs = this.#heardMs = this.#clock.now();
-          const pending = this.#pending.get(id);
-          if (value === undefined) {
-            pending?.reject(new NoAnswerError(`${this.#addr} has no answer`));
-          } else pending?.resolve(value);
-        }
-      }
+      await readBundles(conn, (id, value) => {
+        this.#heardUpTo = this.#lastId;
+        const pending = this.#pending.get(id);
+        this.#pending.delete(id);
+        if (value !== undefined) pending?.resolve(value);
+        else pending?.reject(new NoAnswerError(`${this.#addr} has no answer`));
+      });
       this.end(new ConnResetError(`${this.#addr} closed the stream`));
     } catch (error) {
       this.end(error);
     }
   }
 
-  #watchIdle(): void {
-    this.#cancelIdle = this.#clock.setTimer(IDLE_MS, () => {
-      const idle = this.#clock.now() - this.#usedMs >= IDLE_MS && this.#pending.size === 0;
-      if (idle) this.end(new NoAnswerError("idle"));
-      else this.#watchIdle();
-    });
+  #lookAt(dueMs: number): void {
+    this.#cancel();
+    this.#dueMs = dueMs;
+    this.#cancel = this.#clock.setTimer(Math.max(1, dueMs - this.#clock.now()), () => this.#look());
+  }
+
+  #look(): void {
+    const nowMs = this.#clock.now();
+    let dueMs = Infinity;
+    for (const [id, { askedMs, timeoutMs, reject }] of this.#pending) {
+      if (nowMs < askedMs + timeoutMs) {
+        dueMs = Math.min(dueMs, askedMs + timeoutMs);
+        continue;
+      }
+      const error = new NoAnswerError(`${this.#addr} did not answer within ${timeoutMs} ms`);
+      // What comes next shall not wait behind a stream whose other end vanished.
+      if (this.#heardUpTo < id) return this.end(error);
+      this.#pending.delete(id);
+      reject(error);
+    }
+    if (dueMs === Infinity) dueMs = this.#usedMs + IDLE_MS;
+    if (dueMs > nowMs) this.#lookAt(dueMs);
+    else this.end(new NoAnswerError("idle"));
   }
 
   end(error: unknown): void {
     if (this.#over) return;
     this.#over = true;
-    this.#cancelIdle();
+    this.#cancel();
     this.#ended();
     this.#conn.then((conn) => conn.abort(), () => {});
     for (const { reject } of [...this.#pending.values()]) {

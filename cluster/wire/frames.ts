@@ -3,11 +3,11 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 
-/** The longest value that is taken. */
-const MOST_BYTES = 16 * 1024 * 1024;
+/** The longest value that is taken: a change of 16 Mi characters fits, however JSON writes them. */
+export const MOST_BYTES: number = 128 * 1024 * 1024;
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** One value with its number. */
@@ -18,18 +18,22 @@ export interface Frame {
 
 /** Writes one value. @throws {RangeError} When it is too long to be taken. */
 export function frameOf(id: number, value: unknown): Uint8Array {
-  const text = value === undefined ? new Uint8Array() : encoder.encode(JSON.stringify(value));
-  if (text.length > MOST_BYTES) {
+  return frameOfText(id, value === undefined ? "" : JSON.stringify(value));
+}
+
+/** The same of a value that is JSON already. */
+export function frameOfText(id: number, text: string): Uint8Array {
+  const length = Buffer.byteLength(text);
+  if (length > MOST_BYTES) {
     throw new RangeError(
-      `Cannot send a value as it must have at most ${MOST_BYTES} bytes: current value is ${text.length}`,
+      `Cannot send a value as it must have at most ${MOST_BYTES} bytes: current value is ${length}`,
     );
   }
-  const bytes = new Uint8Array(8 + text.length);
-  const view = new DataView(bytes.buffer);
-  view.setUint32(0, text.length);
-  view.setUint32(4, id);
-  bytes.set(text, 8);
-  return bytes;
+  const bytes = Buffer.allocUnsafe(8 + length);
+  bytes.writeUInt32BE(length, 0);
+  bytes.writeUInt32BE(id, 4);
+  bytes.write(text, 8);
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /** Puts values together from the chunks of a stream. */

@@ -20,12 +20,20 @@ export class Clients {
   readonly #lost = new Set<number>();
   /** More than one: a majority was lost, and with it what only those had. */
   readonly #clusters = new Set<string>();
+  readonly #written: (process: Process) => void;
+  #isOver = false;
   #texts = 0;
   #answers = 0;
 
-  /** @param nowMs Virtual time. */
-  constructor(nowMs: () => number) {
+  /** @param nowMs Virtual time. @param written Told of each write that was answered. */
+  constructor(nowMs: () => number, written: (process: Process) => void = () => {}) {
     this.#nowMs = nowMs;
+    this.#written = written;
+  }
+
+  /** Whether something happened after which some keys are promised nothing. */
+  get excusesAny(): boolean {
+    return this.#clusters.size > 1 || this.#lost.size > 0;
   }
 
   /** How many operations were answered. */
@@ -46,9 +54,9 @@ export class Clients {
     const client = `${process.name} ${this.#nowMs()}`;
     const wait = (ms: number) =>
       new Promise<void>((resolve) => void process.sim.clock.setTimer(ms, resolve));
-    while (!process.closing) {
+    while (!process.closing && !this.#isOver) {
       await wait(random() ** 2 * 600);
-      const key = KEYS[Math.floor(random() * KEYS.length)]!;
+      const key = KEYS[Math.floor(random() ** 2 * KEYS.length)]!; // some are fought over, some rest
       if (!process.closing) await this.#operate(process, { client, key, draw: random() });
     }
   }
@@ -56,16 +64,17 @@ export class Clients {
   /** Reads everything once more. */
   async readAll(process: Process): Promise<void> {
     const client = `last ${process.name}`;
+    this.#isOver = true;
     for (const key of KEYS) await this.#operate(process, { client, key, draw: 0 });
   }
 
   async #operate(
-    { cluster }: Process,
+    process: Process,
     { client, key, draw }: { readonly client: string; readonly key: string; readonly draw: number },
   ): Promise<void> {
-    const store = cluster.store<string>("texts");
-    const text = `${++this.#texts} `;
-    const kind = draw < 0.4 ? "leaseRead" : draw < 0.75 ? "write" : "append";
+    const store = process.cluster.store<string>("texts");
+    const text = draw >= 0.3 && draw < 0.35 ? null : `${++this.#texts} `;
+    const kind = draw < 0.3 ? "leaseRead" : draw < 0.55 ? "write" : "append";
     const recording = this.#recorder.invoke(
       client,
       kind,
@@ -77,11 +86,13 @@ export class Clients {
       const result = kind === "leaseRead"
         ? await store.get(key) ?? null
         : kind === "write"
-        ? await store.set(key, text)
+        ? await (text === null ? store.delete(key) : store.set(key, text))
         : await store.update(key, (old = "") => old + text);
       recording.ok(this.#nowMs(), result as string | null);
       this.#answers++;
+      if (kind !== "leaseRead") this.#written(process);
     } catch (error) {
+      if (client.startsWith("last ")) throw error;
       const { outcome } = error as { readonly outcome?: string };
       if (outcome === "not-done") recording.fail(this.#nowMs());
       else recording.unknown(this.#nowMs());

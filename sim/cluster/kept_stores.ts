@@ -1,9 +1,12 @@
 import type { Memory, StorePair, Stores } from "../../cluster/raft/stores.ts";
 import { MemoryLogStore, MemorySnapshotStore } from "../../raft/mod.ts";
+import { DataDisk } from "./store/data_disk.ts";
 
 /** What a member keeps on a disk that loses nothing: it outlives the member's processes. */
 export class KeptStores implements Stores {
   readonly durable = true;
+  /** Its stores lie on one that keeps only what was synced. */
+  readonly data: DataDisk = new DataDisk();
   #memory: Memory | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();

@@ -16,7 +16,7 @@ export interface Change {
   /** Grows from change to change, also from one leader to the next: what is forgotten by it is forgotten alike by all. */
   readonly timeMs: number;
   /** Names the request, so that a repetition changes nothing. */
-  readonly by?: RequestId;
+  readonly by: RequestId | undefined;
   /** `null` deletes. */
   readonly sets: readonly (readonly [key: string, text: string | null])[];
 }
@@ -39,6 +39,8 @@ export interface Table {
   readonly reign: number;
   readonly synced: readonly CopyId[];
   readonly behind: readonly CopyId[];
+  /** Those of both whose member has no session. */
+  readonly down: readonly CopyId[];
   /** So many must be synced for a change to be confirmed. */
   readonly floor: number;
 }
@@ -104,10 +106,12 @@ export type Answer =
   | {
     readonly type: "has";
     /** Up to where it equals the leader's; `undefined`: it lacks what came before, and has `have`. */
-    readonly match?: number;
+    readonly match: number | undefined;
     readonly have: number;
     readonly whole: boolean;
     readonly attempt: Attempt;
     /** The application still gets what it keeps itself. */
-    readonly waits?: true;
+    readonly waits?: boolean;
+    /** Its member holds as much as it may. */
+    readonly full?: boolean;
   };

@@ -8,34 +8,27 @@ import {
   type Mark,
   type Piece,
 } from "./change.ts";
-import { Entries, type Entry } from "./entries.ts";
+import { type Budget, ChangeLog } from "./change_log.ts";
+import { Entries } from "./entries.ts";
+import { type CopyStep, packChange, unpackChange } from "./steps.ts";
 import { Writers } from "./writers.ts";
-
-/** Bytes of a change, nearly: texts are mostly ASCII. */
-function sizeOf({ sets }: Change): number {
-  return sets.reduce((sum, [key, text]) => sum + key.length + (text?.length ?? 0), 64);
-}
 
 /** All that one member has of a partition: what is confirmed, and the changes behind it. */
 export class Copy {
   /** Lower ones are refused. */
   reign: number = 0;
-  /** Up to here everything is confirmed, and in `data`. */
+  /** Up to here everything is confirmed, and in `entries`. */
   done: number = 0;
-  /** The reign in which number `done` was made. */
-  top: number = 0;
   timeMs: number = 0;
   /** Whether it has everything. Only then it counts. */
   whole: boolean;
   attempt: Attempt = [0, 0];
-  readonly #log = new Map<number, Change>();
-  #last = 0;
-  /** The first change that is still kept. */
-  #first = 1;
-  #keptBytes = 0;
-  readonly #data = new Entries();
+  log: ChangeLog = new ChangeLog({ position: 0, reign: 0 });
+  readonly entries: Entries = new Entries();
   /** Which requests were carried out. */
   readonly writers: Writers = new Writers();
+  /** Told of every step, where there is a disk. */
+  note: ((step: CopyStep) => void) | undefined;
   readonly #pieces = new Set<number>();
   #pieceCount = Infinity;
   #till = 0;
@@ -47,69 +40,35 @@ export class Copy {
 
   /** The last change, confirmed or not. */
   get last(): number {
-    return this.#last;
-  }
-
-  /** How many keys there are. */
-  get size(): number {
-    return this.#data.size;
-  }
-
-  get keptBytes(): number {
-    return this.#keptBytes;
-  }
-
-  /** A confirmed value. */
-  get(key: string): Entry | undefined {
-    return this.#data.get(key);
+    return this.log.last;
   }
 
   /** All keys with a confirmed value. */
-  keys(group?: string): readonly string[] {
-    return this.#data.keys(group);
+  keys(): readonly string[] {
+    return this.entries.keys();
   }
 
-  /** A change that is still kept. */
-  change(position: number): Change | undefined {
-    return this.#log.get(position);
+  /** Refuses earlier leaders from now on. */
+  fence(reign: number): void {
+    if (reign > this.reign) this.apply(["reign", reign]);
   }
 
-  /** Changes behind a position; `undefined` when the first of them is no longer kept. */
-  after(position: number, mostBytes: number): readonly Change[] | undefined {
-    if (position + 1 < this.#first) return undefined;
-    const changes: Change[] = [];
-    let bytes = 0;
-    for (let at = position + 1; at <= this.#last && bytes < mostBytes; at++) {
-      const change = this.#log.get(at)!;
-      changes.push(change);
-      bytes += sizeOf(change);
-    }
-    return changes;
-  }
-
-  /** The reign in which a change was made, if that is known. */
-  reignAt(position: number): number | undefined {
-    return position === this.done ? this.top : this.#log.get(position)?.reign;
-  }
-
-  /** Adds a change of the own reign. */
-  append(change: Omit<Change, "position">): Change {
-    const whole = { position: this.#last + 1, ...change };
-    this.#put(whole);
-    return whole;
+  /** Adds a change. */
+  put(change: Change): void {
+    this.log.put(change);
+    this.note?.(["change", packChange(change)]);
   }
 
   /** Takes what a leader sends, so that its log is always the beginning of some leader's log. */
   receive({ reign, before, changes, confirmed }: Append): Answer {
     if (reign < this.reign) return { type: "deposed", reign: this.reign };
-    this.reign = reign;
-    if (before.position > this.done && this.reignAt(before.position) !== before.reign) {
+    this.fence(reign);
+    if (before.position > this.done && this.log.reignAt(before.position) !== before.reign) {
       return this.#answer(undefined);
     }
     for (const change of changes) {
-      if (change.position <= this.done || this.reignAt(change.position) === change.reign) continue;
-      this.#cut(change.position); // another leader's, and never confirmed
-      this.#put(change);
+      const { position } = change;
+      if (position > this.done && this.log.reignAt(position) !== change.reign) this.put(change);
     }
     // What lies behind it may be an earlier leader's.
     const match = Math.max(this.done, before.position + changes.length);
@@ -122,21 +81,8 @@ export class Copy {
   fill({ reign, attempt, from, timeMs }: Fill): Answer {
     if (reign < this.reign) return { type: "deposed", reign: this.reign };
     if (compareAttempts(attempt, this.attempt) > 0) {
-      this.reign = reign;
-      this.attempt = attempt;
-      this.done = from.position;
-      this.top = from.reign;
-      this.timeMs = timeMs;
-      this.whole = false;
-      this.#log.clear();
-      this.#keptBytes = 0;
-      this.#last = from.position;
-      this.#first = from.position + 1;
-      this.#data.clear();
-      this.writers.clear();
-      this.#pieces.clear();
-      this.#pieceCount = Infinity;
-      this.#till = from.position;
+      this.fence(reign);
+      this.apply(["begin", from, timeMs, attempt]);
     }
     return this.#answer(undefined);
   }
@@ -149,8 +95,7 @@ export class Copy {
     this.#pieces.add(index);
     if (isLast) this.#pieceCount = index + 1;
     this.#till = Math.max(this.#till, till);
-    for (const [key, text, position] of entries) this.#data.set(key, text, position);
-    for (const [writer, memory] of writers) this.writers.restore(writer, memory);
+    this.apply(["entries", entries, writers]);
     this.#complete();
     return this.#answer(undefined);
   }
@@ -158,59 +103,73 @@ export class Copy {
   /** Everything up to a position is confirmed: it can be read. @returns The changes that became so. */
   confirm(position: number): readonly Change[] {
     const confirmed: Change[] = [];
-    for (const end = Math.min(position, this.#last); this.done < end;) {
-      const change = this.#log.get(++this.done)!;
-      this.top = change.reign;
+    for (const end = Math.min(position, this.last); this.done < end;) {
+      const change = this.log.at(++this.done)!;
       this.timeMs = change.timeMs;
-      for (const [key, text] of change.sets) this.#data.set(key, text, change.position);
+      for (const set of change.sets) this.entries.set(set[0], set[1], change.position);
       if (change.by !== undefined) {
         this.writers.add(change.by, change.sets[0]?.[1] ?? null, change.timeMs);
       }
       confirmed.push(change);
     }
+    if (confirmed.length > 0) this.note?.(["done", this.done]);
     return confirmed;
   }
 
-  /** Forgets confirmed changes, the oldest first, until no more bytes are kept than that; never those behind `from`. */
-  forget(mostBytes: number, from: number = this.done): void {
-    while (this.#keptBytes > mostBytes && this.#first <= Math.min(this.done, from)) {
-      this.#keptBytes -= sizeOf(this.#log.get(this.#first)!);
-      this.#log.delete(this.#first++);
-    }
+  /** Forgets confirmed changes, the oldest first; never those behind `from`. */
+  forget(budget: Budget, from: number = this.done): void {
+    this.log.forget(budget, Math.min(this.done, from));
   }
 
   /** The change before a position, as the next changes name it. */
   markAt(position: number): Mark {
-    return { position, reign: this.reignAt(position) ?? 0 };
+    return { position, reign: this.log.reignAt(position) ?? 0 };
+  }
+
+  /** Takes one step: for the first time, or again from a disk. */
+  apply(step: CopyStep): void {
+    switch (step[0]) {
+      case "change":
+        return this.put(unpackChange(step[1]));
+      case "done":
+        return void this.confirm(step[1]);
+      case "begin":
+        this.#begin(step[1], step[2], step[3]);
+        break;
+      case "entries":
+        for (const [key, text, position] of step[1]) this.entries.set(key, text, position);
+        for (const [writer, memory] of step[2]) this.writers.restore(writer, memory);
+        break;
+      case "reign":
+        this.reign = step[1];
+        break;
+      case "whole":
+        this.whole = true;
+    }
+    this.note?.(step);
+  }
+
+  #begin(from: Mark, timeMs: number, attempt: Attempt): void {
+    this.attempt = attempt;
+    this.done = from.position;
+    this.timeMs = timeMs;
+    this.whole = false;
+    this.log = new ChangeLog(from);
+    this.entries.clear();
+    this.writers.clear();
+    this.#pieces.clear();
+    this.#pieceCount = Infinity;
+    this.#till = from.position;
   }
 
   #answer(match: number | undefined): Answer {
-    return {
-      type: "has",
-      ...(match !== undefined && { match }),
-      have: this.done,
-      whole: this.whole,
-      attempt: this.attempt,
-    };
-  }
-
-  #put(change: Change): void {
-    this.#log.set(change.position, change);
-    this.#last = change.position;
-    this.#keptBytes += sizeOf(change);
-  }
-
-  #cut(from: number): void {
-    for (; this.#last >= from; this.#last--) {
-      this.#keptBytes -= sizeOf(this.#log.get(this.#last)!);
-      this.#log.delete(this.#last);
-    }
+    return { type: "has", match, have: this.done, whole: this.whole, attempt: this.attempt };
   }
 
   /** It is whole once it has all pieces, and all changes up to the moment of the last one. */
   #complete(): void {
-    if (this.whole || this.#pieces.size < this.#pieceCount || this.#last < this.#till) return;
-    this.whole = true;
+    if (this.whole || this.#pieces.size < this.#pieceCount || this.last < this.#till) return;
     this.confirm(this.#till);
+    this.apply(["whole"]);
   }
 }

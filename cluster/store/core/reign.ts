@@ -10,43 +10,17 @@ import {
   type Table,
 } from "./change.ts";
 import type { Copy } from "./copy.ts";
-
-/** What a leader wants. */
-export type ReignEffect =
-  /** Everything is to be sent to a copy, from the beginning. */
-  | { readonly type: "fill"; readonly fill: Fill }
-  /** A copy has everything, and is waited for from now on: commit it as synced. */
-  | { readonly type: "promote"; readonly copy: CopyId; readonly number: number }
-  /** A copy is silent: commit it as behind, so that writes go on. */
-  | { readonly type: "demote"; readonly copy: CopyId; readonly number: number }
-  /** A copy was waited for, and is silent before it was committed as synced: commit a new number, so that it never is by the old one. */
-  | { readonly type: "renumber"; readonly number: number }
-  /** A member lives and does not have its copy. */
-  | { readonly type: "lost"; readonly copy: CopyId; readonly number: number }
-  /** A later leader was heard. */
-  | { readonly type: "deposed" };
+import { Follower, type ReignEffect } from "./follower.ts";
 
 /** Bytes of changes in one message, at most, but for one that is longer. */
 const MOST_MESSAGE_BYTES = 1024 * 1024;
-
-/** What is known of another copy. */
-interface Follower {
-  /** The last change that was sent. */
-  next: number | undefined;
-  match: number;
-  /** Since when an answer is waited for. */
-  askedMs: number | undefined;
-  /** Up to where it was told that all is confirmed. */
-  told: number;
-  feed: { readonly attempt: Attempt; readonly atMs: number } | undefined;
-  /** Whether it is waited for though the table does not say so yet. */
-  counted: boolean;
-}
 
 /** One reign over one partition: numbers changes, and confirms those that all synced copies have. */
 export class Reign {
   readonly number: number;
   readonly copy: Copy;
+  /** Up to where the own disk has the changes; without one, all. */
+  saved: number;
   readonly #silentMs: number;
   #table: Table;
   #others: readonly CopyId[];
@@ -66,7 +40,8 @@ export class Reign {
     this.#silentMs = silentMs;
     this.#lastMs = nowMs;
     this.#base = copy.done;
-    copy.reign = table.reign;
+    this.saved = copy.note === undefined ? Infinity : 0;
+    copy.fence(table.reign);
     this.#from = this.append([], undefined, nowMs).position;
     this.settle();
   }
@@ -88,20 +63,21 @@ export class Reign {
     }
     this.#table = table;
     this.#others = othersOf(table);
+    for (const copy of this.#followers.keys()) {
+      if (!this.#others.includes(copy)) this.#followers.delete(copy);
+    }
     return this.settle();
   }
 
   /** Adds a change. */
   append(sets: Change["sets"], by: RequestId | undefined, nowMs: number): Change {
-    const last = this.copy.change(this.copy.last)?.timeMs ?? this.copy.timeMs;
-    const timeMs = last + Math.max(0, nowMs - this.#lastMs);
-    this.#lastMs = nowMs;
-    return this.copy.append({
-      reign: this.number,
-      timeMs,
-      sets,
-      ...(by !== undefined && { by }),
-    });
+    const { copy } = this;
+    const passedMs = Math.max(0, Math.floor(nowMs - this.#lastMs));
+    const timeMs = (copy.log.at(copy.last)?.timeMs ?? copy.timeMs) + passedMs;
+    this.#lastMs += passedMs;
+    const change = { position: copy.last + 1, reign: this.number, timeMs, sets, by };
+    copy.put(change);
+    return change;
   }
 
   /** What a copy is to get next. */
@@ -111,8 +87,8 @@ export class Reign {
     follower.askedMs ??= nowMs;
     follower.told = copy.done;
     let from = follower.next ?? this.#base;
-    let changes = copy.after(from, MOST_MESSAGE_BYTES);
-    if (changes === undefined) changes = copy.after(from = copy.done, MOST_MESSAGE_BYTES)!; // ask what it has
+    let changes = copy.log.after(from, MOST_MESSAGE_BYTES);
+    if (changes === undefined) changes = copy.log.after(from = copy.done, MOST_MESSAGE_BYTES)!; // ask what it has
     return {
       type: "append",
       to,
@@ -124,16 +100,14 @@ export class Reign {
     };
   }
 
-  /** The commit by which it knows who has what. */
-  get tableNumber(): number {
-    return this.#table.number;
+  /** Who has what. */
+  get table(): Table {
+    return this.#table;
   }
 
-  /** Members of the table, the leader's included. */
-  get members(): { readonly synced: readonly string[]; readonly behind: readonly string[] } {
-    const memberOf = (copy: CopyId) => copy.slice(0, copy.lastIndexOf("#"));
-    const { synced, behind } = this.#table;
-    return { synced: synced.map(memberOf), behind: behind.map(memberOf) };
+  /** From where on a copy gets changes next. */
+  sentTo(to: CopyId): number | undefined {
+    return this.#of(to).next;
   }
 
   /** Whether a copy lacks something that it could get now. */
@@ -166,7 +140,9 @@ export class Reign {
     follower.askedMs = undefined;
     const { match, have, whole, attempt, waits } = answer;
     const { feed } = follower;
-    const lacks = match === undefined && this.copy.after(have, 0) === undefined;
+    const lacks = match === undefined && this.copy.log.after(have, 0) === undefined;
+    // Its disk has lost what it had said to have.
+    if (lacks && isSynced && wasSynced) return [{ type: "lost", copy: from, number }];
     if (
       (feed !== undefined && compareAttempts(attempt, feed.attempt) !== 0) ||
       (!whole && feed === undefined) || lacks
@@ -179,6 +155,7 @@ export class Reign {
     }
     follower.next = Math.max(match, follower.next ?? 0);
     if (!whole) return this.#fill(from, nowMs);
+    if (isSynced) follower.feed = undefined;
     follower.match = Math.max(match, follower.match);
     if (isSynced || wasSynced || waits === true) return [];
     if (match >= this.copy.done) follower.counted = true; // from now on nothing is confirmed without it
@@ -189,12 +166,15 @@ export class Reign {
 
   /** Looks who is silent. */
   look(nowMs: number): readonly ReignEffect[] {
-    const { number, synced, floor } = this.#table;
+    const { number, synced, down, floor } = this.#table;
     return this.others.flatMap((copy): readonly ReignEffect[] => {
       const follower = this.#of(copy);
-      if (nowMs - (follower.askedMs ?? nowMs) <= this.#silentMs) return [];
+      if (follower.askedMs === undefined) return [];
+      // Who is down was silent for a lease already, or said that it ends.
+      if (nowMs - follower.askedMs <= this.#silentMs && !down.includes(copy)) return [];
       if (synced.includes(copy)) {
-        return synced.length > floor ? [{ type: "demote", copy, number }] : [];
+        const living = synced.filter((one) => one !== copy && !down.includes(one));
+        return living.length >= floor ? [{ type: "demote", copy, number }] : [];
       }
       return follower.counted ? [{ type: "renumber", number }] : [];
     });
@@ -204,7 +184,7 @@ export class Reign {
   settle(): readonly Change[] {
     const { synced, leader, floor } = this.#table;
     if (synced.length < floor) return [];
-    let all = this.copy.last;
+    let all = Math.min(this.copy.last, this.saved);
     for (const copy of synced) {
       if (copy !== leader) all = Math.min(all, this.#of(copy).match);
     }
@@ -215,11 +195,13 @@ export class Reign {
   }
 
   /** From where on changes are needed by those that are being filled. */
-  get neededFrom(): number {
+  neededFrom(nowMs: number): number {
     let from = Infinity;
     for (const copy of this.#table.behind) {
       const { feed, next } = this.#of(copy);
-      if (feed !== undefined && next !== undefined) from = Math.min(from, next);
+      if (feed !== undefined && nowMs <= feed.untilMs && next !== undefined) {
+        from = Math.min(from, next);
+      }
     }
     return from;
   }
@@ -228,10 +210,10 @@ export class Reign {
   #fill(to: CopyId, nowMs: number): readonly ReignEffect[] {
     const { copy } = this;
     const follower = this.#of(to);
-    const isUnderWay = follower.feed !== undefined && nowMs - follower.feed.atMs <= FILL_TIMEOUT_MS;
+    const isUnderWay = follower.feed !== undefined && nowMs <= follower.feed.untilMs;
     if (!this.#table.behind.includes(to) || follower.counted || isUnderWay) return [];
     const attempt: Attempt = [this.number, ++this.#tries];
-    follower.feed = { attempt, atMs: nowMs };
+    follower.feed = { attempt, untilMs: nowMs + FILL_TIMEOUT_MS };
     follower.next = copy.done;
     follower.match = 0;
     const from = copy.markAt(copy.done);
@@ -246,26 +228,17 @@ export class Reign {
     return [{ type: "fill", fill }];
   }
 
-  /** Progress was made in filling a copy: it is not begun anew. */
-  filling(to: CopyId, nowMs: number): void {
+  /** A piece arrived, and the filling is not begun anew; or it did not, and soon it is. */
+  filling({ to, attempt }: Fill, hasArrived: boolean, nowMs: number): void {
     const follower = this.#of(to);
-    if (follower.feed !== undefined) follower.feed = { ...follower.feed, atMs: nowMs };
-    follower.askedMs = undefined;
+    if (follower.feed?.attempt !== attempt) return;
+    const forMs = hasArrived ? FILL_TIMEOUT_MS : this.#silentMs / 10;
+    follower.feed = { attempt, untilMs: nowMs + forMs };
   }
 
   #of(copy: CopyId): Follower {
     let follower = this.#followers.get(copy);
-    if (follower === undefined) {
-      follower = {
-        next: undefined,
-        match: 0,
-        askedMs: undefined,
-        told: -1,
-        feed: undefined,
-        counted: false,
-      };
-      this.#followers.set(copy, follower);
-    }
+    if (follower === undefined) this.#followers.set(copy, follower = new Follower());
     return follower;
   }
 }

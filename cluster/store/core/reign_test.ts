@@ -11,10 +11,12 @@ const table = (reign: number, leader: string, more: Partial<Table> = {}): Table 
   reign,
   synced: ["a#1", "b#1", "c#1"],
   behind: [],
+  down: [],
   floor: 2,
   ...more,
 });
-const entries = (copy: Copy) => copy.keys().map((key) => [key, copy.get(key)!.text]).sort();
+const entries = (copy: Copy) =>
+  copy.entries.keys().map((key) => [key, copy.entries.get(key)!.text]).sort();
 
 /** What may happen to one message: it arrives and is answered, only arrives, or is lost; or somebody writes, or another one leads. */
 const steps = fc.array(
@@ -38,7 +40,7 @@ describe("Reign", () => {
         const look = () => {
           for (const copy of copies.values()) {
             for (let at = 1; at <= copy.done; at++) {
-              const change = copy.change(at)!;
+              const change = copy.log.at(at)!;
               assertEquals(confirmed.get(at) ?? change, change);
               confirmed.set(at, change);
             }

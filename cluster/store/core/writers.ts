@@ -1,18 +1,22 @@
 import type { RequestId, WriterMemory } from "./change.ts";
+import { Queue } from "./queue.ts";
 
 /** A writer that was silent for so long is forgotten, by the time in the changes: so by all alike. */
 export const WRITERS_MS = 300_000;
+const SWEEP_MS = 10_000;
 
 interface Memory {
   oldest: number;
   timeMs: number;
   readonly done: Map<number, string | null>;
+  /** The keys of `done`: a Map is slow to be emptied from its front. */
+  readonly order: Queue<number>;
 }
 
 /** Which requests were carried out: so none is twice. */
 export class Writers {
-  /** Whoever wrote last comes last. */
   readonly #writers = new Map<string, Memory>();
+  #sweep = 0;
 
   /** What became of a request; `undefined`: it was not carried out. */
   answerOf([writer, number]: RequestId): { readonly text: string | null } | "over" | undefined {
@@ -24,26 +28,19 @@ export class Writers {
   }
 
   /** A request was carried out. */
-  add([writer, number, oldest]: RequestId, text: string | null, timeMs: number): void {
-    const memory = this.#writers.get(writer) ?? { oldest: 0, timeMs, done: new Map() };
-    this.#writers.delete(writer);
-    this.#writers.set(writer, memory);
-    memory.timeMs = timeMs;
-    memory.oldest = Math.max(memory.oldest, oldest);
-    for (const one of memory.done.keys()) {
-      if (one >= memory.oldest) break;
-      memory.done.delete(one);
-    }
-    if (number >= memory.oldest) memory.done.set(number, text);
-    for (const [name, { timeMs: lastMs }] of this.#writers) {
-      if (lastMs >= timeMs - WRITERS_MS) break;
-      this.#writers.delete(name);
+  add(by: RequestId, text: string | null, timeMs: number): void {
+    this.#remember(by, text, timeMs);
+    const sweep = Math.floor(timeMs / SWEEP_MS);
+    if (sweep === this.#sweep) return;
+    this.#sweep = sweep;
+    for (const [writer, memory] of this.#writers) {
+      if (memory.timeMs < sweep * SWEEP_MS - WRITERS_MS) this.#writers.delete(writer);
     }
   }
 
-  /** Takes what another copy remembers. */
+  /** Adds what another copy remembers. */
   restore(writer: string, { oldest, timeMs, done }: WriterMemory): void {
-    this.#writers.set(writer, { oldest, timeMs, done: new Map(done) });
+    for (const [number, text] of done) this.#remember([writer, number, oldest], text, timeMs);
   }
 
   /** All of it. */
@@ -55,5 +52,18 @@ export class Writers {
 
   clear(): void {
     this.#writers.clear();
+  }
+
+  #remember([writer, number, oldest]: RequestId, text: string | null, timeMs: number): void {
+    let memory = this.#writers.get(writer);
+    if (memory === undefined) {
+      this.#writers.set(writer, memory = { oldest, timeMs, done: new Map(), order: new Queue() });
+    }
+    memory.timeMs = Math.max(memory.timeMs, timeMs);
+    memory.oldest = Math.max(memory.oldest, oldest);
+    const { done, order } = memory;
+    while (order.size > 0 && order.at(0)! < memory.oldest) done.delete(order.shift());
+    order.push(number);
+    done.set(number, text);
   }
 }

@@ -1,0 +1,71 @@
+import type { Change, Mark } from "./change.ts";
+import { Queue } from "./queue.ts";
+
+/** Bytes of a change, nearly: texts are mostly ASCII. */
+export function bytesOf(sets: Change["sets"]): number {
+  let bytes = 64;
+  for (const set of sets) bytes += set[0].length + (set[1]?.length ?? 0);
+  return bytes;
+}
+
+/** The latest changes of a partition, without a gap. */
+export class ChangeLog {
+  readonly #changes = new Queue<Change>();
+  #forgotten: number;
+  #forgottenReign: number;
+  #bytes = 0;
+
+  /** @param from The change before its first one. */
+  constructor(from: Mark) {
+    this.#forgotten = from.position;
+    this.#forgottenReign = from.reign;
+  }
+
+  get last(): number {
+    return this.#forgotten + this.#changes.size;
+  }
+
+  at(position: number): Change | undefined {
+    return this.#changes.at(position - this.#forgotten - 1);
+  }
+
+  /** The reign in which a change was made, if that is known. */
+  reignAt(position: number): number | undefined {
+    return position === this.#forgotten ? this.#forgottenReign : this.at(position)?.reign;
+  }
+
+  /** Changes behind a position; `undefined` when the first of them is no longer kept. */
+  after(position: number, mostBytes: number): readonly Change[] | undefined {
+    if (position < this.#forgotten) return undefined;
+    const changes: Change[] = [];
+    for (let at = position + 1, bytes = 0; at <= this.last && bytes < mostBytes; at++) {
+      const change = this.at(at)!;
+      changes.push(change);
+      bytes += bytesOf(change.sets);
+    }
+    return changes;
+  }
+
+  /** Adds a change. What lay at its position, and behind, was another leader's and never confirmed. */
+  put(change: Change): void {
+    while (this.last >= change.position) this.#bytes -= bytesOf(this.#changes.pop().sets);
+    this.#changes.push(change);
+    this.#bytes += bytesOf(change.sets);
+  }
+
+  /** Forgets the oldest until the rest fits; never those behind `upTo`. */
+  forget({ bytes, changes }: Budget, upTo: number): void {
+    while (this.#forgotten < upTo && (this.#bytes > bytes || upTo - this.#forgotten > changes)) {
+      const { sets, reign } = this.#changes.shift();
+      this.#bytes -= bytesOf(sets);
+      this.#forgotten++;
+      this.#forgottenReign = reign;
+    }
+  }
+}
+
+/** How much of the confirmed changes of a partition is kept, for copies that come back. */
+export interface Budget {
+  readonly bytes: number;
+  readonly changes: number;
+}

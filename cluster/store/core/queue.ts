@@ -1,0 +1,34 @@
+/** First in, first out, each in constant time. */
+export class Queue<T> {
+  #items: (T | undefined)[] = [];
+  #head = 0;
+
+  get size(): number {
+    return this.#items.length - this.#head;
+  }
+
+  /** Counted from the oldest. */
+  at(index: number): T | undefined {
+    return index >= 0 && index < this.size ? this.#items[this.#head + index] : undefined;
+  }
+
+  push(item: T): void {
+    this.#items.push(item);
+  }
+
+  /** Takes the newest; there must be one. */
+  pop(): T {
+    return this.#items.pop()!;
+  }
+
+  /** Takes the oldest; there must be one. */
+  shift(): T {
+    const item = this.#items[this.#head]!;
+    this.#items[this.#head++] = undefined;
+    if (this.#head > 32 && this.#head > this.size) {
+      this.#items = this.#items.slice(this.#head);
+      this.#head = 0;
+    }
+    return item;
+  }
+}

@@ -1,0 +1,57 @@
+import { batchOf, headOf } from "./batches.ts";
+import type { Folder } from "./folder.ts";
+
+/** Options of {@link writeSnapshot}. */
+export interface SnapshotOptions {
+  /** Of the log that began when `records` did. */
+  readonly number: number;
+  readonly records: Iterable<unknown>;
+  /** Syncs that log, and tells its length. Records that were read late are right only together with it. */
+  readonly syncLog: () => Promise<number>;
+  readonly signal: AbortSignal;
+}
+
+const BATCH_LENGTH = 64 * 1024;
+/** Synced in steps, so that the log's syncs never wait behind much of it. */
+const SYNC_BYTES = 4 * 1024 * 1024;
+
+/** Writes a snapshot, whole or not at all, while other work goes on. @returns Its bytes. */
+export async function writeSnapshot(
+  { files, directory }: Folder,
+  { number, records, syncLog, signal }: SnapshotOptions,
+): Promise<number> {
+  const path = `${directory}/snapshot-${number}`;
+  const file = await files.open(`${path}.tmp`, "create");
+  let offset = 0;
+  let synced = 0;
+  const write = async (text: string) => {
+    signal.throwIfAborted();
+    const bytes = batchOf(text, offset);
+    await file.write(bytes, offset);
+    offset += bytes.length;
+    if (offset - synced < SYNC_BYTES) return;
+    await file.sync();
+    synced = offset;
+  };
+  try {
+    await write(headOf(0));
+    let text = "";
+    for (const record of records) {
+      text += (text === "" ? "" : ",") + JSON.stringify(record);
+      if (text.length < BATCH_LENGTH) continue;
+      await write(`[${text}]`);
+      text = "";
+    }
+    await write(`[${text}]`);
+    await write(headOf(await syncLog()));
+    await file.sync();
+    await file.close();
+    await files.rename(`${path}.tmp`, path);
+  } catch (error) {
+    await file.close();
+    await files.remove(`${path}.tmp`);
+    throw error;
+  }
+  await files.syncDirectory(directory);
+  return offset;
+}

@@ -1,0 +1,28 @@
+import type { Engine } from "../engine.ts";
+import { Data } from "./data.ts";
+import { Requests } from "./requests.ts";
+
+/** The two sides of a member's stores: what it holds, and what it asks for. `writer` names this process. */
+export function storesOf(
+  engine: Engine,
+  writer: string,
+): { readonly data: Data; readonly requests: Requests } {
+  const { clock, strategy, holdings, keeping, options: { hooks, provide, logger } } = engine;
+  const { leaseMs } = strategy;
+  const carries = hooks.partitionAssigned !== undefined || provide !== undefined;
+  const data = new Data({
+    clock,
+    defer: keeping.defer,
+    logger,
+    leaseMs,
+    leads: (partition) =>
+      engine.leaderships.tokenOf(partition) ?? engine.soleCopies.tokenOf(partition),
+    copies: keeping.copies,
+    transport: strategy.protocols.transport("store"),
+    member: () => strategy.member,
+    commit: (command) => engine.send(command),
+    isCarried: (partition, added) => !carries || holdings.isWhole(partition, added),
+  });
+  const ask: Data["ask"] = (partition, operation) => data.ask(partition, operation);
+  return { data, requests: new Requests({ writer, clock, leaseMs, ask }) };
+}

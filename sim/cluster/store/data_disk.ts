@@ -1,0 +1,51 @@
+import { Journal } from "../../../cluster/store/disk/journal.ts";
+import type { OpenJournal } from "../../../cluster/store/keeping.ts";
+import type { Clock } from "../../../kit/clock.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { filesOn } from "../../../raft/wal/_harness_files.ts";
+import type { FileSystem } from "../../../raft/wal/file_system.ts";
+import { drawnCrash, SimDisk } from "../../disk.ts";
+
+/** The disk below the stores of one member. Syncs take time, and what was not synced may be gone or torn at the next start. */
+export class DataDisk {
+  #disk: SimDisk | undefined;
+  /** The code with which writes (`ENOSPC`) or syncs (`EIO`) fail now. */
+  failure: "ENOSPC" | "EIO" | undefined;
+
+  /** Somebody deletes all files. */
+  empty(): void {
+    this.#disk = undefined;
+  }
+
+  /** For the next process. */
+  opener(random: Prng): OpenJournal {
+    return (options) => {
+      const disk = this.#disk ??= new SimDisk(random);
+      this.failure = undefined;
+      disk.fault = ({ type }) =>
+        type === (this.failure === "EIO" ? "sync" : "write") ? this.failure : undefined;
+      if (random() < 0.8) disk.crash(drawnCrash(random)); // else only the process had ended
+      const files = slowed(filesOn(disk), options.clock, random() < 0.5 ? 0.25 : 40 * random());
+      return Journal.open({
+        ...options,
+        files,
+        directory: "data",
+        slackBytes: 4_096,
+        aheadBytes: 1_024,
+      });
+    };
+  }
+}
+
+/** A process that is killed meanwhile never syncs. */
+function slowed(files: FileSystem, clock: Clock, syncMs: number): FileSystem {
+  const wait = () => new Promise<void>((resolve) => void clock.setTimer(syncMs, resolve));
+  return {
+    ...files,
+    syncDirectory: (path) => wait().then(() => files.syncDirectory(path)),
+    async open(path, mode) {
+      const { writeInline: _, syncInline: __, ...file } = await files.open(path, mode);
+      return { ...file, sync: () => wait().then(() => file.sync()) };
+    },
+  };
+}
