@@ -98,6 +98,13 @@ export interface MoveStatus {
   readonly progress?: number | undefined;
 }
 
+/** What `GET /plan` answers. */
+export interface Planned {
+  readonly moves: readonly MoveStatus[];
+  /** Copies of drained members that go nowhere, as all others have one already. */
+  readonly dropped: readonly { readonly partition: number; readonly from: string }[];
+}
+
 /** Something that happened. */
 export interface EventStatus {
   /** Milliseconds since 1970. */

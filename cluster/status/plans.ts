@@ -4,7 +4,7 @@
  * @module
  */
 import type { Context } from "hono";
-import type { MoveStatus } from "../../dashboard/status.ts";
+import type { MoveStatus, Planned } from "../../dashboard/status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Control } from "../core/control.ts";
@@ -39,7 +39,8 @@ export class Plans {
     }
     try {
       const state = supposed(seen.state, c.req.queries("drain") ?? [], c.req.queries("add") ?? []);
-      return c.json({ moves: reporter.agrees ? plannedMoves(state) : computedMoves(state) });
+      const moves = reporter.agrees ? plannedMoves(state) : computedMoves(state);
+      return c.json({ moves, dropped: droppedOf(state, moves) });
     } catch (error) {
       if (error instanceof RangeError) return c.json({ error: error.message }, 400);
       throw error;
@@ -85,6 +86,18 @@ function canHold({ session, weight, leaving }: MemberRecord): boolean {
 function plannedMoves(state: State): readonly MoveStatus[] {
   return new Control().planned(state)
     .map(({ partition, from, to }) => ({ partition, from: from && nameOf(from), to: nameOf(to) }));
+}
+
+function droppedOf(
+  { members, partitions }: State,
+  moves: readonly MoveStatus[],
+): Planned["dropped"] {
+  const drained = new Set(members.flatMap(({ name, weight }) => weight === 0 ? name : []));
+  const moved = new Set(moves.map(({ partition, from }) => `${partition} ${from}`));
+  return partitions.flatMap(({ synced }, partition) =>
+    synced.map(({ member }) => ({ partition, from: nameOf(member) }))
+      .filter(({ from }) => drained.has(from) && !moved.has(`${partition} ${from}`))
+  );
 }
 
 /** With gossip the table follows from the members alone. */

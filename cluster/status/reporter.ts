@@ -46,6 +46,8 @@ export class Reporter {
   /** Notes an event. */
   heard(event: ClusterEvent): void {
     const { seen: { view }, surroundings } = this.engine;
+    // The first state ends the trouble of not having one: that is no news.
+    if (this.firstVersion === 0 && event.type === "healthChange") return this.#look();
     this.firstVersion ||= view.version - 1;
     this.journal.add(event, view.version, Math.round(surroundings.wallMs()));
   }

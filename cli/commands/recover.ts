@@ -1,0 +1,102 @@
+/**
+ * `recover`: finds the member with the newest state, asks, and founds the cluster anew there.
+ *
+ * @module
+ */
+import process from "node:process";
+import { createInterface } from "node:readline";
+import type { MemberStatus, Status } from "../../dashboard/status.ts";
+import { compareNames } from "../../kit/pure/names.ts";
+import { Failure, type Outcome } from "../failure.ts";
+import { secretOf } from "../folder.ts";
+import type { Invocation } from "../invocation.ts";
+import { Remote } from "../remote.ts";
+import { note, print, printable, printJson, table } from "../terminal.ts";
+
+/** Does nothing while anybody hears a majority, or if others answer after the question than before. */
+export async function recover(invocation: Invocation): Promise<Outcome> {
+  const options = { timeoutMs: invocation.timeoutMs(120), secret: secretOf(invocation) };
+  const remote = new Remote(invocation);
+  const first = await remote.clusterStatus();
+  const newest = newestOf(first);
+  const status = await remote.turnTo(newest, first.clusterName);
+  const missing = missingOf(status);
+  note(situationOf(status, newest));
+  if (!invocation.has("yes") && !await agrees(`Recover on ${newest.name}? Type yes: `)) {
+    throw new Failure("failed", "nothing was changed: answer yes, or give --yes");
+  }
+  const now = await remote.turnTo(newest, first.clusterName);
+  if (
+    compareStates(newestOf(now), newest) > 0 || missingOf(now).join("\n") !== missing.join("\n")
+  ) {
+    throw new Failure("failed", "nothing was changed, as other members answer now: run it again");
+  }
+  await remote.order("/recover", {}, options);
+  if (invocation.has("json")) printJson({ recovered: newest.name, without: missing });
+  else {print([
+      printable(`Recovered on ${newest.name}. The members that run join it by themselves.`),
+    ]);}
+  return "done";
+}
+
+/** Of those that answer; among equals always the same, whoever is asked. @throws {Failure} When there is nothing to recover. */
+export function newestOf(
+  { members, coordination }: Pick<Status, "members" | "coordination">,
+): MemberStatus {
+  if (coordination === "etcd" || coordination === "gossip") {
+    throw new Failure(
+      "failed",
+      `with ${coordination}() members need no majority of their own: there is nothing to recover`,
+    );
+  }
+  const working = members.find(({ says }) => says?.hearsMajority);
+  if (working !== undefined) {
+    throw new Failure("failed", `${working.name} hears a majority: there is nothing to recover`);
+  }
+  const [newest] = members.filter(({ answers }) => answers)
+    .sort((a, b) => compareStates(b, a) || compareNames(a.name, b.name));
+  if (newest === undefined) throw new Failure("failed", "the member was not started yet");
+  return newest;
+}
+
+/** Above 0 when the state of `a` is newer. */
+function compareStates(a: MemberStatus, b: MemberStatus): number {
+  const [x, y] = [a.says?.position ?? [], b.says?.position ?? []];
+  return x.map((part, at) => part - (y[at] ?? 0)).find(Boolean) ?? x.length - y.length;
+}
+
+function missingOf({ members }: Status): readonly string[] {
+  return members.flatMap(({ name, answers }) => answers ? [] : name).sort(compareNames);
+}
+
+function situationOf(
+  { members, clusterName, health }: Status,
+  newest: MemberStatus,
+): readonly string[] {
+  const rows = members.map((member) => {
+    const state = compareStates(member, newest) < 0 ? "has an older state" : "has the newest state";
+    return [member.name, member.addr, member.answers ? state : "does not answer"];
+  });
+  return [
+    printable(`${clusterName} has no majority.`),
+    ...health.reasons.map((line) => printable(`  ${line}`)),
+    "",
+    ...table(["MEMBER", "ADDRESS", "FOUND"], rows),
+    "",
+    "What only the missing members have will be lost. If they still run somewhere, there will be",
+    "two clusters. Go on only if they are gone for good.",
+  ];
+}
+
+async function agrees(question: string): Promise<boolean> {
+  process.stderr.write(printable(question));
+  try {
+    for await (const line of createInterface({ input: process.stdin })) {
+      return line.trim().toLowerCase() === "yes";
+    }
+    return false;
+  } finally {
+    if (!process.stdin.isTTY) note([""]);
+    process.stdin.destroy();
+  }
+}

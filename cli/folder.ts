@@ -1,0 +1,70 @@
+/**
+ * What `up` leaves for the other commands: the secret, and the ports of its members.
+ *
+ * @module
+ */
+import { randomBytes } from "node:crypto";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { decodeText } from "../kit/text.ts";
+import { Failure } from "./failure.ts";
+import type { Invocation } from "./invocation.ts";
+
+function pathOf(invocation: Invocation, file: string): string {
+  return join(invocation.text("dir") ?? ".cluster", file);
+}
+
+/** A file that the user has named. @throws {Failure} When it cannot be read. */
+export function textAt(path: string): string {
+  try {
+    return decodeText(readFileSync(path));
+  } catch (error) {
+    throw new Failure("usage", `cannot read ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** From `--secret-file`, else `CLUSTER_SECRET`, else the file of `up`. @throws {Failure} When there is none. */
+export function secretOf(invocation: Invocation): string {
+  const named = invocation.text("secret-file");
+  if (named === undefined && process.env.CLUSTER_SECRET) return process.env.CLUSTER_SECRET;
+  const path = named ?? pathOf(invocation, "secret");
+  if (named === undefined && !existsSync(path)) {
+    throw new Failure(
+      "denied",
+      "this needs the cluster's secret: set CLUSTER_SECRET, or give --secret-file",
+    );
+  }
+  const secret = textAt(path).trim();
+  if (/^\P{Cc}+$/u.test(secret)) return secret;
+  throw new Failure("usage", `${path} must hold the secret on one line, and nothing else`);
+}
+
+/** Makes the folder, and a secret unless there is one. @returns Where the secret is. */
+export function prepareFolder(invocation: Invocation): string {
+  const folder = pathOf(invocation, "");
+  if (!existsSync(folder)) {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    writeFileSync(join(folder, ".gitignore"), "*\n");
+  }
+  if (process.env.CLUSTER_SECRET) return "CLUSTER_SECRET";
+  const path = join(folder, "secret");
+  if (existsSync(path)) chmodSync(path, 0o600);
+  else writeFileSync(path, `${randomBytes(32).toString("hex")}\n`, { mode: 0o600, flag: "wx" });
+  return path;
+}
+
+/** Ports and no URLs, so that a folder from elsewhere cannot send a secret off this machine. */
+export function portsOf(invocation: Invocation): readonly string[] {
+  const path = pathOf(invocation, "ports");
+  return existsSync(path) ? textAt(path).split(/\s+/).filter((word) => /^\d+$/.test(word)) : [];
+}
+
+/** Notes where the members are. @returns Takes that back, unless a later `up` has noted its own. */
+export function notePorts(invocation: Invocation, ports: readonly number[]): () => void {
+  const path = pathOf(invocation, "ports");
+  writeFileSync(path, `${ports.join("\n")}\n`);
+  return () => {
+    if (portsOf(invocation).join() === ports.join()) rmSync(path);
+  };
+}

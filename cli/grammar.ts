@@ -1,0 +1,125 @@
+/**
+ * All commands and options, once: parsing, help and completion are made from this.
+ *
+ * @module
+ */
+import type { Outcome } from "./failure.ts";
+import type { Invocation } from "./invocation.ts";
+
+/** The name of the package's `bin`. */
+export const PROGRAM = "ck-cluster";
+
+/** `value` names what follows the option; without it the option is a switch. */
+export interface Option {
+  readonly value?: string;
+  readonly help: string;
+}
+
+/** By name. */
+export const OPTIONS: Readonly<Record<string, Option>> = {
+  url: { value: "URL", help: "a member's api(), or its host:port; several with commas" },
+  json: { help: "JSON for programs, one line for each result" },
+  timeout: { value: "SECONDS", help: "give up after so long" },
+  dir: { value: "PATH", help: "where up keeps secret and ports (default .cluster)" },
+  ca: { value: "PATH", help: "the authority that signed the members' certificates" },
+  cert: { value: "PATH", help: "your certificate, where members ask for one" },
+  key: { value: "PATH", help: "its private key" },
+  "secret-file": {
+    value: "PATH",
+    help: "holds the secret (default CLUSTER_SECRET, or that of up)",
+  },
+  members: { value: "N", help: "how many, 1 to 26 (default 3)" },
+  port: { value: "N", help: "of the first, the others follow; 0: free ones (default 7946)" },
+  wait: { help: "wait until the cluster is healthy" },
+  count: { value: "N", help: "end after so many updates" },
+  drain: { value: "NAME", help: "as if this member were drained; may be repeated" },
+  add: { value: "NAME[@ZONE]", help: "as if this member joined; may be repeated" },
+  yes: { help: "do not ask" },
+  help: { help: "show this" },
+};
+
+/** One command. */
+export interface Command {
+  readonly help: string;
+  /** Names the one argument that it needs. */
+  readonly argument?: string;
+  readonly options: readonly string[];
+  readonly load: () => Promise<(invocation: Invocation) => Outcome | Promise<Outcome>>;
+}
+
+const ASKING = ["url", "json", "timeout", "dir", "ca", "cert", "key"];
+
+/** By name, in the order of the help. */
+export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.entries<Command>({
+  up: {
+    help: "start three members on this machine, with the live page",
+    options: ["members", "port", "dir", "json"],
+    load: async () => (await import("./commands/up.ts")).up,
+  },
+  status: {
+    help: "show health, members, moves and the last events",
+    options: ["wait", ...ASKING],
+    load: async () => (await import("./commands/status.ts")).status,
+  },
+  top: {
+    help: "show the same live, until you press q",
+    options: ["count", ...ASKING],
+    load: async () => (await import("./commands/top.ts")).top,
+  },
+  where: {
+    help: "show who leads a key, and who has its copies",
+    argument: "KEY",
+    options: ASKING,
+    load: async () => (await import("./commands/where.ts")).where,
+  },
+  plan: {
+    help: "show what would move, and move nothing",
+    options: ["drain", "add", ...ASKING],
+    load: async () => (await import("./commands/plan.ts")).plan,
+  },
+  drain: {
+    help: "move everything off a member, so that it can be stopped",
+    argument: "NAME",
+    options: ["secret-file", ...ASKING],
+    load: async () => (await import("./commands/drain.ts")).drain,
+  },
+  recover: {
+    help: "go on without members that are gone for good",
+    options: ["yes", "secret-file", ...ASKING],
+    load: async () => (await import("./commands/recover.ts")).recover,
+  },
+  completion: {
+    help: "print the completion script for bash, zsh or fish",
+    argument: "SHELL",
+    options: [],
+    load: async () => (await import("./commands/completion.ts")).completion,
+  },
+}));
+
+/** The help of a command, or of all. */
+export function helpOf(name = ""): readonly string[] {
+  const command = COMMANDS.get(name);
+  const line = (word: string, value = "", help: string) =>
+    `  ${`${word} ${value}`.padEnd(20)}${help}`;
+  if (command !== undefined) {
+    const { argument, help, options } = command;
+    return [
+      `Usage: ${PROGRAM} ${name}${argument === undefined ? "" : ` ${argument}`} [options]`,
+      "",
+      `${help[0]!.toUpperCase()}${help.slice(1)}.`,
+      "",
+      ...[...options, "help"].map((one) =>
+        line(`--${one}`, OPTIONS[one]!.value, OPTIONS[one]!.help)
+      ),
+    ];
+  }
+  return [
+    `Usage: ${PROGRAM} COMMAND [options]`,
+    "",
+    ...[...COMMANDS].map(([word, { argument, help }]) => line(word, argument, help)),
+    "",
+    "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
+    "Exit codes: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.",
+    `More: ${PROGRAM} COMMAND --help, ${PROGRAM} --version`,
+  ];
+}

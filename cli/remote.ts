@@ -1,0 +1,201 @@
+/**
+ * The cluster that a command talks to.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import process from "node:process";
+import { unescape } from "node:querystring";
+import { setTimeout as pause } from "node:timers/promises";
+import type { MemberStatus, Status } from "../dashboard/status.ts";
+import { Failure } from "./failure.ts";
+import { portsOf, textAt } from "./folder.ts";
+import { type Answer, exchange, type ExchangeOptions } from "./http.ts";
+import type { Invocation } from "./invocation.ts";
+
+/** How long one member may take to show something before the next is asked. */
+const READ_TIMEOUT_MS = 10_000;
+const POLL_MS = 250;
+
+/** Options of {@link Remote.order}. */
+export interface OrderOptions {
+  readonly secret: string;
+  readonly timeoutMs: number;
+}
+
+/** Reads from the first member that answers, and stays with it. Orders go to that one, and only once. */
+export class Remote {
+  readonly #invocation: Invocation;
+  readonly #tls: ExchangeOptions["tls"];
+  readonly #closed = new AbortController();
+  #urls: readonly URL[];
+
+  /** @throws {Failure} When an address or a file is none. */
+  constructor(invocation: Invocation, addresses: readonly string[] = addressesOf(invocation)) {
+    this.#invocation = invocation;
+    this.#urls = addresses.map(urlOf);
+    this.#tls = Object.fromEntries(
+      ["ca", "cert", "key"].flatMap((name) => invocation.all(name).map((at) => [name, textAt(at)])),
+    );
+  }
+
+  /** Aborts with {@link close}. */
+  get signal(): AbortSignal {
+    return this.#closed.signal;
+  }
+
+  /** Ends all that is under way. */
+  close(): void {
+    this.#closed.abort();
+  }
+
+  /** @throws {Failure} When no member gives it. */
+  async status(): Promise<Status> {
+    const failures: Failure[] = [];
+    for (const url of this.#urls) {
+      try {
+        const status = await this.#statusAt(url);
+        this.#prefer(url);
+        return status;
+      } catch (error) {
+        if (!(error instanceof Failure) || error.outcome === "usage") throw error;
+        failures.push(error);
+      }
+    }
+    throw failures.find(({ outcome }) => outcome !== "unreachable") ?? new Failure(
+      "unreachable",
+      `${
+        failures.map(({ message }) => message).join("; ")
+      }. Name a running member with --url or CLUSTER_URL`,
+    );
+  }
+
+  /** The same, for commands that make no sense for a `Node`. */
+  async clusterStatus(): Promise<Status> {
+    const status = await this.status();
+    if (status.kind === "cluster") return status;
+    throw new Failure("failed", `${status.self} is a Node, for which only status and top work`);
+  }
+
+  /** The first status of which something holds, or the last one when the time is over. Members may be unreachable until then. */
+  async until(holds: (status: Status) => boolean, timeoutMs: number): Promise<Status> {
+    const endMs = performance.now() + timeoutMs;
+    for (;; await pause(POLL_MS, undefined, { signal: this.signal })) {
+      try {
+        const status = await this.status();
+        if (holds(status) || performance.now() >= endMs) return status;
+      } catch (error) {
+        if ((error as Failure).outcome !== "unreachable" || performance.now() >= endMs) throw error;
+      }
+    }
+  }
+
+  /** Talks to one certain member from now on: at a given URL, or at its own address with the same path. */
+  async turnTo({ name, addr }: MemberStatus, clusterName: string): Promise<Status> {
+    const own = new URL(this.#urls[0]!);
+    own.host = addr;
+    for (const url of [this.#urls[0]!, own, ...this.#urls.slice(1)]) {
+      const status = await this.#statusAt(url).catch(() => undefined);
+      if (status?.self !== name || status.clusterName !== clusterName) continue;
+      this.#prefer(url);
+      return status;
+    }
+    throw new Failure(
+      "unreachable",
+      `this must run on ${name}, which does not answer at ${
+        baseOf(own)
+      }: give its api() with --url`,
+    );
+  }
+
+  /** Reads a route. */
+  read(path: string, url: URL = this.#urls[0]!): Promise<Answer["json"]> {
+    const login = Buffer.from(unescape(`${url.username}:${url.password}`)).toString("base64");
+    return this.#ask(url, path, {
+      authorization: url.username === "" ? undefined : `Basic ${login}`,
+      timeoutMs: Math.min(this.#invocation.timeoutMs(Infinity), READ_TIMEOUT_MS),
+    });
+  }
+
+  /** Has something changed, and waits until it is done. */
+  async order(path: string, body: object, { secret, timeoutMs }: OrderOptions): Promise<void> {
+    const authorization = `Bearer ${secret}`;
+    try {
+      await this.#ask(this.#urls[0]!, path, { authorization, body, timeoutMs });
+    } catch (error) {
+      if (!(error instanceof Failure) || error.outcome !== "unreachable") throw error;
+      throw new Failure("failed", `${error.message}. It may still be carried out: see status`);
+    }
+  }
+
+  #prefer(url: URL): void {
+    this.#urls = [url, ...this.#urls.filter((other) => other !== url)];
+  }
+
+  async #statusAt(url: URL): Promise<Status> {
+    const json = await this.read("/status", url);
+    const lists = [json?.members, json?.partitions, json?.moves, json?.events];
+    if (json?.format === 1 && lists.every(Array.isArray)) return json as unknown as Status;
+    if (Number(json?.format) > 1) {
+      throw new Failure("failed", `${baseOf(url)} is newer than this command: update it`);
+    }
+    throw new Failure("unreachable", `${baseOf(url)}: no api() of a member is there`);
+  }
+
+  async #ask(
+    url: URL,
+    path: string,
+    options: Omit<ExchangeOptions, "tls" | "signal">,
+  ): Promise<Answer["json"]> {
+    const base = baseOf(url);
+    const { code, json } = await exchange(base + path, {
+      ...options,
+      tls: this.#tls,
+      signal: this.signal,
+    })
+      .catch((error) => {
+        const why = error.code === "ECONNREFUSED" ? "nobody listens there" : error.message;
+        throw new Failure("unreachable", `${base}: ${why || error.code}`);
+      });
+    if (code === 200 && json !== undefined) return json;
+    const said = typeof json?.error === "string" ? json.error : undefined;
+    if (code === 401 || code === 403) {
+      throw new Failure("denied", `${base} ${denial(options.body !== undefined, code, said)}`);
+    }
+    if (said !== undefined && path !== "/status") throw new Failure("failed", said);
+    const why = code < 500 ? "no api() of a member is there" : said ?? "it fails";
+    throw new Failure("unreachable", `${base}: ${why} (HTTP ${code})`);
+  }
+}
+
+function denial(isOrder: boolean, code: number, said: string | undefined): string {
+  if (!isOrder) {
+    return "wants a login: set CLUSTER_URL to the URL with USER:PASSWORD@ before the host";
+  }
+  if (said === undefined) {
+    return "wants a login for POST, which has the secret in its place: guard only GET";
+  }
+  return code === 401 ? "has another secret" : `refuses: ${said}`;
+}
+
+function addressesOf(invocation: Invocation): readonly string[] {
+  const given = (invocation.all("url").join() || process.env.CLUSTER_URL || "")
+    .split(",").map((text) => text.trim()).filter((text) => text !== "");
+  if (given.length > 0) return given;
+  const ports = portsOf(invocation);
+  return ports.length > 0 ? ports.map((port) => `127.0.0.1:${port}`) : ["127.0.0.1"];
+}
+
+/** What is left out is as `Cluster.join()` has it. The text is never repeated, as it may hold a password. */
+export function urlOf(text: string): URL {
+  const [, scheme, host = "", path = "/cluster"] = /^(\w+:\/\/)?([^/]*)(\/.*)?$/s.exec(text)!;
+  const port = scheme === undefined && !/:\d+$/.test(host) ? ":7946" : "";
+  const whole = `${scheme ?? "http://"}${host.replace(/^:/, "127.0.0.1:")}${port}${path}`;
+  if (/\D/.test(host) && /^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole);
+  throw new Failure("usage", "an address must be host:port, or a URL with http or https");
+}
+
+/** Without user and password. */
+function baseOf({ origin, pathname }: URL): string {
+  return origin + pathname.replace(/\/$/, "");
+}

@@ -1,0 +1,56 @@
+import process from "node:process";
+import { RELEASE } from "../dashboard/software.ts";
+import { wordOf } from "../kit/pure/words.ts";
+import { EXIT, Failure, type Outcome } from "./failure.ts";
+import { helpOf, PROGRAM } from "./grammar.ts";
+import { Invocation } from "./invocation.ts";
+import { note, print, printable, printJson } from "./terminal.ts";
+
+/**
+ * Runs one command with the input and output of this process. It never rejects: what goes wrong is printed. `up` starts its members by running
+ * the main program again, which therefore has to pass its arguments on to here.
+ *
+ * @example Usage
+ * ```ts
+ * import { run } from "@ck/cluster/cli";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(await run(["--version"]), 0);
+ * ```
+ *
+ * @param args What follows the name of the program.
+ * @returns The exit code: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.
+ */
+export async function run(args: readonly string[]): Promise<number> {
+  const invocation = new Invocation(args);
+  process.stdout.off("error", outputFailed).on("error", outputFailed);
+  try {
+    return EXIT[await outcomeOf(invocation)];
+  } catch (error) {
+    const { outcome, message } = error instanceof Failure
+      ? error
+      : new Failure("failed", wordOf(error));
+    note([`${PROGRAM}: ${printable(message)}`]);
+    if (invocation.has("json")) printJson({ error: message, reason: outcome });
+    return EXIT[outcome];
+  }
+}
+
+async function outcomeOf(invocation: Invocation): Promise<Outcome> {
+  const [name, ...rest] = invocation.words;
+  // These two are called by `up` and by shells.
+  if (name === "__member") return await (await import("./commands/up_member.ts")).member(rest);
+  if (name === "__complete") return await (await import("./commands/completion.ts")).complete(rest);
+  if (invocation.has("version")) print([RELEASE]);
+  else if (name === "help") print(helpOf(rest[0]));
+  else if (name === undefined || invocation.has("help")) print(helpOf(name));
+  else return await (await invocation.command().load())(invocation);
+  return "done";
+}
+
+/** A reader that has had enough, such as `head`, is no failure. */
+function outputFailed(error: Error & { readonly code?: string }): void {
+  if (error.code === "EPIPE") process.exit();
+  note([`${PROGRAM}: cannot write the output: ${error.message}`]);
+  process.exit(EXIT.failed);
+}

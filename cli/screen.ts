@@ -1,0 +1,90 @@
+/**
+ * A status as lines of text: what the page shows.
+ *
+ * @module
+ */
+import {
+  contactOf,
+  findingsOf,
+  progressOf,
+  roleOf,
+  toneOf,
+  versionOf,
+  viewOf,
+  zonesOf,
+} from "../dashboard/core/reading.ts";
+import { counted, duration, percent } from "../dashboard/core/words.ts";
+import type { Status } from "../dashboard/status.ts";
+import { type Cell, painted, printable, table } from "./terminal.ts";
+
+const MOST_MOVES = 10;
+
+/** All but the events. */
+export function screenOf(status: Status): readonly string[] {
+  return [summary(status), findings(status), members(status), moves(status)]
+    .flatMap((lines) => lines.length === 0 ? [] : ["", ...lines]).slice(1);
+}
+
+/** The last events, the latest first, after an empty line. */
+export function eventsOf({ events, atMs: nowMs }: Status, most: number): readonly string[] {
+  const rows = events.toReversed().slice(0, Math.max(0, most))
+    .map(({ atMs, text }) => [duration(Math.max(1_000, nowMs - atMs)), text]);
+  return rows.length === 0 ? [] : ["", ...table(["AGO", "EVENT"], rows)];
+}
+
+function summary(
+  { clusterName, self, health, members, partitions, coordination }: Status,
+): string[] {
+  const up = members.filter(({ state }) => state !== "down").length;
+  const facts = [
+    `${up} of ${counted(members.length, "member")} up`,
+    ...partitions.length > 0 ? [counted(partitions.length, "partition")] : [],
+    coordination,
+    `as ${self} sees it`,
+  ];
+  const verdict = painted(health.status, toneOf(health.status));
+  return [
+    `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
+    ...health.reasons.map((line) => printable(`  ${line}`)),
+  ];
+}
+
+function findings(status: Status): readonly string[] {
+  return status.members.flatMap((member) =>
+    findingsOf(member, status).map((line) => painted(`${member.name}: ${line}`, "bad"))
+  );
+}
+
+function members(status: Status): readonly string[] {
+  const isNode = status.kind === "node";
+  const load = isNode ? ["SHARE"] : ["LEADS", "HOLDS"];
+  return table(
+    ["ZONE", "MEMBER", "ADDRESS", "STATE", "ROLE", ...load, "VIEW", "VERSION", "CONTACT"],
+    [...zonesOf(status).values()].flat().map((member): readonly Cell[] => [
+      member.zone ?? "",
+      member.name,
+      member.addr === member.name ? "" : member.addr,
+      [member.state, toneOf(member.state)],
+      roleOf(member, status),
+      ...isNode ? [percent(member.share ?? 0, 1)] : [member.leads, member.holds],
+      [viewOf(member), member.differs && "bad"],
+      versionOf(member),
+      [contactOf(member), member.answers === false ? "bad" : undefined],
+    ]),
+  );
+}
+
+function moves({ moves, rebalance, pausedForMs }: Status): readonly string[] {
+  const rows = moves.slice(0, MOST_MOVES)
+    .map((move) => [move.partition, move.from ?? "new copy", move.to, progressOf(move)]);
+  return [
+    ...pausedForMs === undefined
+      ? []
+      : [`Rebalancing is paused for ${duration(pausedForMs)} more.`],
+    ...rebalance === undefined
+      ? []
+      : [`Rebalancing: ${rebalance.done} of ${rebalance.total} done.`],
+    ...table(["PARTITION", "FROM", "TO", "PROGRESS"], rows),
+    ...moves.length > MOST_MOVES ? [`and ${moves.length - MOST_MOVES} more`] : [],
+  ];
+}

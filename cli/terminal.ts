@@ -1,0 +1,71 @@
+/**
+ * Text for a terminal. Names come from the cluster, and must not be able to move the cursor or change colours.
+ *
+ * @module
+ */
+import process from "node:process";
+import type { Tone } from "../dashboard/core/reading.ts";
+
+/** Control characters, and those that turn the direction of a line around. */
+const UNPRINTABLE = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
+const WIDE = /[\p{Emoji_Presentation}\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60]/u;
+const COLOURS: Readonly<Record<Tone, number>> = { good: 32, warn: 33, bad: 31, plain: 2 };
+
+/** With escapes, as JSON has them, for what a terminal would obey. */
+export function printable(text: string): string {
+  return text.replace(
+    UNPRINTABLE,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** Printable, and in a colour where a person looks and `NO_COLOR` is not set. */
+export function painted(text: string, tone?: Tone): string {
+  const isPlain = tone === undefined || !process.stdout.isTTY || process.env.NO_COLOR ||
+    process.env.TERM === "dumb";
+  return isPlain ? printable(text) : `\x1b[${COLOURS[tone]}m${printable(text)}\x1b[0m`;
+}
+
+/** Numbers stand at the right. */
+export type Cell = string | number | readonly [text: string, tone: Tone | undefined];
+
+/** Lines with aligned columns. A column in which no row has anything is left out. */
+export function table(
+  head: readonly string[],
+  rows: readonly (readonly Cell[])[],
+): readonly string[] {
+  const columns = head.flatMap((title, at) => {
+    if (rows.every((row) => row[at] === "")) return [];
+    const isNumber = rows.every((row) => typeof row[at] === "number");
+    const cells = [[title, "plain"] as const, ...rows.map((row) => row[at]!)].map((cell) => {
+      const [text, tone] = typeof cell === "object" ? cell : [String(cell)];
+      return { text: painted(text, tone), width: widthOf(printable(text)) };
+    });
+    const most = cells.reduce((most, { width }) => Math.max(most, width), 0);
+    return [cells.map(({ text, width }) => {
+      const gap = " ".repeat(most - width);
+      return isNumber ? gap + text : text + gap;
+    })];
+  });
+  return (columns[0] ?? []).map((_, at) => columns.map((cells) => cells[at]).join("  ").trimEnd());
+}
+
+function widthOf(text: string): number {
+  return [...text.replace(/[\p{Mn}\p{Cf}]/gu, "")]
+    .reduce((width, one) => width + (WIDE.test(one) ? 2 : 1), 0);
+}
+
+/** Writes a result. */
+export function print(lines: readonly string[]): void {
+  process.stdout.write(lines.map((line) => `${line}\n`).join(""));
+}
+
+/** Writes a result as one line of JSON. */
+export function printJson(value: unknown): void {
+  print([printable(JSON.stringify(value))]);
+}
+
+/** Writes what is no result: progress, questions, errors. */
+export function note(lines: readonly string[]): void {
+  process.stderr.write(lines.map((line) => `${line}\n`).join(""));
+}

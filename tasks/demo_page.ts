@@ -1,0 +1,94 @@
+// deno-lint-ignore-file no-console
+/**
+ * `deno task demo:page [--once] [--picture FILE]`: fills the live page. Ten members in three zones, on Deno, Bun and Node, lose one by SIGKILL,
+ * replace its copies, and get it back, again and again until Ctrl-C.
+ *
+ * `--once` ends after one round, with 0 only if the status showed every step. `--picture docs/page.png` does the same, and has Chromium take a
+ * picture on the way.
+ *
+ * @module
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Invocation } from "../cli/invocation.ts";
+import { Remote } from "../cli/remote.ts";
+import type { Status } from "../dashboard/status.ts";
+import { openBrowser } from "../tests/_harness_browser.ts";
+import { freePorts, MemberProcess } from "../tests/_harness_members.ts";
+import { fromSource, packages, runtime } from "./runtimes.ts";
+import { help, understood } from "./usage.ts";
+
+help(import.meta.url);
+const { values: { picture, once = picture !== undefined } } = understood(
+  "run the demo",
+  () => parseArgs({ options: { once: { type: "boolean" }, picture: { type: "string" } } }),
+);
+await packages();
+const commands = [[await runtime("bun")], [Deno.execPath(), "run", "-A"], await fromSource()];
+const ZONES = "aaabbbbccc";
+const VICTIM = 4;
+
+const ports = await freePorts(ZONES.length);
+const addrs = ports.map((port) => `127.0.0.1:${port}`);
+const url = `http://${addrs[0]}/cluster`;
+const start = (i: number) =>
+  new MemberProcess(
+    ports[i]!,
+    [addrs.slice(0, 3).join(), `shop-${i + 1}`, `zone-${ZONES[i]}`],
+    commands[i % commands.length]!,
+    new URL("./demo_page_member.ts", import.meta.url),
+  );
+const browser = picture === undefined ? undefined : await openBrowser();
+const members = ports.map((_, i) => start(i));
+const remote = new Remote(new Invocation([]), [url]);
+for (const name of ["SIGINT", "SIGTERM"] as const) {
+  Deno.addSignalListener(name, () => remote.close());
+}
+
+let passed = 0;
+async function shows(what: string, holds: (status: Status) => boolean): Promise<void> {
+  const status = await remote.until(holds, 120_000);
+  if (!holds(status)) throw new Error(`Not seen: ${what}. ${status.health.reasons.join("; ")}`);
+  passed++;
+  console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${what}`);
+}
+
+const isCalm = (count: number) => ({ health, members, rebalance, moves }: Status) =>
+  health.status === "healthy" && members.length === count && rebalance === undefined &&
+  moves.length === 0 && members.every(({ leads }) => leads > 0);
+const timeToLook = () => pause(once ? 0 : 10_000, undefined, { signal: remote.signal });
+
+let failed = 0;
+try {
+  await shows(`ten members share 64 partitions: open ${url}`, isCalm(10));
+  const page = await browser?.newPage({
+    viewport: { width: 1360, height: 800 },
+    deviceScaleFactor: 1.5,
+  });
+  await page?.goto(url);
+  do {
+    await timeToLook();
+    await members[VICTIM]!.end("SIGKILL");
+    await shows(
+      `shop-${VICTIM + 1} was killed: it is down, and others lead what it led`,
+      ({ members }) => members.some(({ state, leads }) => state === "down" && leads === 0),
+    );
+    await shows(
+      "it is evicted, and its copies are made anew",
+      ({ moves }) => moves.some(({ bytes }) => bytes),
+    );
+    await page?.getByText(/^[1-9]\d* of \d+ copies done/).waitFor();
+    await page?.screenshot({ path: picture!, fullPage: true });
+    await shows("nine members hold everything", isCalm(9));
+    await timeToLook();
+    members[VICTIM] = start(VICTIM);
+    await shows("it is back, and has its share", isCalm(10));
+  } while (!once);
+} catch (error) {
+  if (!remote.signal.aborted) console.error(error);
+  failed = Number(once || !remote.signal.aborted);
+} finally {
+  await Promise.all([...members.map((one) => one.end("SIGKILL")), browser?.close()]);
+}
+console.log(`demo:page: ${passed} passed, ${failed} failed`);
+Deno.exit(failed);
