@@ -119,7 +119,7 @@ export class Remote {
 
   /** Has something changed, and waits until it is done. */
   async order(path: string, body: object, { secret, timeoutMs }: OrderOptions): Promise<void> {
-    const authorization = `Bearer ${secret}`;
+    const authorization = `Bearer ${encodeURIComponent(secret)}`;
     try {
       await this.#ask(this.#urls[0]!, path, { authorization, body, timeoutMs });
     } catch (error) {

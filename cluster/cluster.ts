@@ -147,7 +147,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /** Every option as it holds here, defaults included and secrets left out: for a log line. */
   get config(): Readonly<Record<string, unknown>> {
     const { self: { name, addr }, partitions } = this;
-    return configOf(this.#options, { name, addr, partitions: partitions.length });
+    const hash = this.#engine?.seen.state.hash || undefined;
+    return configOf(this.#options, { name, addr, partitions: partitions.length, hash });
   }
 
   /** How the cluster is, as this member sees it: plain data, for a probe or a status page. */
@@ -409,7 +410,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
     const { advertiseAddr, coordination } = this.#options;
     const place = this.#place;
-    if (place === undefined) this.#addr = await reachableAt(advertiseAddr, seeds, signal);
+    const others = [...seeds, ...insideOf(coordination)!.servers ?? []];
+    if (place === undefined) this.#addr = await reachableAt(advertiseAddr, others, signal);
     const create = await insideOf(coordination)!.load();
     if (this.#closing !== undefined) throw new StoppedError("start");
     const monitor = monitorOf(this);

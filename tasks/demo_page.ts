@@ -25,7 +25,7 @@ const { values: { picture, once = picture !== undefined } } = understood(
 );
 await packages();
 const commands = [[await runtime("bun")], [Deno.execPath(), "run", "-A"], await fromSource()];
-const ZONES = "aaabbbbccc";
+const ZONES = "aaabbbcccc";
 const VICTIM = 4;
 
 const ports = await freePorts(ZONES.length);
@@ -39,7 +39,7 @@ const start = (i: number) =>
     new URL("./demo_page_member.ts", import.meta.url),
   );
 const browser = picture === undefined ? undefined : await openBrowser();
-const members = ports.map((_, i) => start(i));
+const members = ports.slice(0, -1).map((_, i) => start(i));
 const remote = new Remote(new Invocation([]), [url]);
 for (const name of ["SIGINT", "SIGTERM"] as const) {
   Deno.addSignalListener(name, () => remote.close());
@@ -60,29 +60,35 @@ const timeToLook = () => pause(once ? 0 : 10_000, undefined, { signal: remote.si
 
 let failed = 0;
 try {
-  await shows(`ten members share 64 partitions: open ${url}`, isCalm(10));
+  await shows(`nine members share 64 partitions: open ${url}`, isCalm(9));
   const page = await browser?.newPage({
     viewport: { width: 1360, height: 800 },
     deviceScaleFactor: 1.5,
   });
   await page?.goto(url);
+  await timeToLook();
+  members.push(start(members.length));
+  await shows(
+    "the tenth gets its share",
+    ({ members }) => members.length === 10 && members.every(({ holds }) => holds >= 9),
+  );
   do {
-    await timeToLook();
     await members[VICTIM]!.end("SIGKILL");
     await shows(
       `shop-${VICTIM + 1} was killed: it is down, and others lead what it led`,
       ({ members }) => members.some(({ state, leads }) => state === "down" && leads === 0),
     );
+    await page?.locator("[data-state=down]").waitFor();
+    await page?.screenshot({ path: picture!, fullPage: true });
     await shows(
       "it is evicted, and its copies are made anew",
-      ({ moves }) => moves.some(({ bytes }) => bytes),
+      ({ members, moves }) => members.length === 9 && moves.some(({ bytes }) => bytes),
     );
-    await page?.getByText(/^[1-9]\d* of \d+ copies done/).waitFor();
-    await page?.screenshot({ path: picture!, fullPage: true });
     await shows("nine members hold everything", isCalm(9));
     await timeToLook();
     members[VICTIM] = start(VICTIM);
     await shows("it is back, and has its share", isCalm(10));
+    await timeToLook();
   } while (!once);
 } catch (error) {
   if (!remote.signal.aborted) console.error(error);

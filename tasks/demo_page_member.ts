@@ -1,5 +1,5 @@
 /**
- * A member of `demo:page`: `PORT SEEDS NAME ZONE`. Once ten members share the partitions evenly it fills its own with entries, which it gives
+ * A member of `demo:page`: `PORT SEEDS NAME ZONE`. Once nine members share the partitions evenly it fills its own with entries, which it gives
  * away slowly enough to watch.
  *
  * @module
@@ -31,7 +31,7 @@ for await (const { members, partitions } of cluster.watch()) {
   const leads = members.map((member) =>
     partitions.filter(({ leader }) => leader === member).length
   );
-  const isEven = members.length === 10 && leads.every((count) => count === 6 || count === 7) &&
+  const isEven = members.length === 9 && leads.every((count) => count === 7 || count === 8) &&
     partitions.every(({ adding, replicas }) => adding === undefined && replicas.length === 3);
   for (const { id } of isEven ? partitions : []) {
     if (!cluster.isReplica(id) || tables.get(id)?.length) continue;

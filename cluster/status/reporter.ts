@@ -54,7 +54,7 @@ export class Reporter {
 
   /** What this member sees now. */
   report({ viewHash: known, eventsUpTo }: StatusQuestion): Report {
-    const { seen: { view }, strategy, health, clock } = this.engine;
+    const { seen: { view }, strategy, health, clock, moving } = this.engine;
     const viewHash = this.#hashOf(view);
     const position = strategy.remembered?.position;
     this.#look();
@@ -71,7 +71,12 @@ export class Reporter {
       },
       viewAgeMs: clock.now() - this.#changedMs,
       ...(viewHash !== known && { outline: outlineOf(view) }),
-      moves: [],
+      moves: moving.map(({ partition, to, bytes, entries = 0, totalEntries }) => ({
+        partition,
+        to,
+        bytes,
+        ...(totalEntries && { progress: Math.min(1, entries / totalEntries) }),
+      })),
       events: eventsUpTo === undefined ? [] : this.journal.upTo(eventsUpTo),
     };
   }

@@ -62,8 +62,7 @@ export class Differences {
     const claims = Map.groupBy(
       [...new Set([...common!.keys(), ...own!.keys()])]
         .filter((name) => own!.get(name) !== common!.get(name)),
-      (name) =>
-        `${own!.get(name) ?? "no member"}, the others as ${common!.get(name) ?? "no member"}`,
+      (name) => `${own!.get(name) ?? "no member"}; most say ${common!.get(name) ?? "no member"}`,
     );
     const lines = [...claims].map(([claim, names]) => `sees ${listed(names, ", ")} as ${claim}`);
     const leaders = leadersOf(report);

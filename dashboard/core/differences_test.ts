@@ -38,7 +38,7 @@ describe("a view that differs", () => {
     assertEquals(look(2_000), [["a", {
       forMs: 2_000,
       lines: [
-        "sees m2, m3 as no member, the others as up",
+        "sees m2, m3 as no member; most say up",
         "sees another leader for 1 partition: 0",
         "has an older state than the others",
       ],

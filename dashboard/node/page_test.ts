@@ -53,7 +53,7 @@ for (const [protocol, world] of worlds) {
       assertEquals(members.map(({ answers, differs }) => [answers, differs?.lines]), [
         [true, undefined],
         [true, undefined],
-        [true, ["sees a, b as no member, the others as viewer"]],
+        [true, ["sees a, b as no member; most say viewer"]],
       ]);
       assertStringIncludes(await (await page.request("/")).text(), "1 member sees something else");
       await end();

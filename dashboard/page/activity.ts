@@ -23,20 +23,19 @@ ${list("Moves under way", moves.map(move), "Nothing is moving.")}`;
 function move(one: MoveStatus): Markup {
   const { partition, from, to, progress } = one;
   const bar = progress !== undefined &&
-    markup`<progress aria-label="Partition ${partition}" value="${
-      progress.toFixed(3)
-    }"></progress>`;
+    markup`<progress aria-label="Partition ${partition}"
+value="${progress.toFixed(3)}"></progress>`;
   return markup`<li><i class="moving" data-p="${partition}">${partition}</i>
-<span><bdi>${from ?? "new copy"}</bdi> → <b>${to}</b></span><small>${
-    progressOf(one)
-  }</small>${bar}</li>`;
+<span><bdi>${from ?? "new copy"}</bdi> → <b>${to}</b></span>
+<small>${progressOf(one)}</small>${bar}</li>`;
 }
 
 /** The last events, the latest first. */
 export function events({ events }: Status): Markup {
-  const items = events.toReversed().map(({ atMs, type, text }) =>
-    markup`<li>${time(atMs)}<span class="dot ${toneOf(type)}"></span><span>${text}</span></li>`
-  );
+  const items = events.toReversed().map(({ atMs, type, text }) => {
+    const tone = toneOf(type === "healthChange" ? text.split(" ")[0]! : type);
+    return markup`<li>${time(atMs)}<span class="dot ${tone}"></span><span>${text}</span></li>`;
+  });
   return markup`<div class="head"><h2>Events</h2></div>
 ${list("Events, the latest first", items, "Nothing has happened yet.")}`;
 }

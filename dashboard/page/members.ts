@@ -37,18 +37,16 @@ export function members(status: Status): Markup {
 function row(member: MemberStatus, status: Status, bar: Bar): Markup {
   const { name, addr, state, weight = 1, says, differs, answers } = member;
   const notes = [roleOf(member, status), weight !== 1 && `weight ${weight}`].filter(Boolean);
+  const viewVersion = says?.version && `version ${says.version}`;
   return markup`<tr data-member="${name}" data-state="${state}">
 <th scope="row"><b>${name}</b> <small>${addr !== name && addr}</small></th>
-<td class="state"><span class="dot ${toneOf(state)}">${state}</span> <small>${
-    notes.join(", ")
-  }</small></td>
+<td class="state"><span class="dot ${toneOf(state)}">${state}</span>
+<small>${notes.join(", ")}</small></td>
 ${bar(member)}
-<td data-label="view" class="${differs && "bad"}" title="${
-    says?.version && `version ${says.version}`
-  }"><code>${viewOf(member)}</code>${differs && " differs"}</td>
-<td data-label="version" title="${says && `@ck/cluster ${says.release}`}">${
-    versionOf(member)
-  } <small>${says?.runtime}</small></td>
+<td data-label="view" class="${differs && "bad"}" title="${viewVersion}">
+<code>${viewOf(member)}</code>${differs && " differs"}</td>
+<td data-label="version" title="${says && `@ck/cluster ${says.release}`}">
+${versionOf(member)} <small>${says?.runtime}</small></td>
 <td data-label="contact" class="${answers === false && "bad"}">${contactOf(member)}</td></tr>`;
 }
 

@@ -19,21 +19,19 @@ const MOST_NUMBERED = 256;
 /** The script fills `#chosen` from the row of the partition that is chosen in the map. */
 export function partitions(status: Status): Markup {
   const cells = conditionsOf(status).map((condition, id) =>
-    markup`<i role="option" id="p${id}" data-p="${id}" class="${condition}" title="${
-      MEANINGS[condition]
-    }">${id}</i>`
+    markup`<i role="option" id="p${id}" data-p="${id}" class="${condition}"
+title="${MEANINGS[condition]}">${id}</i>`
   );
   const rows = status.partitions.map(({ id, leader = "nobody", token = "–", replicas, behind }) => {
     const copies = [...replicas, ...behind.map((name) => `${name} (behind)`)].join(", ") || "none";
     return markup`<tr><td>${id}<td>${leader}<td>${copies}<td>${token}</tr>`;
   });
   const labels = ["Partition", "Leader", "Copies", "Token"];
+  const fields = labels.map((label) => markup`<div><dt>${label}</dt><dd>–</dd></div>`);
   return markup`<div class="head"><h2>Partitions</h2>${legend(MEANINGS)}</div>
 <div id="map" class="${cells.length > MOST_NUMBERED && "dense"}" role="listbox" tabindex="0"
 aria-label="Partitions: choose one with the arrow keys">${cells}</div>
-<dl id="chosen" aria-live="polite" data-kept>${
-    labels.map((label) => markup`<div><dt>${label}</dt><dd>–</dd></div>`)
-  }</dl>
+<dl id="chosen" aria-live="polite" data-kept>${fields}</dl>
 <details><summary>All leaders, copies and tokens</summary>
 <div class="scroll" tabindex="0" role="group" aria-label="All partitions"><table>
 <thead><tr>${labels.map((label) => markup`<th>${label}</th>`)}</tr></thead>

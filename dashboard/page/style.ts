@@ -88,6 +88,7 @@ const SECTIONS = `
 #findings { border-color: var(--bad) }
 #findings dl { display: grid; grid-template-columns: fit-content(35%) 1fr; gap: 6px 20px; margin-top: 8px }
 #findings dt { color: inherit; font: inherit }
+#members small { margin-left: 3px }
 #members td, #members small { white-space: nowrap }
 #members [data-label=version] { max-width: 14rem; overflow: hidden; text-overflow: ellipsis }
 #members tbody { border-top: 1px solid var(--line) }
@@ -97,7 +98,7 @@ const SECTIONS = `
 .picture { width: 43% }
 .bar { display: flex; gap: 2px; height: 20px }
 .bar i { width: calc(100% / var(--tiles) - 2px); container-type: inline-size }
-@container (width < 15px) { .bar span { display: none } }
+@container (width < 14px) { .bar span { display: none } }
 #partitions { flex: 4 1 30rem }
 #map { display: grid; grid-template-columns: repeat(16, 1fr); grid-auto-rows: 26px; gap: 3px }
 #map.dense { grid-template-columns: repeat(auto-fill, minmax(6px, 1fr)); grid-auto-rows: 6px; gap: 1px }
@@ -136,7 +137,8 @@ const NARROW = `
   body { padding: 0 10px 10px }
   .card { padding: 12px }
   #heading { display: block }
-  [data-label] small { display: none }
+  [data-label] small, [data-label=contact]:not(.bad) { display: none }
+  #findings dl { display: block }
   #map { grid-template-columns: repeat(8, 1fr); grid-auto-rows: 32px }
 }
 `;

@@ -10,9 +10,8 @@ import { type Markup, markup } from "./markup.ts";
 
 /** Which cluster, and whose word this is. */
 export function heading({ clusterName, self, coordination }: Status): Markup {
-  return markup`<h1>${
-    clusterName || "Cluster"
-  }</h1><p>as <b>${self}</b> sees it · ${coordination}</p>`;
+  return markup`<h1>${clusterName || "Cluster"}</h1>
+<p>as <b>${self}</b> sees it · ${coordination}</p>`;
 }
 
 /** The health with its reasons, and a few figures. */
@@ -30,7 +29,7 @@ export function summary(status: Status): Markup {
     seeing.length > 1 && figure("See the same", agreeing.length, seeing.length, "bad"),
     partitions.length > 0 && [
       figure("Partitions led", led.length, partitions.length, "bad"),
-      figure("Copies in place", whole.length, partitions.length, "warn"),
+      figure("Partitions in place", whole.length, partitions.length, "warn"),
     ],
   ].flat();
   return markup`<div class="card verdict ${toneOf(health.status)}">

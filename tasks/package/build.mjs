@@ -13,7 +13,7 @@ import { reached, root } from "./imports.mjs";
 /** Small, and in use by every program: inside the built files they cost less memory. */
 const inside = ["@hono/node-server", "@noble/hashes"];
 
-const { exports, dependencies, peerDependencies } = JSON.parse(
+const { bin = {}, exports, dependencies, peerDependencies } = JSON.parse(
   await readFile(`${root}package.json`, "utf8"),
 );
 const entries = Object.values(exports).map(({ source }) => source.slice(2));
@@ -77,5 +77,12 @@ async function ignored(kept, folder = "") {
 await rm(`${root}dist`, { recursive: true, force: true });
 await write("dist/LICENSES.txt", await licences(await modules()));
 for (const [path, text] of await declarations(entries)) await write(`dist/${path}`, text);
-const kept = ["package.json", "README.md", "CHANGELOG.md", "LICENSE", "dist"];
+const kept = [
+  "package.json",
+  "README.md",
+  "CHANGELOG.md",
+  "LICENSE",
+  "dist",
+  ...Object.values(bin),
+];
 await write(".npmignore", `${(await ignored([...kept, ...await reached(entries)])).join("\n")}\n`);
