@@ -14,10 +14,8 @@ import { type Hono, http2, type Http2Transport } from "../transport/http2.ts";
 import { handOn } from "./hand_on.ts";
 import { reachableAt } from "./surroundings.ts";
 import { drain, plannedMoves, rebalance, remove, served, transfer } from "./operations.ts";
-import { metricsRoutes } from "../metrics/routes.ts";
-import { ClusterCounts, clusterMetrics } from "./http/cluster_metrics.ts";
-import { apiRoutes } from "./http/api.ts";
-import { forwarded } from "./http/forward.ts";
+import type { ApiOptions } from "./http/limits.ts";
+import { MemberHttp } from "./http/member_http.ts";
 import { assertAgrees, insideOf, type Place } from "./coordination.ts";
 import type { Engine } from "./engine.ts";
 import { engineOf } from "./engine_of.ts";
@@ -67,8 +65,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #partitioner: Partitioner | undefined;
-  readonly #counts: ClusterCounts = new ClusterCounts();
-  readonly #metrics: ReturnType<typeof clusterMetrics>;
+  readonly #http: MemberHttp;
   /** What was opened for this member, and closes with it. */
   #after: () => Promise<void> = () => Promise.resolve();
 
@@ -87,13 +84,6 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       ? http2(tls === undefined ? {} : { tls })
       : undefined;
     this.#addr = this.#place?.addr ?? this.#options.advertiseAddr;
-    this.#metrics = clusterMetrics({
-      registry: this.#options.registry,
-      counts: this.#counts,
-      view: () => this.#view,
-      decider: () => this.#engine?.strategy.decider,
-      hooks: () => this.#engine?.holdings.waiting ?? 0,
-    });
     defineInternals(this, {
       withEngine: (attach) =>
         this.#engine ? attach(this.#engine) : void this.#attaching.push(attach),
@@ -101,11 +91,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       waiting: (promise) => this.#waiting(promise),
       assertAgrees: (action) => this.#assertAgrees(action),
       addMetrics: (metrics) => {
-        const forget = metrics.registerIn(this.#metrics.registry, "metrics");
+        const forget = metrics.registerIn(this.#http.registry, "metrics");
         const { registry } = this.#options;
         return registry === undefined ? forget : metrics.registerIn(registry, "metrics");
       },
     });
+    this.#http = new MemberHttp(this, this.#options);
+    this.#options = { ...this.#options, hooks: this.#http.counts.timed(this.#options.hooks) };
   }
 
   /**
@@ -205,31 +197,21 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * Members, partitions and health as JSON, for tools and clients: `app.route("/cluster", cluster.api())`. It shows addresses. Requests that
    * change something need `authorization: Bearer` with the cluster's `secret`; without a secret all are refused.
    */
-  api(): Hono {
-    return apiRoutes({
-      cluster: this,
-      clusterName: this.#options.clusterName,
-      secret: this.#options.secret,
-      hash: () => this.#engine?.seen.state.hash || (this.#options.hash ?? "xxh64"),
-      decider: () => this.#engine?.strategy.decider,
-    });
+  api(options: ApiOptions = {}): Hono {
+    return this.#http.api(options);
   }
 
   /** `GET /metrics` for Prometheus. */
   metricsRoutes(): Hono {
-    return metricsRoutes(this.#metrics.registry);
+    return this.#http.metricsRoutes();
   }
 
   /**
    * Has the leader of a key answer a request that came here: at its service `http`, or else at its `addr`. While the leader changes it waits, up
-   * to 10 s, then answers 503. A request is passed on once, so it cannot run in circles.
+   * to 10 s, then answers 503. A request is passed on once, so it cannot run in circles. 502: it may have been carried out.
    */
   forward(of: string | PartitionId, request: Request): Promise<Response> {
-    return forwarded(request, {
-      cluster: this,
-      leader: () => this.leader(of),
-      patienceMs: 10_000,
-    });
+    return this.#http.forward(of, request);
   }
 
   /** Entries of one kind, shared out over the members. The same name gives the same entries on every member. Not with `gossip()`. */
@@ -423,7 +405,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       seeds,
       create,
       tell: (event) => {
-        this.#counts.add(event);
+        this.#http.counts.add(event);
         monitor.reporter?.heard(event);
         this.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
       },
@@ -453,6 +435,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   async #handOn(forGood: boolean, signal: AbortSignal | undefined): Promise<void> {
     const engine = this.#engine;
     if (engine === undefined) {
+      this.#http.forget();
       await this.#transport?.close();
       await this.#place?.transport.close();
       return;
@@ -460,7 +443,6 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     const clock = this.#place?.clock ?? systemClock();
     await handOn(engine, { ...this.#options, forGood, clock, signal });
     await engine.close(!forGood);
-    this.#metrics.forget();
   }
 }
 

@@ -1,190 +1,236 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
+import { Hono } from "hono";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/mod.ts";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../coordination.ts";
 import { memory } from "../memory.ts";
+import { settled } from "./_harness.ts";
+import { ORDERS } from "./orders.ts";
+import { READS } from "./reads.ts";
 
-const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+const secret = "wonder";
+const two = () => settled(["a", "<b>"], { hash: "md5", secret });
+
+async function ask(api: Hono, path: string, init?: RequestInit) {
+  const response = await api.request(path, init);
+  const { status, headers } = response;
+  const text = await response.text();
+  if (text !== "") assert(headers.get("content-type")!.startsWith("application/json"), path);
+  return { status, headers, body: text && JSON.parse(text) };
+}
+
+function order(body: unknown, bearer = secret): RequestInit {
+  const isRaw = typeof body === "string" || body instanceof ReadableStream;
+  const headers = { authorization: `Bearer ${bearer}` };
+  return {
+    method: "POST",
+    headers,
+    body: isRaw ? body : JSON.stringify(body),
+    duplex: "half",
+  } as RequestInit;
+}
 
 describe("cluster.api()", () => {
-  const two = async (secret?: string) => {
-    const coordination = memory();
-    const options = { coordination, logger: silent, hash: "md5", partitions: 8 } as const;
-    const join = (name: string) =>
-      Cluster.join({ name, ...options, ...(secret !== undefined && { secret }) });
-    const [a, b] = [await join("a"), await join("<b>")];
-    await coordination.advance(5_000);
-    const [api, other] = [a.api(), b.api()];
-    const get = async (path: string, init?: RequestInit, from = api) => {
-      const response = await from.request(path, init);
-      const text = await response.text();
-      return { status: response.status, headers: response.headers, body: text && JSON.parse(text) };
-    };
-    return { coordination, a, b, get, other };
-  };
-
-  it("has the document that clients of the Go ClusterKit read", async () => {
-    const { a, get } = await two();
-    const { body, headers } = await get("/");
+  it("M119 M131 has the document that clients of the Go ClusterKit read, with a true tag", async () => {
+    const { a, b } = await two();
+    const { body, headers } = await ask(a.api(), "/");
     assertEquals(body.hash_config, {
       algorithm: "md5",
       encoding: "big_endian_uint32",
       modulo: 8,
       format: "partition-%d",
     });
-    assertEquals(body.cluster.nodes.map(({ id, ip }: { id: string; ip: string }) => [id, ip]), [
-      ["<b>", a.members[0]!.addr],
-      ["a", a.self.addr],
+    assertEquals(body.cluster.config, {
+      cluster_name: "default",
+      partition_count: 8,
+      replication_factor: 3,
+    });
+    assertEquals(body.cluster.nodes.map(({ ip }: { ip: string }) => ip), [
+      b.self.addr,
+      a.self.addr,
     ]);
-    const id = a.partition("user:42");
-    assertEquals(
-      body.cluster.partition_map.partitions[`partition-${id}`].primary_node,
-      a.leader("user:42")!.name,
-    );
+    const [leader, replica] = a.replicas("user:123");
+    assertEquals(body.cluster.partition_map.partitions["partition-0"], {
+      id: "partition-0",
+      primary_node: leader!.name,
+      replica_nodes: [replica!.name],
+    });
+    assertEquals((await ask(b.api(), "/cluster")).body, body);
+    const again = async (tag: string) =>
+      (await ask(a.api(), "/", { headers: { "if-none-match": tag } })).status;
     const etag = headers.get("etag")!;
-    assertEquals((await get("/", { headers: { "if-none-match": etag } })).status, 304);
-    await a.setting("x").set(1);
-    assertEquals((await get("/", { headers: { "if-none-match": etag } })).status, 200);
+    assertEquals(headers.get("cache-control"), "no-cache");
+    assertEquals([await again(etag), await again(`"1", W/${etag}`)], [304, 304]);
+    await a.transferLeadership("user:123", replica!.name);
+    assertEquals(await again(etag), 200);
   });
 
-  it("tells the truth about readiness, leaders and members", async () => {
-    const { coordination, b, get, other } = await two();
-    assertEquals((await get("/ready")).body, {
-      ready: true,
-      nodes: 2,
-      partitions: 8,
-      valid_partitions: 8,
-    });
-    const stats = (await get("/partitions/stats")).body;
-    assertEquals(stats.partitions_per_node, { "<b>": 4, a: 4 });
-    const { leader_id, term } = (await get("/consensus/leader")).body;
-    assertEquals([leader_id, term > 0], ["a", true]);
-    assert((await get("/consensus/stats")).body.commit_index > 0);
+  it("M128 M137 mounted anywhere: JSON with the epoch, 405 and 404; the app keeps its routes", async () => {
+    const { a } = await two();
+    const app = new Hono().route("/c", a.api()).get(
+      "/c/own",
+      (c) => c.json("own", 404),
+    );
+    for (const path of Object.keys(READS).map((path) => `/c${path}`.replace(/\/$/, ""))) {
+      assertEquals((await ask(app, `${path}?key=x`)).body.epoch, a.version, path);
+      const { status, headers } = await ask(app, path, { method: "DELETE" });
+      assertEquals([status, headers.get("allow")], [405, "GET, HEAD"]);
+    }
+    assertEquals((await ask(app, "/c/drain")).headers.get("allow"), "POST");
+    assertEquals((await ask(app, "/c/join", { method: "POST" })).status, 501);
+    assertEquals((await ask(app, "/c/nope")).status, 404);
+    assertEquals((await ask(a.api(), "/nope")).status, 404);
+    assertEquals((await ask(app, "/c/own")).body, "own");
+    const atRoot = new Hono().route("/", a.api());
+    assertEquals(await (await atRoot.request("/nope")).text(), "404 Not Found");
+  });
+
+  it("M117 M133 M134 M135 tells where keys are, who decides, and members page by page", async () => {
+    const { a, b } = await two();
+    const get = async (path: string) => (await ask(b.api(), path)).body;
+    const where = await get("/where?key=%D0%BA%D0%BB%D1%8E%D1%87");
+    assertEquals([where.partition, where.leader.ip], [6, a.leader("ключ")!.addr]);
+    assertEquals((await get("/partitions/stats")).partitions_per_node, { "<b>": 4, a: 4 });
+    const { leader_id, leader_ip, term } = await get("/consensus/leader");
+    assertEquals([leader_id, leader_ip, term > 0], ["a", a.self.addr, true]);
+    const before = await get("/consensus/stats");
+    assertEquals([before.term, before.last_log_term], [term, term]);
+    await b.setting("x").set(1);
+    assert((await get("/consensus/stats")).applied_index > before.applied_index);
+    const [first, second] = [await get("/nodes?limit=1"), await get("/nodes?offset=1")];
+    assertEquals([first.nodes[0].id, first.has_more, first.next_offset], ["<b>", true, 1]);
+    assertEquals([second.nodes[0].id, second.has_more], ["a", false]);
+  });
+
+  it("M129 M130 tells the truth before the start, when cut off, and after the end", async () => {
+    const statuses = (cluster: Cluster) =>
+      Promise.all(
+        ["/health", "/health/detailed", "/ready", "/"].map(async (path) =>
+          (await ask(cluster.api(), path)).status
+        ),
+      );
+    assertEquals(await statuses(new Cluster({ advertiseAddr: "", coordination: memory() })), [
+      200,
+      503,
+      503,
+      503,
+    ]);
+    const { coordination, a, b } = await two();
+    assertEquals(await statuses(b), [200, 200, 200, 200]);
     coordination.split(["a"], ["<b>"]);
     await coordination.advance(10_000);
+    assertEquals(await statuses(b), [200, 503, 503, 200]);
+    assertEquals((await ask(b.api(), "/ready")).body.reasons, b.health.reasons);
+    assertEquals((await ask(b.api(), "/pause", order({ forMs: 1 }))).body.reason, "noMajority");
     // Of two members one votes, and goes on alone.
-    assertEquals((await get("/ready")).status, 200);
-    assertEquals((await get("/ready", {}, other)).status, 503);
-    assertEquals((await get("/health", {}, other)).status, 200);
-    const detailed = await get("/health/detailed", {}, other);
-    assertEquals([detailed.status, detailed.body.status], [503, b.health.status]);
-  });
-
-  it("metricsRoutes() has the ClusterKit's names and labels", async () => {
-    const { a } = await two();
-    const text = await (await a.metricsRoutes().request("/metrics")).text();
-    for (
-      const line of [
-        "clusterkit_nodes_total 2",
-        'clusterkit_partitions_leader{node_id="<b>"} 4',
-        'clusterkit_partitions_assigned{node_id="a"} 8',
-        "clusterkit_rebalance_duration_seconds_count",
-        "clusterkit_partition_migrations_total",
-      ]
-    ) assert(text.includes(`\n${line}`), `${line} is missing in ${text}`);
+    const { healthy, status } = (await ask(a.api(), "/health/detailed")).body;
+    assertEquals([healthy, status], [false, "degraded"]);
+    await a.close();
+    assertEquals((await ask(a.api(), "/ready")).status, 503);
   });
 
   it("takes orders from those who know the secret, and from nobody where there is none", async () => {
-    const { a, get } = await two("wonder");
-    const order = (path: string, body: unknown, secret = "wonder") =>
-      get(path, {
-        method: "POST",
-        body: typeof body === "string" ? body : JSON.stringify(body),
-        headers: { authorization: `Bearer ${secret}` },
-      });
-    assertEquals((await order("/pause", { forMs: 1_000 }, "other")).status, 401);
-    assertEquals((await order("/pause", { forMs: 1_000 })).status, 200);
-    assertEquals((await order("/pause", { forMs: "soon" })).status, 400);
-    assertEquals((await order("/pause", "{")).status, 400);
-    assertEquals((await order("/pause", " ".repeat(2_000_000))).status, 400);
-    assertEquals((await order("/remove", { member: "a" })).body.reason, "alive");
-    const to = a.leader("x")!.name === "a" ? "<b>" : "a";
-    assertEquals((await order("/transfer", { key: "x", to })).status, 200);
-    assertEquals(a.leader("x")!.name, to);
-    const open = await two();
-    assertEquals((await open.get("/pause", { method: "POST" })).status, 403);
-    assertEquals((await open.get("/join", { method: "POST" })).status, 501);
-  });
-
-  it("answers whatever is asked, and changes nothing by it", async () => {
-    const { a, get } = await two();
-    const { version } = a;
-    const odd = fc.oneof(
-      fc.string(),
-      fc.integer().map(String),
-      fc.constantFrom("NaN", "-1", "1e9", "∞"),
-    );
-    const path = fc.constantFrom(
-      "/nodes",
-      "/partitions",
-      "/",
-      "/ready",
-      "/nope",
-      "/consensus/stats",
-    );
-    await fc.assert(
-      fc.asyncProperty(path, odd, odd, async (path, limit, offset) => {
-        const query = new URLSearchParams({ limit, offset });
-        const { status } = await get(`${path}?${query}`);
-        assert([200, 400, 404].includes(status), `${status} for ${path}?${query}`);
-      }),
-      { numRuns: 200 },
-    );
-    assertEquals((await get("/nodes", { method: "DELETE" })).status, 405);
-    assertEquals((await get("/nodes?limit=1")).body.next_offset, 1);
-    assertEquals(a.version, version);
-  });
-});
-
-describe("cluster.forward()", needs("net", "sys", "env"), () => {
-  it("has the leader answer, once, body and headers included", async () => {
-    const members: Cluster[] = [];
-    const join = async (name: string, seeds: readonly string[]) => {
-      const server = await listen({
-        fetch: async (request) => {
-          const cluster = members.find(({ self }) => self.name === name)!;
-          if (!cluster.isLeader("key")) return await cluster.forward("key", request);
-          return new Response(`${name} has ${await request.text()}`, {
-            status: 201,
-            headers: { "x-own": request.headers.get("x-own") ?? "" },
-          });
-        },
-      });
-      members.push(
-        await Cluster.join({
-          name,
-          listen: "127.0.0.1:0",
-          seeds,
-          services: { http: server.addr },
-          coordination: raft({ leaseMs: 500 }),
-          closeOnSignals: false,
-          logger: silent,
-        }),
-      );
-      return server;
-    };
-    const a = await join("a", []);
-    const b = await join("b", [members[0]!.self.addr]);
-    const leader = members[1]!.leader("key")!.name;
-    for (const server of [a, b]) {
-      const response = await fetch(`http://${server.addr}/some/path?x=1`, {
-        method: "POST",
-        body: "a body",
-        headers: { "x-own": "yes" },
-      });
-      assertEquals(
-        [response.status, await response.text(), response.headers.get("x-own")],
-        [201, `${leader} has a body`, "yes"],
-      );
+    const { a } = await two();
+    const api = a.api();
+    for (const path of Object.keys(ORDERS)) {
+      for (const wrong of ["", "wonde", "wonders"]) {
+        assertEquals((await ask(api, path, order({}, wrong))).status, 401);
+      }
     }
-    const other = members.find(({ self }) => self.name !== leader)!;
-    const passedOn = new Request("http://x/", { headers: { "x-cluster-forwarded": "1" } });
-    assertEquals((await other.forward("key", passedOn)).status, 503);
-    for (const member of members) await member.close();
-    await a.close();
-    await b.close();
+    assertEquals((await ask(api, "/pause", order('\ufeff{"forMs":1}\r\n'))).status, 200);
+    assertEquals((await ask(api, "/rebalance", order({ dryRun: true }))).body.result.moves, []);
+    assertEquals((await ask(api, "/remove", order({ member: "a" }))).body.reason, "alive");
+    const to = a.partitions[3]!.replicas[1]!.name;
+    await ask(api, "/transfer", order({ partition: "partition-3", to }));
+    assertEquals(a.partitions[3]!.leader!.name, to);
+    await ask(api, "/drain", order({ member: "<b>" }));
+    assert(a.partitions.every(({ replicas }) => replicas.length === 1));
+    assertEquals((await ask((await settled(["a"])).a.api(), "/pause", order({}))).status, 403);
+    const foreign = (await settled(["a"], { secret: "тайна " })).a.api();
+    assertEquals(
+      (await ask(foreign, "/pause", order({ forMs: 0 }, encodeURIComponent("тайна ")))).status,
+      200,
+    );
+  });
+
+  it("M132 refuses every odd parameter, and changes nothing by it", async () => {
+    const { a, coordination } = await two();
+    const [{ version }, api] = [a, a.api()];
+    const texts = ["", "NaN", "-1", "1e9", "0x1", "∞", "__proto__", "\0\r\n", "9".repeat(20_000)];
+    const odd: unknown[] = [...texts, -1, 1e308, null, [], [1], {}, { toString: 1 }];
+    const good = { member: "a", to: "a", partition: 0, dryRun: true, forMs: 1 };
+    for (const [path, { fields }] of Object.entries(ORDERS)) {
+      const others = Object.fromEntries(
+        Object.entries(good).filter(([name]) => fields.includes(name)),
+      );
+      const bodies = [...fields, "dry_run"].flatMap((field) =>
+        odd.map((value) => ({ ...others, [field]: value }))
+      );
+      for (const body of [...bodies, "{", "[]", "null", "[".repeat(100_000)]) {
+        const answer = await ask(api, path, order(body));
+        assert([400, 409].includes(answer.status), `${path} ${JSON.stringify(body)}`);
+        assert(answer.body.error.length < 300);
+      }
+    }
+    for (
+      const query of ["/nodes?limit", "/nodes?offset", "/v1/watch?epoch", "/v1/topology?epoch"]
+    ) {
+      for (const text of texts) {
+        assertEquals(
+          (await ask(api, `${query}=${encodeURIComponent(text)}`)).status,
+          400,
+        );
+      }
+    }
+    const text = fc.oneof(fc.string(), fc.string({ unit: "binary" }), fc.integer().map(String));
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(...Object.keys(READS)), text, async (path, one) => {
+        assert(
+          [200, 400].includes(
+            (await ask(api, `${path}?key=%${one}&limit=${one}&offset=${one}`)).status,
+          ),
+        );
+      }),
+      { numRuns: 200, seed: 132 },
+    );
+    await coordination.advance(1_000);
+    assertEquals(a.version, version);
+    await settled(["c"], { secret }, coordination);
+    assertEquals(a.members.length, 3);
+  });
+
+  it("M136 reads no further than the limit, and waits no longer", async () => {
+    const { a } = await settled(["a"], { secret });
+    let chunks = 0;
+    const long = new ReadableStream({
+      pull: (sink) => ++chunks > 160 ? sink.close() : sink.enqueue(new Uint8Array(65_536)),
+    });
+    assertEquals((await ask(a.api(), "/pause", order(long))).status, 413);
+    assert(chunks < 20);
+    assertEquals(
+      (await ask(a.api({ maxBodyBytes: 4 }), "/pause", order({ forMs: 1 }))).status,
+      413,
+    );
+    assertEquals(
+      (await ask(a.api({ bodyTimeoutMs: 1 }), "/pause", order(new ReadableStream()))).status,
+      408,
+    );
+    assertThrows(() => a.api({ maxStreams: -1 }), RangeError, "maxStreams");
+  });
+
+  it("refuses 10 MB on a socket before they are sent", needs("net", "env"), async () => {
+    const { a } = await settled(["a"], { secret });
+    await using server = await listen({ fetch: a.api().fetch as never });
+    const socket = (await import("node:net")).connect(server.port, "127.0.0.1");
+    socket.write(
+      `POST /pause HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${secret}\r\ncontent-length: 10000000\r\n\r\n{`,
+    );
+    const answer = await new Promise((resolve, reject) =>
+      socket.once("data", resolve).on("error", reject)
+    );
+    socket.destroy();
+    assertEquals(String(answer).slice(0, 12), "HTTP/1.1 413");
   });
 });

@@ -1,138 +1,132 @@
 /**
- * The metrics of one member, under the names of the ClusterKits.
+ * The metrics of one member, under the names of the ClusterKits. All are read when scraped.
  *
  * @module
  */
-import { Durations } from "../../kit/pure/durations.ts";
+import type { Durations } from "../../kit/pure/durations.ts";
 import { FailedReads } from "../../metrics/_failed_reads.ts";
 import { OwnRegistry } from "../../metrics/_own_registry.ts";
-import { inSeconds, pulled, pulledHistogram, type Sample } from "../../metrics/_pulled.ts";
-import type { Registry } from "../../metrics/registry.ts";
-import type { ClusterEvent } from "../seen/events.ts";
-import type { Decider } from "../strategy.ts";
-import type { ClusterView, Member, Partition } from "../seen/view.ts";
+import {
+  inSeconds,
+  pulled,
+  pulledHistograms,
+  type PulledOptions,
+  type Sample,
+} from "../../metrics/_pulled.ts";
+import type { Member, Partition } from "../seen/view.ts";
+import { perMember, wantedReplicas } from "./documents.ts";
+import type { Observed } from "./observed.ts";
 
-/** What happened since the start. */
-export class ClusterCounts {
-  /** From 10 ms to an hour. */
-  readonly rebalances: Durations = new Durations([
-    10,
-    50,
-    100,
-    500,
-    1_000,
-    5_000,
-    10_000,
-    60_000,
-    300_000,
-    600_000,
-    3_600_000,
-  ]);
-  moved: number = 0;
-  leaderChanges: number = 0;
+type Table<Read> = Readonly<Record<string, readonly [help: string, read: Read]>>;
+type Labelled<V> = readonly (readonly [Sample[0], V])[];
 
-  /** Counts an event. */
-  add(event: ClusterEvent): void {
-    if (event.type === "rebalanceComplete") {
-      this.rebalances.add(event.detail.durationMs);
-      this.moved += event.detail.moves.length;
-    } else if (event.type === "partitionChange") {
-      const { before, after } = event.detail;
-      if (before.leader?.name !== after.leader?.name && after.leader !== undefined) {
-        this.leaderChanges++;
-      }
-    }
-  }
-}
-
-/** Options of {@link clusterMetrics}. */
-export interface ClusterMetricsOptions {
-  /** Where they go, too. */
-  readonly registry: Registry | undefined;
-  readonly counts: ClusterCounts;
-  readonly view: () => ClusterView;
-  readonly decider: () => Decider | undefined;
-  /** How many hooks wait or run. */
-  readonly hooks: () => number;
-}
-
-/**
- * Makes the metrics; all are read when scraped.
- *
- * @throws {Error} When the registry has one of the names. It is then unchanged.
- * @returns The registry that holds them, and what takes them out of the other one again.
- */
-export function clusterMetrics(
-  { registry: given, counts, view, decider, hooks }: ClusterMetricsOptions,
-): { readonly registry: Registry; readonly forget: () => void } {
+/** Makes the metrics, in a registry of their own. */
+export function clusterMetrics(observed: Observed): OwnRegistry {
   const registry = new OwnRegistry();
   const to = { registry, failures: new FailedReads(registry, undefined) };
-  const one = (kind: "counter" | "gauge", name: string, help: string, read: () => number) =>
-    pulled(kind, `clusterkit_${name}`, { ...to, help, read });
-  const byMember = (
-    name: string,
-    help: string,
-    holds: (partition: Partition, member: Member) => boolean,
-  ) =>
-    pulled("gauge", `clusterkit_${name}`, {
-      ...to,
-      help,
-      read: () => {
-        const { members, partitions } = view();
-        return members.map((member): Sample => [
-          { node_id: member.name },
-          partitions.filter((partition) => holds(partition, member)).length,
-        ]);
-      },
-    });
-  one("gauge", "nodes_total", "Members", () => view().members.length);
-  one(
-    "gauge",
-    "healthy_nodes",
-    "Members that are heard from",
-    () => view().members.filter(({ live }) => live).length,
-  );
-  byMember(
-    "partitions_assigned",
-    "Partitions that a member holds",
-    ({ replicas }, member) => replicas.includes(member),
-  );
-  byMember(
-    "partitions_leader",
-    "Partitions that a member leads",
-    ({ leader }, member) => leader === member,
-  );
-  one(
-    "counter",
-    "rebalance_total",
-    "Rebalancings that this member saw",
-    () => counts.rebalances.stats.count,
-  );
-  pulledHistogram("clusterkit_rebalance_duration_seconds", {
-    ...to,
-    help: "How long they took",
-    labels: {},
-    read: () => inSeconds(counts.rebalances.stats),
-  });
-  one("counter", "partition_migrations_total", "Copies that moved", () => counts.moved);
-  one(
-    "gauge",
-    "partitions_under_replicated",
-    "Partitions with fewer copies than the others",
-    () => {
-      const copies = view().partitions.map(({ replicas }) => replicas.length);
-      const most = Math.max(0, ...copies);
-      return copies.filter((count) => count < most).length;
-    },
-  );
-  one("counter", "leader_changes_total", "New leaders of partitions", () => counts.leaderChanges);
-  one("gauge", "hook_queue_length", "Hooks of this member that wait or run", hooks);
-  one("gauge", "epoch", "Version of the view", () => view().version);
-  one("gauge", "raft_term", "Term of who decides", () => decider()?.term ?? 0);
-  one("gauge", "raft_commit_index", "Last index committed", () => decider()?.commitIndex ?? 0);
-  one("gauge", "raft_applied_index", "Last index applied", () => decider()?.appliedIndex ?? 0);
+  for (const [kind, table] of [["gauge", gauges], ["counter", counters]] as const) {
+    for (const [name, [help, read]] of Object.entries(table(observed))) {
+      pulled(kind, `clusterkit_${name}`, { ...to, help, read });
+    }
+  }
+  for (const [name, [help, durations]] of Object.entries(histograms(observed))) {
+    const read = () =>
+      durations().map(([labels, { stats }]) => [labels, inSeconds(stats)] as const);
+    pulledHistograms(`clusterkit_${name}`, { ...to, help, read });
+  }
+  return registry;
+}
+
+function by<V>(label: string, values: Iterable<readonly [string, V]> = []): Labelled<V> {
+  return [...values].map(([name, value]) => [{ [label]: name }, value]);
+}
+
+function gauges(observed: Observed): Table<PulledOptions["read"]> {
+  const { cluster, engine, counts } = observed;
+  const members = (counted: (one: Member) => boolean) => cluster.members.filter(counted).length;
+  const partitions = (counted: (one: Partition) => boolean) =>
+    cluster.partitions.filter(counted).length;
+  const decider = () => engine()?.strategy.decider;
   return {
-    registry,
-    forget: given === undefined ? () => {} : registry.registerIn(given, "a cluster"),
+    health_status: ["1 for the status that the cluster has, as this member sees it", () => {
+      const now = cluster.health.status;
+      return ["healthy", "degraded", "critical"].map((
+        status,
+      ) => [{ status }, Number(status === now)]);
+    }],
+    ready: ["Whether this member can take requests", () => Number(cluster.health.ready)],
+    has_majority: [
+      "Whether this member hears who decides",
+      () => Number(engine()?.strategy.works === true),
+    ],
+    nodes_total: ["Members", () => cluster.members.length],
+    healthy_nodes: ["Members that are heard from", () => members(({ live }) => live)],
+    members_down: ["Members that are silent", () => members(({ live }) => !live)],
+    partitions_assigned: [
+      "Partitions that a member holds",
+      () => by("node_id", perMember(cluster, ({ replicas }) => replicas)),
+    ],
+    partitions_leader: [
+      "Partitions that a member leads",
+      () => by("node_id", perMember(cluster, ({ leader }) => [leader])),
+    ],
+    partitions_without_leader: [
+      "Partitions that nobody leads",
+      () => partitions(({ leader }) => leader === undefined),
+    ],
+    partitions_under_replicated: ["Partitions with too few copies on live members", () => {
+      const wanted = Math.min(wantedReplicas(observed), members(({ weight }) => weight > 0));
+      return partitions(({ replicas }) => replicas.filter(({ live }) => live).length < wanted);
+    }],
+    partitions_moving: [
+      "Partitions of which a copy is being made",
+      () => partitions(({ adding }) => adding !== undefined),
+    ],
+    hook_queue_length: ["Hooks that wait or run", () => engine()?.holdings.waiting ?? 0],
+    http_streams: ["Open streams of views and events", () => counts.streams],
+    epoch: ["Version of the view", () => cluster.version],
+    raft_term: ["Term of who decides", () => decider()?.term],
+    raft_commit_index: ["Last index committed", () => decider()?.commitIndex],
+    raft_applied_index: ["Last index applied", () => decider()?.appliedIndex],
+  };
+}
+
+function counters({ cluster, engine, counts }: Observed): Table<PulledOptions["read"]> {
+  return {
+    rebalance_total: ["Rebalancings that this member saw", () => counts.rebalances.stats.count],
+    partition_migrations_total: ["Copies that moved", () => counts.moved],
+    partitions_lost_total: ["Partitions that went on without a whole copy", () => counts.lost],
+    leader_changes_total: ["New leaders of partitions", () => counts.leaderChanges],
+    health_check_failures_total: [
+      "How often a member fell silent",
+      () => cluster.members.map(({ name }) => [{ node_id: name }, counts.downs.get(name) ?? 0]),
+    ],
+    hook_errors_total: ["Calls of hooks that threw", () => by("hook", counts.hookErrors)],
+    forwarded_requests_total: [
+      "Calls of forward()",
+      () => by("outcome", Object.entries(counts.forwarded)),
+    ],
+    http_requests_total: [
+      "Answers of the API",
+      () =>
+        [...counts.requests].flatMap(([route, byStatus]) =>
+          [...byStatus].map(([status, count]): Sample => [{ route, code: String(status) }, count])
+        ),
+    ],
+    etcd_operations_total: [
+      "Calls to etcd",
+      () => by("op", engine()?.strategy.operations).map(([op, { stats }]) => [op, stats.count]),
+    ],
+  };
+}
+
+function histograms({ engine, counts }: Observed): Table<() => Labelled<Durations>> {
+  return {
+    rebalance_duration_seconds: ["How long rebalancings took", () => [[{}, counts.rebalances]]],
+    hook_duration_seconds: ["How long hooks took", () => by("hook", counts.hookDurations)],
+    etcd_operation_duration_seconds: [
+      "How long calls to etcd took",
+      () => by("op", engine()?.strategy.operations),
+    ],
   };
 }

@@ -1,75 +1,154 @@
-import type { Cluster } from "../cluster.ts";
-import type { Member } from "../seen/view.ts";
+/**
+ * Has the leader answer a request that came to another member.
+ *
+ * @module
+ */
+import { abortable } from "../../kit/abortable.ts";
+import type { ClientTlsOptions } from "../../transport/http2/options.ts";
+import type { ClusterView, Member } from "../seen/view.ts";
+import type { Forwarding } from "./counts.ts";
+import { fetchOnce } from "./fetch_once.ts";
+import { KeptBody } from "./kept_body.ts";
+import { backoffMs, EPOCH_HEADER, isSafe, outcomeOf, pause, refusedAt, wordsOf } from "./retry.ts";
+import { tlsFetch } from "./tls_fetch.ts";
 
 /** Says that a request was passed on already. */
 const PASSED_ON = "x-cluster-forwarded";
-/** What belongs to one connection (RFC 9110, 7.6.1), and what `fetch` sets by itself. */
+/** What belongs to one connection (RFC 9110, 7.6.1), and what `fetch` sets by itself or refuses. */
 const OF_THE_CONNECTION = [
   "connection",
+  "expect",
+  "host",
   "keep-alive",
   "proxy-connection",
   "te",
   "trailer",
   "transfer-encoding",
   "upgrade",
-  "host",
 ];
 
 /** What {@link forwarded} needs. */
 export interface ForwardOptions {
-  readonly cluster: Pick<Cluster, "watch">;
+  /** Read anew each time. */
+  readonly view: Pick<ClusterView, "version" | "members">;
   /** Who leads now. */
   readonly leader: () => Member | undefined;
-  /** How long it waits for a leader. */
+  /** Tells of changes of the view, until what it returns is called. */
+  readonly subscribe: (change: () => void) => () => void;
+  /** What members show each other at their `addr`. */
+  readonly tls: ClientTlsOptions | undefined;
+  /** How long it waits for a leader, and for the answer of one that is down. */
   readonly patienceMs: number;
 }
 
-/** Has the leader answer a request that came to another member. */
-export async function forwarded(request: Request, options: ForwardOptions): Promise<Response> {
-  const from = request.headers.get(PASSED_ON);
-  if (from !== null) {
-    return refusal(`${from} passed this request on, and does not know yet who leads: try again`);
+/** What the caller is answered, and why. */
+export interface Forwarded {
+  readonly response: Response;
+  readonly outcome: Forwarding;
+}
+
+/** Sends a request to the leader, and again only if that cannot do anything twice. @throws What the request's signal aborts with. */
+export async function forwarded(request: Request, options: ForwardOptions): Promise<Forwarded> {
+  if (typeof request?.headers?.has !== "function" || request.bodyUsed) {
+    throw new TypeError("Cannot forward as 'request' must be a Request whose body was not read");
   }
-  const leader = await leaderOf(options, request.signal);
-  if (leader === undefined) return refusal("nobody leads this key now: try again");
-  const url = new URL(request.url);
-  url.protocol = "http:";
-  url.host = leader.services.http ?? leader.addr;
-  const headers = new Headers(request.headers);
-  for (const name of OF_THE_CONNECTION) headers.delete(name);
-  headers.set(PASSED_ON, "1");
-  headers.set("accept-encoding", "identity"); // what comes back is passed on as it is
-  if (!headers.has("x-forwarded-host")) headers.set("x-forwarded-host", new URL(request.url).host);
+  const refusal = (why: string): Forwarded => ({
+    outcome: "refused",
+    response: Response.json({ error: `${why}: try again` }, {
+      status: 503,
+      headers: { "retry-after": "1", [EPOCH_HEADER]: String(options.view.version) },
+    }),
+  });
+  if (request.headers.has(PASSED_ON)) return refusal("this member does not lead the key now");
+  const body = new KeptBody(request);
+  const untilMs = performance.now() + options.patienceMs;
+  for (let failures = 0;; failures++) {
+    request.signal.throwIfAborted();
+    const leader = options.leader();
+    let why = "nobody leads this key now";
+    if (leader !== undefined) {
+      try {
+        const response = await attempt(request, body, leader, options);
+        if (refusedAt(response) === undefined) return { response, outcome: "answered" };
+        response.body?.cancel().catch(() => {});
+        why = `${leader.name} does not lead this key now`;
+      } catch (error) {
+        request.signal.throwIfAborted();
+        why = `${leader.name} leads this key and did not answer (${wordsOf(error)})`;
+        if (outcomeOf(error) !== "not-done" && !isSafe(request.method)) return unknown(why);
+      }
+      body.stop();
+    }
+    const leftMs = untilMs - performance.now();
+    if (leftMs <= 0 || !body.isKept) return refusal(why);
+    if (options.leader() !== leader) continue;
+    await pause(Math.min(leftMs, backoffMs(failures)), request.signal, options.subscribe);
+  }
+}
+
+function unknown(why: string): Forwarded {
+  const error = `${why}: the request may have been carried out`;
+  return { outcome: "unknown", response: Response.json({ error }, { status: 502 }) };
+}
+
+/** A leader may take as long as it likes, while it lives. One that leaves in order still answers what it has begun. */
+async function attempt(
+  request: Request,
+  body: KeptBody,
+  leader: Member,
+  { view, subscribe, tls, patienceMs }: ForwardOptions,
+): Promise<Response> {
+  const abort = new AbortController();
+  const { signal } = abort;
+  const givenUp = () => abort.abort(request.signal.reason);
+  request.signal.addEventListener("abort", givenUp);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const unsubscribe = subscribe(() => {
+    if (view.members.some(({ name, live }) => live && name === leader.name)) return;
+    const graceMs = isSafe(request.method) ? 0 : patienceMs;
+    timer ??= setTimeout(() => abort.abort(new Error("it is down")), graceMs);
+  });
   try {
-    const { body, method, signal } = request;
-    const response = await fetch(url, {
-      method,
-      headers,
-      signal,
-      redirect: "manual",
-      ...(body !== null && { body, duplex: "half" }),
-    } as RequestInit);
-    const answer = new Headers(response.headers);
-    for (const name of OF_THE_CONNECTION) answer.delete(name);
-    const { status, statusText } = response;
-    return new Response(response.body, { status, statusText, headers: answer });
-  } catch (error) {
-    if (request.signal.aborted) throw error;
-    return refusal(`${leader.name} leads this key and did not answer at ${url.host}: try again`);
+    const init = { body: await body.copy(), signal, redirect: "manual", duplex: "half" } as const;
+    const to = leader.services.http ?? leader.addr;
+    return await abortable(send(request, init, to, to === leader.addr ? tls : undefined), signal);
+  } finally {
+    clearTimeout(timer);
+    unsubscribe();
+    request.signal.removeEventListener("abort", givenUp);
   }
 }
 
-/** Waits for a leader while there is none. */
-async function leaderOf(
-  { cluster, leader, patienceMs }: ForwardOptions,
-  signal: AbortSignal,
-): Promise<Member | undefined> {
-  if (leader() !== undefined) return leader();
-  const patience = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]);
-  for await (const _ of cluster.watch({ signal: patience })) if (leader() !== undefined) break;
-  return leader();
+async function send(
+  request: Request,
+  init: RequestInit,
+  to: string,
+  tls: ClientTlsOptions | undefined,
+): Promise<Response> {
+  const { host, protocol, pathname, search } = new URL(request.url);
+  const headers = endToEnd(request.headers);
+  headers.set(PASSED_ON, "1");
+  headers.set("accept-encoding", "identity");
+  if (init.body === null) headers.delete("content-length");
+  if (!headers.has("x-forwarded-host")) headers.set("x-forwarded-host", host);
+  if (!headers.has("x-forwarded-proto")) headers.set("x-forwarded-proto", protocol.slice(0, -1));
+  const url = `${tls ? "https" : "http"}://${to}${pathname}${search}`;
+  const { method } = request;
+  const response = await (tls ? tlsFetch(tls) : fetchOnce)(url, { ...init, method, headers });
+  const answer = endToEnd(response.headers);
+  // What was packed against our wish, Node and Bun have unpacked.
+  const unpacks = tls === undefined && !("Deno" in globalThis);
+  if (unpacks && /^(gzip|deflate|br|zstd)$/.test(answer.get("content-encoding") ?? "")) {
+    answer.delete("content-encoding");
+    answer.delete("content-length");
+  }
+  const { status, statusText } = response;
+  return new Response(response.body, { status, statusText, headers: answer });
 }
 
-function refusal(error: string): Response {
-  return Response.json({ error }, { status: 503, headers: { "retry-after": "1" } });
+function endToEnd(all: Headers): Headers {
+  const headers = new Headers(all);
+  const listed = all.get("connection")?.match(/[\w-]+/g) ?? [];
+  for (const name of [...OF_THE_CONNECTION, ...listed]) headers.delete(name);
+  return headers;
 }

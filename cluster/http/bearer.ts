@@ -1,0 +1,18 @@
+const encoder = new TextEncoder();
+
+/**
+ * Whether a header `authorization` gives the secret, as it is or as `encodeURIComponent` writes it: headers carry only ASCII safely. The time
+ * that it takes tells nothing of the secret but its length.
+ */
+export function bearsSecret(authorization: string | null | undefined, secret: string): boolean {
+  const given = /^bearer +(.*)$/is.exec(authorization ?? "")?.[1] ?? "";
+  const asBytes = String.fromCharCode(...encoder.encode(secret));
+  return [secret, asBytes, encodeURIComponent(secret.toWellFormed())]
+    .some((wanted) => sameText(given, wanted));
+}
+
+function sameText(given: string, wanted: string): boolean {
+  let difference = given.length ^ wanted.length;
+  for (let i = 0; i < wanted.length; i++) difference |= given.charCodeAt(i) ^ wanted.charCodeAt(i);
+  return difference === 0;
+}

@@ -1,0 +1,115 @@
+/**
+ * What happened on a member since its start, for metrics, event streams and tracers.
+ *
+ * @module
+ */
+import { Durations } from "../../kit/pure/durations.ts";
+import type { HookEvent, Hooks } from "../hooks.ts";
+import type { ClusterEvent } from "../seen/events.ts";
+
+/** From 1 ms to an hour. */
+const BOUNDS_MS = [1, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 600_000, 3_600_000];
+const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"] as const;
+
+/** What became of a request that was to be passed on. */
+export type Forwarding = "answered" | "refused" | "unknown";
+
+/** Tells subscribers of `node:diagnostics_channel`, where the runtime has it. */
+function publish(name: "event" | "hook" | "forward", message: object): void {
+  const channel = globalThis.process?.getBuiltinModule?.("node:diagnostics_channel")
+    .channel(`ck.cluster.${name}`);
+  if (channel?.hasSubscribers) channel.publish(message);
+}
+
+function increment<K>(counts: Map<K, number>, key: K): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1);
+}
+
+/** The counts of one member. */
+export class ClusterCounts {
+  readonly #cluster: object;
+  readonly startedMs: number = performance.now();
+  readonly rebalances: Durations = new Durations(BOUNDS_MS);
+  readonly hookDurations: Map<string, Durations> = new Map();
+  readonly hookErrors: Map<string, number> = new Map();
+  /** How often each member fell silent. */
+  readonly downs: Map<string, number> = new Map();
+  /** By route, then by status. */
+  readonly requests: Map<string, Map<number, number>> = new Map();
+  readonly forwarded: Record<Forwarding, number> = { answered: 0, refused: 0, unknown: 0 };
+  /** They hear every event, whatever its type. */
+  readonly listeners: Set<(event: ClusterEvent) => void> = new Set();
+  moved: number = 0;
+  lost: number = 0;
+  leaderChanges: number = 0;
+  streams: number = 0;
+  /** When the view last changed, in wall time. */
+  changedMs: number = 0;
+
+  /** @param cluster Named in what tracers hear. */
+  constructor(cluster: object) {
+    this.#cluster = cluster;
+  }
+
+  /** Counts an event. */
+  add(event: ClusterEvent): void {
+    const { type, detail } = event;
+    if (type === "rebalanceComplete") {
+      this.rebalances.add(detail.durationMs);
+    } else if (type === "partitionChange") {
+      const { leader, replicas } = detail.after;
+      const had = detail.before.replicas.map(({ name }) => name);
+      if (had.length > 0) this.moved += replicas.filter(({ name }) => !had.includes(name)).length;
+      if (leader !== undefined && leader.name !== detail.before.leader?.name) this.leaderChanges++;
+    } else if (type === "partitionLost") this.lost++;
+    else if (type === "down") increment(this.downs, detail.member.name);
+    else if (type === "leave") this.downs.delete(detail.member.name);
+    for (const listener of this.listeners) listener(event);
+    publish("event", { cluster: this.#cluster, type, detail });
+  }
+
+  /** Counts an answer of the API. */
+  addRequest(route: string, status: number): void {
+    if (!this.requests.has(route)) this.requests.set(route, new Map());
+    increment(this.requests.get(route)!, status);
+  }
+
+  /** Counts a call of `forward()`. */
+  addForward(request: Request, outcome: Forwarding, durationMs: number): void {
+    this.forwarded[outcome]++;
+    publish("forward", { cluster: this.#cluster, request, outcome, durationMs });
+  }
+
+  /** The same hooks, with their times and failures counted. */
+  timed(hooks: Hooks): Hooks {
+    const given = HOOKS.filter((hook) => hooks[hook] !== undefined);
+    return Object.fromEntries(given.map((hook) => [hook, this.#timed(hooks, hook)]));
+  }
+
+  #timed(hooks: Hooks, hook: typeof HOOKS[number]): (event: HookEvent) => unknown {
+    const durations = new Durations(BOUNDS_MS);
+    this.hookDurations.set(hook, durations);
+    this.hookErrors.set(hook, 0);
+    return (event) => {
+      const { cluster, partition, signal } = event;
+      const startedMs = performance.now();
+      const ended = (error?: unknown) => {
+        const durationMs = performance.now() - startedMs;
+        durations.add(durationMs);
+        publish("hook", { cluster, hook, partition, durationMs, error });
+      };
+      const failed = (error: unknown) => {
+        if (!signal.aborted) increment(this.hookErrors, hook);
+        ended(error);
+      };
+      try {
+        const result = Promise.resolve(hooks[hook]!(event as never));
+        result.then(() => ended(), failed);
+        return result;
+      } catch (error) {
+        failed(error);
+        throw error;
+      }
+    };
+  }
+}

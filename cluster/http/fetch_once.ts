@@ -1,0 +1,23 @@
+import { isSafe } from "./retry.ts";
+
+/**
+ * A `fetch` that sends what may change something at most once, so that a refused connection proves that nothing was done. When a connection that
+ * was used before breaks, Deno repeats every request whose body is no stream, and Bun every PUT and DELETE; both tell only of the second try.
+ */
+export function fetchOnce(url: string, init: RequestInit): Promise<Response> {
+  const { method = "GET", body = null } = init;
+  if ("Bun" in globalThis && /^(PUT|DELETE)$/i.test(method)) {
+    return fetch(url, { ...init, keepalive: false });
+  }
+  if (!("Deno" in globalThis) || isSafe(method) || body instanceof ReadableStream) {
+    return fetch(url, init);
+  }
+  const written = new Response(body, { headers: init.headers ?? {} }); // adds the content type
+  const stream = new ReadableStream({
+    async start(sink) {
+      if (body !== null) sink.enqueue(await written.bytes());
+      sink.close();
+    },
+  });
+  return fetch(url, { ...init, headers: written.headers, body: stream });
+}

@@ -1,0 +1,75 @@
+/**
+ * All that a member does over HTTP for others than members.
+ *
+ * @module
+ */
+import { Hono as App } from "hono";
+import type { Registry } from "../../metrics/registry.ts";
+import { type Hono, metricsRoutes } from "../../metrics/routes.ts";
+import type { Cluster } from "../cluster.ts";
+import type { Engine } from "../engine.ts";
+import { internalsOf } from "../internals.ts";
+import type { ResolvedOptions } from "../options.ts";
+import { apiRoutes } from "./api.ts";
+import { clusterMetrics } from "./cluster_metrics.ts";
+import { ClusterCounts } from "./counts.ts";
+import { metricsJson } from "./documents.ts";
+import type { ApiOptions } from "./limits.ts";
+import type { Observed } from "./observed.ts";
+
+/** The API, the metrics and `forward()` of one member. */
+export class MemberHttp {
+  readonly #observed: Observed;
+  readonly registry: Registry;
+  #engine: Engine | undefined;
+  #forward: typeof import("./forward.ts") | undefined;
+  readonly counts: ClusterCounts;
+  /** Takes the metrics out of the user's registry. Idempotent. */
+  readonly forget: () => void;
+
+  /** @throws {Error} When the user's registry has the name of a metric. It is then unchanged. */
+  constructor(cluster: Cluster, options: ResolvedOptions) {
+    const counts = this.counts = new ClusterCounts(cluster);
+    this.#observed = { cluster, options, counts, engine: () => this.#engine };
+    const own = this.registry = clusterMetrics(this.#observed);
+    this.forget = options.registry ? own.registerIn(options.registry, "a cluster") : () => {};
+    internalsOf(cluster, "serve HTTP").withEngine((engine) => {
+      this.#engine = engine;
+      engine.watchers.subscribe(() => counts.changedMs = engine.surroundings.wallMs(), this.forget);
+    });
+  }
+
+  /** See `Cluster.api()`. */
+  api(options: ApiOptions): Hono {
+    return apiRoutes(this.#observed, options);
+  }
+
+  /** See `Cluster.metricsRoutes()`. */
+  metricsRoutes(): Hono {
+    const allow = "GET, HEAD";
+    return new App()
+      .get("/metrics", async (c, next) => {
+        c.header("vary", "accept");
+        if (!c.req.header("accept")?.startsWith("application/json")) return await next();
+        return c.json(metricsJson(this.#observed));
+      })
+      .route("/", metricsRoutes(this.registry))
+      .all("/metrics", (c) => c.json({ error: `only ${allow} is answered here` }, 405, { allow }));
+  }
+
+  /** See `Cluster.forward()`. */
+  async forward(of: Parameters<Cluster["leader"]>[0], request: Request): Promise<Response> {
+    const { cluster, options: { tls } } = this.#observed;
+    const startedMs = performance.now();
+    const { forwarded } = this.#forward ??= await import("./forward.ts");
+    const { response, outcome } = await forwarded(request, {
+      view: cluster,
+      leader: () => cluster.partitions.length === 0 ? undefined : cluster.leader(of),
+      subscribe: (change) => this.#engine?.watchers.subscribe(change, () => {}) ?? (() => {}),
+      tls,
+      patienceMs: 10_000,
+    });
+    this.counts.addForward(request, outcome, performance.now() - startedMs);
+    return response;
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * The routes that change nothing.
+ *
+ * @module
+ */
+import type { Context } from "hono";
+import {
+  clusterJson,
+  healthJson,
+  nodeJson,
+  partitionJson,
+  perMember,
+  roleOf,
+} from "./documents.ts";
+import type { Observed } from "./observed.ts";
+
+/** Answers one route. */
+export type Read = (c: Context, observed: Observed) => Response | Promise<Response>;
+
+/** By their paths. */
+export const READS: Readonly<Record<string, Read>> = {
+  "/": document,
+  "/cluster": document,
+  "/health": (c, { cluster }) =>
+    c.json({ success: true, message: "healthy", epoch: cluster.version }),
+  "/health/detailed": (c, observed) =>
+    c.json(healthJson(observed), observed.cluster.health.status === "critical" ? 503 : 200),
+  "/ready": (c, { cluster: { health: { ready, reasons }, members, partitions, version } }) =>
+    c.json({
+      epoch: version,
+      ready,
+      nodes: members.length,
+      partitions: partitions.length,
+      valid_partitions: partitions.filter(({ leader }) => leader !== undefined).length,
+      ...(!ready && { message: reasons.join("; "), reasons }),
+    }, ready ? 200 : 503),
+  "/nodes": nodes,
+  "/partitions": (c, { cluster: { partitions, version } }) =>
+    tagged(c, version, () => ({
+      epoch: version,
+      partitions: partitions.map(partitionJson),
+      count: partitions.length,
+    })),
+  "/partitions/stats": (c, { cluster }) =>
+    c.json({
+      epoch: cluster.version,
+      total_partitions: cluster.partitions.length,
+      partitions_per_node: Object.fromEntries(perMember(cluster, ({ leader }) => [leader])),
+      replicas_per_node: Object.fromEntries(
+        perMember(cluster, ({ leader, replicas }) => replicas.filter((one) => one !== leader)),
+      ),
+    }),
+  "/consensus/leader": consensusLeader,
+  "/consensus/stats": consensusStats,
+  "/where": where,
+};
+
+/** A parameter of the query that is a whole number; `undefined`: it is something else. */
+export function wholeNumber(c: Context, name: string, byDefault: number): number | undefined {
+  const text = c.req.query(name);
+  if (text === undefined) return byDefault;
+  return /^\d{1,16}$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : undefined;
+}
+
+/** For a member that has no table yet: an empty one would be taken for the truth. */
+export function notJoined(c: Context): Response {
+  return c.json({ error: "this member has not joined a cluster yet" }, 503, { "retry-after": "1" });
+}
+
+function document(c: Context, observed: Observed): Response {
+  return tagged(c, observed.cluster.version, () => clusterJson(observed));
+}
+
+/** Equal tags mean equal bodies. Proxies that compress make tags weak. */
+function tagged(c: Context, version: number, body: () => object): Response {
+  if (version === 0) return notJoined(c);
+  const etag = `"${version}"`;
+  c.header("etag", etag);
+  const isKnown = c.req.header("if-none-match")?.split(",")
+    .some((tag) => [etag, `W/${etag}`, "*"].includes(tag.trim()));
+  return isKnown ? c.body(null, 304) : c.json(body());
+}
+
+function nodes(c: Context, { cluster: { members, version } }: Observed): Response {
+  const limit = wholeNumber(c, "limit", 50);
+  const offset = wholeNumber(c, "offset", 0);
+  if (limit === undefined || limit < 1 || limit > 1_000 || offset === undefined) {
+    return c.json({ error: "'limit' must be from 1 to 1000, 'offset' 0 or more" }, 400);
+  }
+  const end = Math.min(offset + limit, members.length);
+  return c.json({
+    epoch: version,
+    nodes: members.slice(offset, end).map(nodeJson),
+    total: members.length,
+    offset,
+    limit,
+    has_more: end < members.length,
+    next_offset: end,
+  });
+}
+
+function consensusLeader(c: Context, { cluster, engine }: Observed): Response {
+  const leader = engine()?.strategy.decider;
+  if (leader === undefined) return c.json({ error: "nobody decides now" }, 404);
+  return c.json({
+    epoch: cluster.version,
+    leader_id: leader.name,
+    leader_name: leader.name,
+    leader_ip: leader.addr,
+    term: leader.term,
+    elected_at: new Date(leader.sinceMs).toISOString(),
+  });
+}
+
+function consensusStats(c: Context, observed: Observed): Response {
+  const now = observed.engine()?.strategy.decider;
+  return c.json({
+    epoch: observed.cluster.version,
+    state: roleOf(observed),
+    term: now?.term ?? null,
+    last_log_index: now?.lastIndex ?? null,
+    last_log_term: now?.lastTerm ?? null,
+    commit_index: now?.commitIndex ?? null,
+    applied_index: now?.appliedIndex ?? null,
+    num_peers: now === undefined ? null : Math.max(0, now.voters - 1),
+    leader: now?.name ?? "",
+  });
+}
+
+function where(c: Context, { cluster }: Observed): Response {
+  const key = c.req.query("key");
+  if (key === undefined) return c.json({ error: "'key' must be given" }, 400);
+  if (cluster.partitions.length === 0) return notJoined(c);
+  const { id, leader, replicas } = cluster.partitions[cluster.partition(key)]!;
+  return c.json({
+    epoch: cluster.version,
+    partition: id as number,
+    leader: leader === undefined ? null : nodeJson(leader),
+    replicas: replicas.map(nodeJson),
+  });
+}

@@ -1,0 +1,80 @@
+/**
+ * When a call to a member may be made again, and after how long. For `forward()` and clients, also in a browser.
+ *
+ * @module
+ */
+import { ClusterError } from "../errors.ts";
+
+/** On a 503: nothing was done, and this is the version of the view by which it was refused. */
+export const EPOCH_HEADER = "x-cluster-epoch";
+
+/** Codes of Node and Bun, and words of Deno, for a connection that never was. */
+const UNREACHED =
+  /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused|FailedToOpenSocket)$/;
+const UNREACHED_WORDS = /client error \(Connect\)|tcp connect error|\bconnect E[A-Z]+ /;
+/** The same for one that broke. 14 is `UNAVAILABLE` of gRPC; browsers do not tell the two apart. */
+const BROKEN =
+  /^(ECONNRESET|EPIPE|ETIMEDOUT|E(HOST|NET)UNREACH|UND_ERR_SOCKET|ConnectionClosed|14)$/;
+const BROKEN_WORDS =
+  /^(fetch failed|Failed to fetch|Load failed|NetworkError|network error|error (sending request|reading a body))/;
+
+/** What a failure says of the call; `undefined`: it is not the network's or the cluster's, but the program's own. */
+export function outcomeOf(error: unknown): "not-done" | "unknown" | undefined {
+  if (error instanceof ClusterError) return error.outcome;
+  let outcome: "unknown" | undefined;
+  for (const one of causesOf(error)) {
+    const code = String((one as { code?: unknown }).code);
+    if (UNREACHED.test(code) || UNREACHED_WORDS.test(one.message)) return "not-done";
+    if (BROKEN.test(code) || BROKEN_WORDS.test(one.message)) outcome = "unknown";
+  }
+  return outcome;
+}
+
+/** The innermost words of a failure: the outer ones often are only `fetch failed`. */
+export function wordsOf(error: unknown): string {
+  return causesOf(error).findLast(({ message }) => message !== "")?.message ?? String(error);
+}
+
+function causesOf(error: unknown): readonly Error[] {
+  const causes: Error[] = [];
+  for (let one = error; one instanceof Error && causes.length < 8; one = one.cause) {
+    causes.push(one);
+  }
+  return causes;
+}
+
+/** The epoch of an answer that says that nothing was done; `undefined` for any other. */
+export function refusedAt(response: Response): number | undefined {
+  const epoch = response.status === 503 ? response.headers.get(EPOCH_HEADER) : null;
+  return epoch !== null && /^\d{1,16}$/.test(epoch) ? Number(epoch) : undefined;
+}
+
+/** Whether a method changes nothing (RFC 9110, 9.2.1). A PUT that is repeated late can undo another's. */
+export function isSafe(method: string): boolean {
+  return /^(GET|HEAD|OPTIONS)$/i.test(method);
+}
+
+/** From 20 ms to a second, and different for callers that failed together. */
+export function backoffMs(failures: number): number {
+  return Math.min(1_000, 40 * 2 ** failures) * (0.5 + Math.random() / 2);
+}
+
+/** Resolves after so long, when `signal` aborts, or at the next change. */
+export function pause(
+  forMs: number,
+  signal: AbortSignal,
+  subscribe?: (change: () => void) => () => void,
+): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const wake = () => {
+      clearTimeout(timer);
+      unsubscribe?.();
+      signal.removeEventListener("abort", wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, forMs);
+    const unsubscribe = subscribe?.(wake);
+    signal.addEventListener("abort", wake);
+  });
+}

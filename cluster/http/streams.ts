@@ -1,0 +1,177 @@
+/**
+ * Views and events as server-sent events. A message is written once, however many listen.
+ *
+ * @module
+ */
+import type { Context } from "hono";
+import { insideOf } from "../coordination.ts";
+import type { Engine } from "../engine.ts";
+import type { ClusterEvent } from "../seen/events.ts";
+import type { ClusterView } from "../seen/view.ts";
+import type { Observed } from "./observed.ts";
+import { wholeNumber } from "./reads.ts";
+import { changeBetween, HEARTBEAT_MS, named, type TopologyMessage } from "./topology.ts";
+
+/** Who is so far behind with events is told so, and its stream ends. */
+const MOST_WAITING_BYTES = 4 * 1024 * 1024;
+const HEADERS = {
+  "content-type": "text/event-stream",
+  "cache-control": "no-cache, no-transform",
+  "x-accel-buffering": "no",
+};
+const BAD_EPOCH = { error: "'epoch' must be a whole number, 0 or more" };
+const encoder = new TextEncoder();
+const sse = (data: unknown) => encoder.encode(`data: ${JSON.stringify(data)}\n\n`);
+
+type Sink = ReadableStreamDefaultController<Uint8Array>;
+
+/** The open streams of a member that has joined. */
+export class Streams {
+  readonly #observed: Observed;
+  readonly #engine: Engine;
+  readonly #maxStreams: number;
+  /** With the last view that each was sent. */
+  readonly #watching = new Map<Sink, ClusterView | undefined>();
+  readonly #listening = new Set<Sink>();
+  /** Messages by the view that they begin from, and what they lead to. */
+  readonly #written = new Map<ClusterView | undefined, Uint8Array>();
+  #writtenFor = "";
+  #heartbeat: ReturnType<typeof setInterval> | undefined;
+  #ended = false;
+
+  constructor(observed: Observed, maxStreams: number) {
+    this.#observed = observed;
+    this.#engine = observed.engine()!;
+    this.#maxStreams = maxStreams;
+    observed.counts.listeners.add((event) => this.#tell(event));
+    this.#engine.watchers.subscribe(() => {
+      for (const sink of this.#watching.keys()) this.#catchUp(sink);
+    }, () => this.#end());
+  }
+
+  /** The view, once. */
+  topology(c: Context): Response {
+    const epoch = wholeNumber(c, "epoch", 0);
+    if (epoch === undefined) return c.json(BAD_EPOCH, 400);
+    return c.json(this.#message(this.#viewOf(epoch)) as object);
+  }
+
+  /** The view, then its changes. Who is slow skips what was in between. */
+  watch(c: Context): Response {
+    const epoch = wholeNumber(c, "epoch", 0);
+    if (epoch === undefined) return c.json(BAD_EPOCH, 400);
+    return this.#open(c, 1, (sink) => {
+      this.#watching.set(sink, this.#viewOf(epoch));
+      this.#send(sink);
+    });
+  }
+
+  /** Every event from now on. */
+  events(c: Context): Response {
+    return this.#open(c, MOST_WAITING_BYTES, (sink) => {
+      this.#listening.add(sink);
+      sink.enqueue(encoder.encode(":\n\n")); // servers hold headers back until the body begins
+    });
+  }
+
+  get #size(): number {
+    return this.#watching.size + this.#listening.size;
+  }
+
+  #open(c: Context, highWaterMark: number, begin: (sink: Sink) => void): Response {
+    if (this.#ended || this.#size >= this.#maxStreams) {
+      const why = this.#ended ? "is closed" : `has ${this.#size} streams open (maxStreams)`;
+      return c.json({ error: `this member ${why}: ask another` }, 503, { "retry-after": "1" });
+    }
+    if (c.req.method === "HEAD") return c.body(null, 200, HEADERS);
+    let own: Sink;
+    this.#observed.counts.streams++;
+    this.#heartbeat ??= setInterval(() => this.#beat(), HEARTBEAT_MS);
+    const body = new ReadableStream<Uint8Array>({
+      start: (sink) => begin(own = sink),
+      pull: (sink) => this.#catchUp(sink),
+      cancel: () => this.#forget(own),
+    }, { highWaterMark, size: ({ length }) => length });
+    return c.body(body, 200, HEADERS);
+  }
+
+  #forget(sink: Sink): void {
+    if (!this.#watching.delete(sink) && !this.#listening.delete(sink)) return;
+    this.#observed.counts.streams--;
+    if (this.#size > 0) return;
+    clearInterval(this.#heartbeat);
+    this.#heartbeat = undefined;
+  }
+
+  #viewOf(epoch: number): ClusterView | undefined {
+    const { view } = this.#engine.seen;
+    return view.version === epoch ? view : undefined;
+  }
+
+  #message(before: ClusterView | undefined): TopologyMessage {
+    const { seen: { state, view }, strategy, options } = this.#engine;
+    return {
+      cluster: options.clusterName,
+      hash: state.hash,
+      agreed: insideOf(options.coordination)!.agrees !== false,
+      current: !this.#ended && strategy.works,
+      whole: before === undefined,
+      ...changeBetween(before, view),
+    };
+  }
+
+  #catchUp(sink: Sink): void {
+    const sent = this.#watching.get(sink);
+    if (sent !== undefined && sent !== this.#engine.seen.view) this.#send(sink);
+  }
+
+  #send(sink: Sink): void {
+    if (sink.desiredSize! <= 0) return;
+    const { seen: { view }, strategy } = this.#engine;
+    const now = `${view.version} ${strategy.works}`;
+    if (now !== this.#writtenFor) this.#written.clear();
+    this.#writtenFor = now;
+    const before = this.#watching.get(sink);
+    if (!this.#written.has(before)) this.#written.set(before, sse(this.#message(before)));
+    this.#watching.set(sink, view);
+    sink.enqueue(this.#written.get(before)!);
+  }
+
+  #beat(): void {
+    for (const sink of this.#watching.keys()) this.#send(sink);
+    for (const sink of this.#listening) {
+      if (sink.desiredSize === MOST_WAITING_BYTES) sink.enqueue(encoder.encode(":\n\n"));
+    }
+  }
+
+  #tell(event: ClusterEvent): void {
+    if (this.#listening.size === 0) return;
+    const epoch = this.#engine.seen.view.version;
+    const bytes = sse({ type: event.type, epoch, detail: detailOf(event) });
+    for (const sink of this.#listening) {
+      const hasRoom = sink.desiredSize! > 0;
+      sink.enqueue(hasRoom ? bytes : sse({ type: "gap", epoch }));
+      if (!hasRoom) this.#close(sink);
+    }
+  }
+
+  #end(): void {
+    this.#ended = true;
+    for (const sink of [...this.#watching.keys(), ...this.#listening]) this.#close(sink);
+  }
+
+  #close(sink: Sink): void {
+    this.#forget(sink);
+    sink.close();
+  }
+}
+
+/** Where an event is not about a member, members go by their names: each may have 4 KiB. */
+function detailOf({ type, detail }: ClusterEvent): object {
+  if (type === "partitionChange") {
+    return { before: named(detail.before), after: named(detail.after) };
+  }
+  if (type !== "rebalanceStart" && type !== "rebalanceComplete") return detail;
+  const moves = detail.moves.map((move) => ({ ...move, from: move.from?.name, to: move.to.name }));
+  return { ...detail, moves };
+}

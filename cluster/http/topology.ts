@@ -1,0 +1,68 @@
+/**
+ * What members tell clients: a whole view first, then what differs.
+ *
+ * @module
+ */
+import type { ClusterView, Member, Partition } from "../seen/view.ts";
+
+/** A stream says something at least so often. */
+export const HEARTBEAT_MS = 2_000;
+
+/** A partition, with members by their names. */
+export interface NamedPartition {
+  readonly id: number;
+  readonly leader: string | undefined;
+  readonly replicas: readonly string[];
+  readonly adding: string | undefined;
+}
+
+/** From one view to another. */
+export interface ViewChange {
+  readonly epoch: number;
+  readonly partition_count: number;
+  /** Those that are new or differ. */
+  readonly members: readonly Omit<Member, "self">[];
+  /** Names of those that are members no more. */
+  readonly removed: readonly string[];
+  /** Those that differ. */
+  readonly partitions: readonly NamedPartition[];
+}
+
+/** One message. */
+export interface TopologyMessage extends ViewChange {
+  readonly cluster: string;
+  readonly hash: string;
+  /** Whether it needs no view before it. */
+  readonly whole: boolean;
+  /** Whether epochs of different members can be compared: not with `gossip()`. */
+  readonly agreed: boolean;
+  /** Whether this member hears of changes; if not, ask another. */
+  readonly current: boolean;
+}
+
+/** Names in the place of members. */
+export function named({ id, leader, replicas, adding }: Partition): NamedPartition {
+  return {
+    id,
+    leader: leader?.name,
+    replicas: replicas.map(({ name }) => name),
+    adding: adding?.name,
+  };
+}
+
+/** What differs. Views of one member share the objects that did not change. */
+export function changeBetween(before: ClusterView | undefined, after: ClusterView): ViewChange {
+  const known = new Set(before?.members);
+  const names = new Set(after.members.map(({ name }) => name));
+  const isSame = (old: Partition | undefined, now: Partition) =>
+    old === now || old !== undefined && JSON.stringify(named(old)) === JSON.stringify(named(now));
+  return {
+    epoch: after.version,
+    partition_count: after.partitions.length,
+    members: after.members.filter((one) => !known.has(one)).map(({ self: _, ...rest }) => rest),
+    removed: [...known].map(({ name }) => name).filter((name) => !names.has(name)),
+    partitions: after.partitions.filter((one) => !isSame(before?.partitions[one.id], one)).map(
+      named,
+    ),
+  };
+}
