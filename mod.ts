@@ -34,7 +34,7 @@ export { Cluster, ClusterError, etcd, gossip, memory, raft } from "./cluster/mod
 export type { ClusterHealth, ClusterOptions, JoinOptions, MemberOptions } from "./cluster/mod.ts";
 export type { ClusterEventMap, PartitionMove, Rebalance } from "./cluster/mod.ts";
 export type { ClusterView, Member, Partition, PartitionId } from "./cluster/mod.ts";
-export type { Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
+export type { ApiOptions, Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./cluster/mod.ts";
 export type { EntriesOptions, ReadOptions, Store, WriteOptions } from "./cluster/mod.ts";
 export type { Coordination, MemoryCoordination, MemoryOptions } from "./cluster/mod.ts";

@@ -11,6 +11,7 @@ export { etcd, type EtcdOptions } from "./etcd/etcd.ts";
 export { memory, type MemoryCoordination, type MemoryOptions } from "./memory.ts";
 export type { HookEvent, Hooks } from "./hooks.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./provide/provider.ts";
+export type { ApiOptions } from "./http/limits.ts";
 export type { Setting } from "./setting.ts";
 export type { EntriesOptions, ReadOptions, Store, WriteOptions } from "./store/store.ts";
 export type { Held } from "./leaderships.ts";
