@@ -1,6 +1,22 @@
 /**
- * Who leads a key, for programs that are no members.
+ * Who leads a key, for programs that are no members: see {@link createClient}.
  *
  * @module
  */
-export {};
+export { createClient } from "./create.ts";
+export type { ClusterClient } from "./client.ts";
+export type { ClientOptions } from "./options.ts";
+export type { RouteOptions } from "./call.ts";
+export type { FetchOptions } from "./fetch.ts";
+export type { Attempt, MemberCall, TimedOptions } from "./scope.ts";
+export {
+  type MemberAnswer,
+  type MemberFailure,
+  type Quorum,
+  QuorumError,
+  type QuorumOptions,
+} from "./quorum.ts";
+export { ClusterError, type ClusterFailure } from "../cluster/errors.ts";
+export { StoppedError } from "../kit/stopped_error.ts";
+export type { ClusterView, Member, Partition } from "../cluster/seen/view.ts";
+export type { PartitionId } from "../partition/partition_id.ts";

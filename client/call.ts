@@ -1,0 +1,157 @@
+/**
+ * A call that ends at the right member, or says why not.
+ *
+ * @module
+ */
+import { ClusterError } from "../cluster/errors.ts";
+import { backoffMs, outcomeOf, pause, refusedAt, wordsOf } from "../cluster/http/retry.ts";
+import type { Member, Partition } from "../cluster/seen/view.ts";
+import { misuse } from "../kit/pure/options.ts";
+import { listed } from "../kit/pure/words.ts";
+import type { PartitionId } from "../partition/partition_id.ts";
+import { type MemberCall, type Parts, Scope, type TimedOptions } from "./scope.ts";
+
+/** Options of `client.call()`. */
+export interface RouteOptions extends TimedOptions {
+  /** `replica`: any that lives, by chance. `any`: the leader, and the other replicas if it fails. @default {"leader"} */
+  readonly to?: "leader" | "replica" | "any";
+  /** Whether a call that may have been done is repeated. @default {false} to the leader, `true` to others; with `fetch()`: for GET, HEAD and OPTIONS */
+  readonly idempotent?: boolean;
+  /** Most tries after the first, 0 or more. @default {Infinity} until the time is over */
+  readonly retries?: number;
+}
+
+/** As {@link outcomeOf}, for a function that may have used the plain `fetch` of Deno or Bun, which hides that it tried twice. */
+export function outcomeOfAnyCall(error: unknown): ReturnType<typeof outcomeOf> {
+  const mayHide = error instanceof TypeError && ("Deno" in globalThis || "Bun" in globalThis);
+  const outcome = outcomeOf(error);
+  return mayHide && outcome !== undefined ? "unknown" : outcome;
+}
+
+/** See `client.call()`. @param judge What a failure of `send` says of the call. */
+export async function call<R>(
+  parts: Parts,
+  of: string | PartitionId,
+  send: MemberCall<R>,
+  options: RouteOptions,
+  judge: typeof outcomeOf = outcomeOfAnyCall,
+): Promise<R> {
+  const { cache, source, settings } = parts;
+  const { to = "leader", idempotent = to !== "leader", retries = Infinity } = options;
+  check(to, idempotent, retries);
+  const scope = new Scope(parts, options);
+  const failures = new Failures();
+  try {
+    if (settings.cacheTtlMs === 0) await scope.run(() => source.refresh());
+    else source.touch?.();
+    for (let rounds = 0; failures.count <= retries;) {
+      const member = choose(cache.holders(of), to, failures.tried);
+      if (member === undefined) {
+        if (failures.tried.length === 0) failures.addNobody(to);
+        failures.tried.length = 0;
+        source.doubt?.(failures.epoch);
+        await scope.run(({ signal }) =>
+          pause(backoffMs(rounds++), signal, (wake) => cache.watchers.subscribe(wake, () => {}))
+        );
+        continue;
+      }
+      try {
+        const result = await scope.run(
+          (attempt) => send(member, attempt),
+          idempotent ? member.name : undefined,
+        );
+        if (!(result instanceof Response && failures.addRefusal(member, result))) return result;
+      } catch (error) {
+        const outcome = judge(error);
+        if (outcome === undefined || scope.ended === "stopped") throw error;
+        failures.add(member, error, outcome);
+        if (scope.ended === "late" || (outcome === "unknown" && !idempotent)) break;
+      }
+    }
+  } catch (error) {
+    if (scope.ended !== "late") throw error;
+  } finally {
+    scope.dispose();
+    if (failures.count > 0) source.doubt?.(failures.epoch);
+  }
+  throw failures.error(cache.holders(of).id, source.problems);
+}
+
+function check(to: string, idempotent: boolean, retries: number): void {
+  if (to !== "leader" && to !== "replica" && to !== "any") {
+    throw new TypeError(misuse("call", "'to' must be leader, replica or any", to));
+  }
+  if (typeof idempotent !== "boolean") {
+    throw new TypeError(misuse("call", "'idempotent' must be true or false", idempotent));
+  }
+  if (!(retries >= 0)) throw new RangeError(misuse("call", "'retries' must be 0 or more", retries));
+}
+
+function choose(
+  { leader, replicas }: Partition,
+  to: string,
+  tried: readonly string[],
+): Member | undefined {
+  if (to === "leader") {
+    return leader === undefined || tried.includes(leader.name) ? undefined : leader;
+  }
+  const left = replicas.filter(({ name, live }) => live && !tried.includes(name));
+  return left[to === "any" ? 0 : Math.floor(Math.random() * left.length)];
+}
+
+/** What went wrong in one call. */
+class Failures {
+  /** Who was tried since the last pause. */
+  readonly tried: string[] = [];
+  readonly #lines: string[] = [];
+  #reason = "timeout";
+  #outcome: "not-done" | "unknown" = "not-done";
+  #cause: unknown;
+  count = 0;
+  /** The newest view that a member told of. */
+  epoch = 0;
+
+  add({ name }: Member, error: unknown, outcome: "not-done" | "unknown"): void {
+    this.count++;
+    this.tried.push(name);
+    this.#cause = error;
+    if (outcome === "unknown") this.#outcome = outcome;
+    this.#note(
+      error instanceof ClusterError ? error.reason : "unreachable",
+      `${name}: ${wordsOf(error)}`,
+    );
+  }
+
+  /** @returns Whether it is one. */
+  addRefusal(member: Member, response: Response): boolean {
+    const epoch = refusedAt(response);
+    if (epoch === undefined) return false;
+    response.body?.cancel().catch(() => {});
+    this.epoch = Math.max(this.epoch, epoch);
+    this.add(member, new ClusterError("refused", "it refused the key"), "not-done");
+    return true;
+  }
+
+  addNobody(to: string): void {
+    if (to === "leader") this.#note("noLeader", "nobody leads it");
+    else this.#note("noReplica", "all who hold it are down");
+  }
+
+  error(partition: number, problems: readonly string[]): ClusterError {
+    const why = listed([...this.#lines, ...problems], "; ") || "the view did not come in time";
+    const done = this.#outcome === "unknown" ? "it may have been done" : "nothing was done";
+    return new ClusterError(
+      this.#reason,
+      `Cannot finish the call to partition ${partition}, ${done}: ${why}`,
+      {
+        outcome: this.#outcome,
+        cause: this.#cause,
+      },
+    );
+  }
+
+  #note(reason: string, line: string): void {
+    this.#reason = reason;
+    if (this.#lines.length < 8 && !this.#lines.includes(line)) this.#lines.push(line);
+  }
+}

@@ -1,0 +1,124 @@
+import { ClusterError } from "../cluster/errors.ts";
+import { assertKnown } from "../kit/pure/options.ts";
+import { listed } from "../kit/pure/words.ts";
+import { watch } from "../kit/watch.ts";
+import { Cache } from "./cache.ts";
+import { call } from "./call.ts";
+import type { ClusterClient } from "./client.ts";
+import { etcdSource } from "./etcd_source.ts";
+import { routedFetch } from "./fetch.ts";
+import { HttpSource } from "./http_source.ts";
+import { type ClientOptions, settingsOf } from "./options.ts";
+import { quorum } from "./quorum.ts";
+import { type Parts, Scope, type TimedOptions } from "./scope.ts";
+
+/**
+ * Makes a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster } from "@ck/cluster";
+ * import { createClient } from "@ck/cluster/client";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using cluster = await Cluster.join({ name: "a", listen: "127.0.0.1:0" });
+ * await using client = await createClient({ endpoints: [cluster.self.addr] });
+ *
+ * assertEquals(client.leader("user:42")?.name, "a");
+ * assertEquals(await client.call("user:42", (member) => member.addr), cluster.self.addr);
+ * ```
+ *
+ * @throws {TypeError | RangeError} When an option is unknown, missing or wrong.
+ * @throws {ClusterError} `unreachable`, with what each endpoint did. Nothing is left open.
+ */
+export async function createClient(options: ClientOptions): Promise<ClusterClient> {
+  const settings = settingsOf(options);
+  const cache = new Cache(settings.clusterName);
+  const closed = new AbortController();
+  const source = settings.etcd === undefined
+    ? new HttpSource(settings, cache, closed.signal)
+    : etcdSource(settings, cache, closed.signal);
+  const parts = { settings, cache, source };
+  let following: Promise<void> | undefined;
+  const close = async () => {
+    cache.watchers.end();
+    closed.abort();
+    await following;
+  };
+  try {
+    await viewWithin(parts, settings, () =>
+      new Promise((resolve, reject) => {
+        const unsubscribe = cache.watchers.subscribe(() => {
+          unsubscribe();
+          resolve(true);
+        }, () => {});
+        following = source.follow().catch(reject);
+      }));
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return clientOf(parts, close);
+}
+
+/** Waits for a view. */
+async function viewWithin(
+  parts: Parts,
+  options: TimedOptions,
+  ask: () => Promise<boolean>,
+): Promise<void> {
+  const scope = new Scope(parts, options);
+  let cause: unknown;
+  try {
+    if (await scope.run(ask)) return;
+  } catch (error) {
+    if (scope.ended === "stopped") throw error;
+    cause = error;
+  } finally {
+    scope.dispose();
+  }
+  const why = listed(parts.source.problems, "; ") || "nobody answered";
+  throw new ClusterError("unreachable", `Cannot get the cluster's view: ${why}`, { cause });
+}
+
+function clientOf(parts: Parts, close: () => Promise<void>): ClusterClient {
+  const { cache, source } = parts;
+  const read = () => {
+    source.touch?.();
+    return cache;
+  };
+  return Object.freeze<ClusterClient>({
+    get members() {
+      return read().view.members;
+    },
+    get partitions() {
+      return read().view.partitions;
+    },
+    get version() {
+      return read().view.version;
+    },
+    get problems() {
+      return Object.freeze(source.problems);
+    },
+    partition: (key) => cache.partition(key),
+    leader: (of) => read().holders(of).leader,
+    replicas: (of) => read().holders(of).replicas,
+    watch: (options) =>
+      watch({
+        current: () => cache.view,
+        subscribe: (change, end) => cache.watchers.subscribe(change, end),
+      }, options),
+    refresh: (options = {}) => viewWithin(parts, options, () => source.refresh()),
+    async call(of, send, options = {}) {
+      assertKnown("call", options, ["to", "idempotent", "retries", "timeoutMs", "signal"]);
+      return await call(parts, of, send, options);
+    },
+    fetch: (of, path, options = {}) => routedFetch(parts, of, path, options),
+    async quorum(of, send, options = {}) {
+      assertKnown("call a quorum", options, ["needed", "timeoutMs", "signal"]);
+      return await quorum(parts, of, send, options);
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  });
+}

@@ -1,0 +1,58 @@
+import { fetchOnce } from "../cluster/http/fetch_once.ts";
+import { isSafe, outcomeOf } from "../cluster/http/retry.ts";
+import { tlsFetch } from "../cluster/http/tls_fetch.ts";
+import type { Member } from "../cluster/seen/view.ts";
+import { misuse } from "../kit/pure/options.ts";
+import type { PartitionId } from "../partition/partition_id.ts";
+import { call, outcomeOfAnyCall, type RouteOptions } from "./call.ts";
+import { pageUrl } from "./options.ts";
+import type { MemberCall, Parts } from "./scope.ts";
+
+/** Options of `client.fetch()`: those of `fetch` and of `call()`. `timeoutMs` ends with the headers; `signal` holds for the body, too. */
+export interface FetchOptions extends RouteOptions, Omit<RequestInit, "signal"> {
+  /** Which of the member's `services` is called. @default {"http"} or else its `addr` */
+  readonly service?: string;
+}
+
+/** See `client.fetch()`. */
+export async function routedFetch(
+  parts: Parts,
+  of: string | PartitionId,
+  path: string,
+  options: FetchOptions,
+): Promise<Response> {
+  const { method = "GET", idempotent = isSafe(method), service, signal } = options;
+  if (typeof path !== "string" || !path.startsWith("/")) {
+    throw new TypeError(misuse("fetch", "'path' must begin with a slash", path));
+  }
+  if (options.body instanceof ReadableStream || Symbol.asyncIterator in Object(options.body)) {
+    throw new TypeError("Cannot fetch as a stream cannot be sent again: make it inside call()");
+  }
+  const send: MemberCall<Response> = (member, attempt) => {
+    const addr = addressOf(member, service);
+    const tls = addr === member.addr ? parts.settings.tls : undefined;
+    const scheme = tls || pageUrl()?.startsWith("https:") ? "https" : "http";
+    return (tls ? tlsFetch(tls) : idempotent ? fetch : fetchOnce)(`${scheme}://${addr}${path}`, {
+      // After a redirect, a refused connection would not prove that nothing was done.
+      redirect: idempotent ? "follow" : "manual",
+      ...options,
+      signal: signal ? AbortSignal.any([signal, attempt.signal]) : attempt.signal,
+    });
+  };
+  return await call(
+    parts,
+    of,
+    send,
+    { ...options, idempotent },
+    idempotent ? outcomeOfAnyCall : outcomeOf,
+  );
+}
+
+function addressOf({ name, addr, services }: Member, service: string | undefined): string {
+  if (service === undefined) return services.http ?? addr;
+  if (Object.hasOwn(services, service)) return services[service]!;
+  const known = Object.keys(services).join(", ") || "none";
+  throw new TypeError(
+    misuse("fetch", `'service' must be one that ${name} has (${known})`, service),
+  );
+}

@@ -1,0 +1,145 @@
+/**
+ * Views from the HTTP API of members.
+ *
+ * @module
+ */
+import { backoffMs, pause, wordsOf } from "../cluster/http/retry.ts";
+import { tlsFetch } from "../cluster/http/tls_fetch.ts";
+import { HEARTBEAT_MS } from "../cluster/http/topology.ts";
+import { abortable } from "../kit/abortable.ts";
+import type { Cache, Source } from "./cache.ts";
+import { Endpoints } from "./endpoints.ts";
+import { readMessages } from "./messages.ts";
+import type { Settings } from "./options.ts";
+import { applied, Unusable } from "./topology.ts";
+
+const SILENT_MS = 2.5 * HEARTBEAT_MS;
+
+/** Watches one member at a time, or asks when the view is old. */
+export class HttpSource implements Source {
+  readonly #settings: Settings;
+  readonly #cache: Cache;
+  readonly #closed: AbortSignal;
+  readonly #endpoints: Endpoints;
+  #askedMs: number = performance.now();
+  #refreshing: Promise<boolean> | undefined;
+
+  constructor(settings: Settings, cache: Cache, closed: AbortSignal) {
+    this.#settings = settings;
+    this.#cache = cache;
+    this.#closed = closed;
+    this.#endpoints = new Endpoints(settings);
+  }
+
+  get problems(): readonly string[] {
+    return this.#endpoints.problems;
+  }
+
+  async follow(): Promise<void> {
+    const hopeless = new Set<string>();
+    for (let failures = 0; !this.#closed.aborted;) {
+      const urls = this.#endpoints.inOrder(this.#cache.view.members);
+      const startedMs = performance.now();
+      const failure = await this.#ask(urls[0]!, this.#watches ? "watch" : "topology");
+      if (this.#cache.told !== undefined) {
+        if (!this.#watches) return;
+      } else if (failure instanceof Unusable && hopeless.add(urls[0]!).size === urls.length) {
+        throw failure;
+      }
+      if (performance.now() - startedMs > SILENT_MS) failures = 0;
+      await pause(backoffMs(Math.floor(failures++ / urls.length)), this.#closed);
+    }
+  }
+
+  async refresh(): Promise<boolean> {
+    await this.#refreshing; // it may have been answered before what the caller waits for
+    return await this.#refresh(0);
+  }
+
+  doubt(epoch: number): void {
+    const { agreed, view } = this.#cache.told!;
+    if (!this.#watches || epoch > view.version) void this.#refresh(agreed ? epoch : 0);
+  }
+
+  touch(): void {
+    const { cacheTtlMs } = this.#settings;
+    if (cacheTtlMs !== undefined && performance.now() - this.#askedMs > cacheTtlMs) {
+      void this.#refresh(0);
+    }
+  }
+
+  get #watches(): boolean {
+    return this.#settings.cacheTtlMs === undefined;
+  }
+
+  /** One at a time, however many calls fail. */
+  #refresh(epoch: number): Promise<boolean> {
+    return this.#refreshing ??= this.#askAround(epoch).finally(() => {
+      this.#askedMs = performance.now();
+      this.#refreshing = undefined;
+    });
+  }
+
+  async #askAround(epoch: number): Promise<boolean> {
+    // Views without an order must come one way only.
+    if (this.#watches && !this.#cache.told!.agreed) return this.problems.length === 0;
+    let answers = 0;
+    for (const url of this.#endpoints.inOrder(this.#cache.view.members)) {
+      if (this.#closed.aborted) break;
+      if (await this.#ask(url, "topology") === undefined) answers++;
+      if (answers >= (this.#cache.view.version >= epoch ? 1 : 3)) break;
+    }
+    return answers > 0;
+  }
+
+  /** @returns Why it failed, as a watch does in the end. */
+  async #ask(url: string, route: "watch" | "topology"): Promise<unknown> {
+    const abort = new AbortController();
+    const close = () => abort.abort(new Error("the client is closed"));
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const expectWithin = (ms: number) => {
+      clearTimeout(timer);
+      if (abort.signal.aborted) return;
+      timer = setTimeout(() => abort.abort(new Error(`it was silent for ${ms} ms`)), ms);
+    };
+    this.#closed.addEventListener("abort", close);
+    expectWithin(this.#settings.connectTimeoutMs);
+    try {
+      await abortable(
+        this.#read(url, route, abort.signal, () => expectWithin(SILENT_MS)),
+        abort.signal,
+      );
+      if (route === "watch") throw new Error("it ended the stream");
+    } catch (error) {
+      abort.abort();
+      this.#endpoints.failed(url, wordsOf(error));
+      return error;
+    } finally {
+      clearTimeout(timer);
+      this.#closed.removeEventListener("abort", close);
+    }
+  }
+
+  async #read(url: string, route: string, signal: AbortSignal, heard: () => void): Promise<void> {
+    const { tls, headers = {} } = this.#settings;
+    let view = this.#cache.told?.view;
+    let isFirst = true;
+    const response = await (tls ? tlsFetch(tls) : fetch)(
+      `${url}/v1/${route}?epoch=${view?.version ?? 0}`,
+      { headers, signal },
+    );
+    await readMessages(response, heard, (message) => {
+      signal.throwIfAborted();
+      const topology = applied(view, message);
+      const isNewest = this.#cache.offer(topology);
+      if (!topology.current) throw new Error("it is cut off from those who decide");
+      // One that still tells of changes is catching up.
+      if (!isNewest && (isFirst || topology.view === view)) {
+        throw new Error("its view is older than one seen before");
+      }
+      view = topology.view;
+      isFirst = false;
+      this.#endpoints.answered(url);
+    });
+  }
+}

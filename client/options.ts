@@ -1,0 +1,103 @@
+/**
+ * What a client is made with, checked before anything is asked.
+ *
+ * @module
+ */
+import type { Coordination } from "../cluster/coordination.ts";
+import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
+import { shown } from "../kit/pure/words.ts";
+import type { ClientTlsOptions } from "../transport/http2/options.ts";
+
+/** Options of {@link createClient}. Give `endpoints` or `etcd`. Times are whole milliseconds. */
+export interface ClientOptions {
+  /** `host:port` of members, which stands for `http://host:port/cluster`, or URLs where `cluster.api()` is mounted. Commas part several. */
+  readonly endpoints?: readonly string[];
+  /** Reads from the cluster's etcd: what `etcd()` returns. Needs `clusterName`. */
+  readonly etcd?: Coordination;
+  /** Members of other clusters are not believed. @default {undefined} that of the first answer */
+  readonly clusterName?: string;
+  /** Whether members that the view names are asked, too: at their service `api`, or else their `addr`. @default {true} but not in a browser */
+  readonly discover?: boolean;
+  /** Keeps no stream open: a read of a view that is older asks again in the background. 0: each call asks first. @default {undefined} watches */
+  readonly cacheTtlMs?: number;
+  /** For the first view, and for each call with all its tries. @default {10000} */
+  readonly timeoutMs?: number;
+  /** For the first answer of one endpoint. @default {2000} */
+  readonly connectTimeoutMs?: number;
+  /** Sent to the API, for middleware of yours. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** For members with `tls`; not in a browser. */
+  readonly tls?: ClientTlsOptions;
+  /** Gives up waiting for the first view. */
+  readonly signal?: AbortSignal;
+}
+
+/** With defaults in place, and `endpoints` as URLs without a last slash. */
+export type Settings =
+  & ClientOptions
+  & Required<Pick<ClientOptions, "endpoints" | "discover" | "timeoutMs" | "connectTimeoutMs">>;
+
+/** The longest time that can be set. */
+export const MOST_MS: number = 2 ** 31 - 1;
+const ACTION = "create a client";
+const COMMON = ["clusterName", "timeoutMs", "tls", "signal"];
+const OVER_HTTP = ["endpoints", "discover", "cacheTtlMs", "connectTimeoutMs", "headers"];
+
+/** The address of the page, in a browser. */
+export function pageUrl(): string | undefined {
+  return "Deno" in globalThis
+    ? undefined
+    : (globalThis as { location?: { href: string } }).location?.href;
+}
+
+/** @throws {TypeError | RangeError} When an option is unknown, missing or wrong. */
+export function settingsOf(options: ClientOptions): Settings {
+  if (typeof options !== "object" || options === null) fail("'options' must be an object", options);
+  const { etcd, endpoints = [], clusterName, cacheTtlMs, tls } = options;
+  const { timeoutMs = 10_000, connectTimeoutMs = 2_000, discover = pageUrl() === undefined } =
+    options;
+  assertKnown(ACTION, options, [...etcd === undefined ? OVER_HTTP : [], "etcd", ...COMMON]);
+  assertInteger(ACTION, "timeoutMs", timeoutMs, MOST_MS);
+  assertInteger(ACTION, "connectTimeoutMs", connectTimeoutMs, MOST_MS);
+  if (cacheTtlMs !== 0) assertInteger(ACTION, "cacheTtlMs", cacheTtlMs ?? 1, MOST_MS);
+  if (typeof discover !== "boolean") fail("'discover' must be true or false", discover);
+  if (
+    (etcd !== undefined || clusterName !== undefined) &&
+    (typeof clusterName !== "string" || !clusterName)
+  ) {
+    fail("'clusterName' must be a text", clusterName);
+  }
+  if (!Array.isArray(endpoints) || endpoints.some((one) => typeof one !== "string")) {
+    fail("'endpoints' must be a list of texts", endpoints);
+  }
+  const urls = endpoints.flatMap((text) => text.match(/[^\s,]+/g) ?? []).map((text) =>
+    urlOf(text, tls !== undefined)
+  );
+  if (etcd === undefined && urls.length === 0) {
+    fail("'endpoints' or 'etcd' must be given", options.endpoints);
+  }
+  const headers = Object.fromEntries(new Headers(options.headers));
+  return { ...options, endpoints: urls, headers, discover, timeoutMs, connectTimeoutMs };
+}
+
+function urlOf(text: string, isSecure: boolean): string {
+  if (text.includes("@")) fail("passwords belong in 'headers', not in 'endpoints'", "…@…");
+  const whole = /^\/|:\/\//.test(text) ? text : `${isSecure ? "https" : "http"}://${text}`;
+  const url = URL.canParse(whole, pageUrl()) ? new URL(whole, pageUrl()) : undefined;
+  if (
+    url === undefined || !(isSecure ? /^https:$/ : /^https?:$/).test(url.protocol) || url.search
+  ) {
+    fail(
+      `each of 'endpoints' must be host:port, or a URL of HTTP${
+        isSecure ? "S" : ""
+      } without a query`,
+      text,
+    );
+  }
+  const hasPath = url.pathname !== "/" || text.endsWith("/");
+  return url.origin + (hasPath ? url.pathname.replace(/\/$/, "") : "/cluster");
+}
+
+function fail(rule: string, value: unknown): never {
+  throw new TypeError(misuse(ACTION, rule, shown(value)));
+}

@@ -1,0 +1,130 @@
+/**
+ * A call to all who hold a key, of whom enough must answer.
+ *
+ * @module
+ */
+import { ClusterError } from "../cluster/errors.ts";
+import { refusedAt, wordsOf } from "../cluster/http/retry.ts";
+import type { Member } from "../cluster/seen/view.ts";
+import { assertInteger } from "../kit/pure/options.ts";
+import type { PartitionId } from "../partition/partition_id.ts";
+import { type MemberCall, type Parts, Scope, type TimedOptions } from "./scope.ts";
+
+/** Options of `client.quorum()`. */
+export interface QuorumOptions extends TimedOptions {
+  /** How many must answer: 1 to 8. @default {undefined} more than half of `replicas` and `adding` */
+  readonly needed?: number;
+}
+
+/** A call to one member that succeeded. */
+export interface MemberAnswer<R> {
+  /** Tells it from a failure. */
+  readonly ok: true;
+  /** Who was called. */
+  readonly member: Member;
+  /** What the call returned. */
+  readonly value: R;
+}
+
+/** A call to one member that threw, was late, or gave a `Response` that is not `ok`. */
+export interface MemberFailure {
+  /** Tells it from an answer. */
+  readonly ok: false;
+  /** Who was called. */
+  readonly member: Member;
+  /** Why. */
+  readonly error: unknown;
+}
+
+/** Enough have answered. Frozen. */
+export interface Quorum<R> {
+  /** As many as were needed, the first first. */
+  readonly answers: readonly MemberAnswer<R>[];
+  /** Of all who were called, once they have ended or the time is over. Never rejects. */
+  readonly results: Promise<readonly (MemberAnswer<R> | MemberFailure)[]>;
+}
+
+/** Too few answered; its `reason` is `noMajority`. What the others did is not undone. */
+export class QuorumError extends ClusterError {
+  /** Of those who had ended by then. */
+  readonly results: readonly (MemberAnswer<unknown> | MemberFailure)[];
+
+  /** Creates the error. Without results nobody was called. */
+  constructor(message: string, results: QuorumError["results"]) {
+    super("noMajority", message, { outcome: results.length === 0 ? "not-done" : "unknown" });
+    this.results = Object.freeze(results);
+  }
+}
+
+/** See `client.quorum()`. */
+export async function quorum<R>(
+  parts: Parts,
+  of: string | PartitionId,
+  send: MemberCall<R>,
+  options: QuorumOptions,
+): Promise<Quorum<R>> {
+  const { cache, source, settings } = parts;
+  const scope = new Scope(parts, options);
+  let calls: readonly Promise<MemberAnswer<R> | MemberFailure>[] = [];
+  try {
+    await scope.run(() =>
+      settings.cacheTtlMs === 0 ? source.refresh() : source.touch?.() as unknown
+    );
+    const { id, replicas, adding } = cache.holders(of);
+    const holders = adding === undefined ? replicas : [...replicas, adding];
+    const { needed = (holders.length >> 1) + 1 } = options;
+    assertInteger("call a quorum", "needed", needed, 8);
+    const cannot = `Cannot have ${needed} of ${holders.length} holders of partition ${id} answer`;
+    if (needed > holders.length) throw new QuorumError(cannot, []);
+    calls = holders.map((member) =>
+      resultOf(member, scope.run((attempt) => send(member, attempt)), parts)
+    );
+    const { answers, failures } = await decided(calls, needed);
+    if (answers.length === needed) {
+      const results = Promise.all(calls).then((all) => Object.freeze(all));
+      return Object.freeze({ answers: Object.freeze(answers), results });
+    }
+    if (scope.ended === "stopped") throw failures.at(-1)!.error;
+    const why = failures.map(({ member, error }) => `${member.name}: ${wordsOf(error)}`);
+    throw new QuorumError(`${cannot}: ${why.join("; ")}`, [...answers, ...failures]);
+  } finally {
+    void Promise.all(calls).then(scope.dispose);
+  }
+}
+
+async function resultOf<R>(
+  member: Member,
+  call: Promise<R>,
+  { source }: Parts,
+): Promise<MemberAnswer<R> | MemberFailure> {
+  let epoch = 0;
+  try {
+    const value = await call;
+    if (!(value instanceof Response) || value.ok) return Object.freeze({ ok: true, member, value });
+    epoch = refusedAt(value) ?? 0;
+    value.body?.cancel().catch(() => {});
+    throw new Error(`it answers ${value.status}`);
+  } catch (error) {
+    source.doubt?.(epoch);
+    return Object.freeze({ ok: false, member, error });
+  }
+}
+
+/** What has come when enough have answered, or cannot any more. */
+function decided<R>(
+  calls: readonly Promise<MemberAnswer<R> | MemberFailure>[],
+  needed: number,
+): Promise<{ answers: MemberAnswer<R>[]; failures: MemberFailure[] }> {
+  const answers: MemberAnswer<R>[] = [];
+  const failures: MemberFailure[] = [];
+  return new Promise((resolve) => {
+    for (const call of calls) {
+      void call.then((result) => {
+        if (result.ok) answers.push(result);
+        else failures.push(result);
+        if (answers.length < needed && calls.length - failures.length >= needed) return;
+        resolve({ answers: [...answers], failures: [...failures] });
+      });
+    }
+  });
+}

@@ -1,0 +1,123 @@
+/**
+ * The time of one call: it ends by its limit, by its caller, or with the client.
+ *
+ * @module
+ */
+import { ClusterError } from "../cluster/errors.ts";
+import type { Member } from "../cluster/seen/view.ts";
+import { assertInteger } from "../kit/pure/options.ts";
+import { StoppedError } from "../kit/stopped_error.ts";
+import type { Cache, Source } from "./cache.ts";
+import { MOST_MS, type Settings } from "./options.ts";
+
+/** What one try is told. */
+export interface Attempt {
+  /** Aborts when the answer is not waited for any more; never after it has come. */
+  readonly signal: AbortSignal;
+}
+
+/** Your call to one member. */
+export type MemberCall<R> = (member: Member, attempt: Attempt) => R | PromiseLike<R>;
+
+/** Options of all that a client waits for. */
+export interface TimedOptions {
+  /** For all of it, in whole milliseconds. @default {10000} or the client's */
+  readonly timeoutMs?: number;
+  /** Ends the waiting; the promise then rejects with the signal's reason. */
+  readonly signal?: AbortSignal;
+}
+
+/** What calls need of their client. */
+export interface Parts {
+  readonly settings: Settings;
+  readonly cache: Cache;
+  readonly source: Source;
+}
+
+/** A signal costs more than the rest of a call, so it is made when asked for. */
+class Step implements Attempt {
+  #abort: AbortController | undefined;
+  readonly #reject: (reason: unknown) => void;
+
+  constructor(reject: (reason: unknown) => void) {
+    this.#reject = reject;
+  }
+
+  get signal(): AbortSignal {
+    return (this.#abort ??= new AbortController()).signal;
+  }
+
+  fail(reason: unknown): void {
+    this.#reject(reason);
+    (this.#abort ??= new AbortController()).abort(reason);
+  }
+}
+
+/** Runs the steps of one call, and stops waiting for them in time, whether or not they heed their signal. */
+export class Scope {
+  /** With the name of the member whose end ends each. */
+  readonly #steps = new Map<Step, string | undefined>();
+  #reason: unknown;
+  /** Why it has ended. */
+  ended: "late" | "stopped" | undefined;
+  /** Must be called when the call is over. */
+  readonly dispose: () => void;
+
+  constructor(
+    { settings, cache }: Parts,
+    { timeoutMs = settings.timeoutMs, signal }: TimedOptions,
+  ) {
+    assertInteger("call", "timeoutMs", timeoutMs, MOST_MS);
+    signal?.throwIfAborted();
+    const timer = setTimeout(
+      () =>
+        this.#end(
+          "late",
+          new ClusterError("timeout", `no answer within ${timeoutMs} ms`, { outcome: "unknown" }),
+        ),
+      timeoutMs,
+    );
+    const abort = () => this.#end("stopped", signal!.reason);
+    signal?.addEventListener("abort", abort);
+    const unsubscribe = cache.watchers.subscribe(
+      () => this.#leaveTheDead(cache.view.members),
+      () => this.#end("stopped", new StoppedError("finish the call")),
+    );
+    this.dispose = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
+      unsubscribe();
+    };
+  }
+
+  /** @param whileLives The step is given up when this member is down. */
+  run<R>(act: (attempt: Attempt) => R | PromiseLike<R>, whileLives?: string): Promise<R> {
+    return new Promise((resolve, reject) => {
+      if (this.ended !== undefined) return reject(this.#reason);
+      const step = new Step(reject);
+      this.#steps.set(step, whileLives);
+      Promise.resolve(act(step)).then((value) => {
+        this.#steps.delete(step);
+        resolve(value);
+      }, (error) => {
+        this.#steps.delete(step);
+        reject(error);
+      });
+    });
+  }
+
+  #leaveTheDead(members: readonly Member[]): void {
+    for (const [step, name] of this.#steps) {
+      if (name === undefined || members.some((one) => one.live && one.name === name)) continue;
+      this.#steps.delete(step);
+      step.fail(new ClusterError("unreachable", "it is down", { outcome: "unknown" }));
+    }
+  }
+
+  #end(why: "late" | "stopped", reason: unknown): void {
+    if (this.ended !== undefined) return;
+    this.ended = why;
+    this.#reason = reason;
+    for (const step of this.#steps.keys()) step.fail(reason);
+  }
+}
