@@ -127,7 +127,7 @@ async function openPort(
   }
   // Whoever reaches the port can join: without others to be expected it is this machine's alone.
   const isOpen = [...seeds ?? [], advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
-    secret !== undefined;
+    secret !== undefined || (insideOf(options.coordination!)?.servers?.length ?? 0) > 0;
   const hostname = host !== "" ? host : isOpen ? "0.0.0.0" : "127.0.0.1";
   const server = await listen({
     hostname,

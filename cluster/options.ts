@@ -141,7 +141,10 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   const coordination = options.coordination ?? raft();
   const inside = insideOf(coordination);
   if (inside === undefined) {
-    fail("coordination", "must be made by raft(), gossip() or memory()", coordination);
+    fail("coordination", "must be made by raft(), etcd(), gossip() or memory()", coordination);
+  }
+  if (inside.servers !== undefined && options.clusterName === undefined) {
+    fail("clusterName", "must be given with etcd(), which others may use, too", undefined);
   }
   const isOwnWorld = inside.place !== undefined;
   if (!isOwnWorld) {
@@ -163,7 +166,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   const hooks = hooksOf(options, inside);
   const provide = providerOf(options);
   if (provide !== undefined && inside.agrees === false) {
-    fail("coordination", "must be raft() beside 'provide'", `${coordination.name}()`);
+    fail("coordination", "must be etcd() or raft() beside 'provide'", `${coordination.name}()`);
   }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
   const evictAfterMs = integer(

@@ -25,10 +25,16 @@ export interface HealthInput {
   readonly works: boolean;
   /** What the member waits for. */
   readonly waiting: readonly string[];
+  /** What is wrong while it does not work, if not a missing majority. */
+  readonly unheard?: string | undefined;
+  /** Whether nothing can be changed, though sessions go on. */
+  readonly stalled?: boolean | undefined;
 }
 
 /** The health of a cluster in one state. */
-export function healthOf({ state, member, works, waiting }: HealthInput): ClusterHealth {
+export function healthOf(
+  { state, member, works, waiting, unheard, stalled }: HealthInput,
+): ClusterHealth {
   const { members, partitions } = state;
   const down = members.filter(({ session, isNew }) => session === undefined && isNew === undefined);
   const live = members.filter(({ session, weight }) => session !== undefined && weight > 0).length;
@@ -40,7 +46,7 @@ export function healthOf({ state, member, works, waiting }: HealthInput): Cluste
     partitions.filter(({ behind }) => behind.some((replica) => replica.member === member)).length;
   const count = (number: number) => `${number} partition${number === 1 ? "" : "s"}`;
   const critical = [
-    ...works ? [] : ["hears no majority of the members"],
+    ...works ? [] : [unheard ?? "hears no majority of the members"],
     ...free === 0 ? [] : [`${count(free)} without a leader`],
   ];
   const degraded = [
@@ -59,7 +65,11 @@ export function healthOf({ state, member, works, waiting }: HealthInput): Cluste
     ...own?.leaving === undefined ? [] : ["is about to end"],
   ];
   return Object.freeze({
-    status: critical.length > 0 ? "critical" : degraded.length > 0 ? "degraded" : "healthy",
+    status: critical.length > 0
+      ? "critical"
+      : degraded.length > 0 || stalled
+      ? "degraded"
+      : "healthy",
     ready: works && own?.session !== undefined && notReady.length === 0,
     reasons: Object.freeze([...critical, ...waiting, ...degraded, ...notReady]),
   });
