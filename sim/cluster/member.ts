@@ -1,7 +1,7 @@
 import { coordination, type Place } from "../../cluster/coordination.ts";
 import { Cluster } from "../../cluster/mod.ts";
 import { RaftStrategy } from "../../cluster/raft/raft_strategy.ts";
-import { MemoryStores, type Stores } from "../../cluster/raft/stores.ts";
+import { MemoryStores } from "../../cluster/raft/stores.ts";
 import type { Strategy, StrategyOptions } from "../../cluster/strategy.ts";
 import type { SimProcess } from "../../cluster/world/process.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
@@ -32,6 +32,7 @@ export function memberIn(
     wallMs: () => sim.wallMs(),
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
+    openJournal: diskOf(world, addr)?.data.opener(random),
     during: (promise) => promise, // the world has its own pace
   };
   const simulated = coordination("simulated", {
@@ -72,11 +73,15 @@ function strategyOf(world: ClusterWorld, process: Process, around: StrategyOptio
     },
   };
   return world.scenario.strategy?.(options, process, world) ??
-    new RaftStrategy({ ...options, leaseMs: TIMES.leaseMs, stores: storesOf(world, process.addr) });
+    new RaftStrategy({
+      ...options,
+      leaseMs: TIMES.leaseMs,
+      stores: diskOf(world, process.addr) ?? new MemoryStores(),
+    });
 }
 
-function storesOf({ disks }: ClusterWorld, addr: string): Stores {
-  if (disks === undefined) return new MemoryStores();
+function diskOf({ disks }: ClusterWorld, addr: string): KeptStores | undefined {
+  if (disks === undefined) return undefined;
   const stores = disks.get(addr) ?? new KeptStores();
   disks.set(addr, stores);
   return stores;

@@ -87,7 +87,7 @@ export async function patchedSources(
   for (const room of rooms) {
     await cp(new URL(`${room}/`, ROOT), new URL(`${room}/`, folder), {
       recursive: true,
-      filter: (path) => !/_test\.ts$|_harness|testdata/.test(path),
+      filter: (path) => !/_test\.ts$|_harness(?!_files)|testdata/.test(path),
     });
   }
   for (const patch of patches) {
