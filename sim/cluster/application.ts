@@ -1,6 +1,6 @@
-import type { Hooks, Member } from "../../cluster/mod.ts";
+import type { ClusterOptions, Hooks, Member } from "../../cluster/mod.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { type Process, TIMES } from "./process.ts";
+import { type Process, REPLICAS, TIMES } from "./process.ts";
 import type { Workload } from "./scenario.ts";
 import type { ClusterWorld } from "./world.ts";
 
@@ -18,18 +18,20 @@ const CALM_MS = TIMES.evictAfterMs + 2_000;
 /** An application that copies its data from other members, slowly, and fails, hangs and works on now and then. */
 export class Application implements Workload {
   readonly #world: ClusterWorld;
+  readonly #replicas: number;
   #beginnings = 0;
   /** Who works under the leadership of each partition. */
   readonly #works = new Map<number, Set<Work>>();
   /** Whether hooks do what they should by now. */
   #calm = false;
 
-  constructor(world: ClusterWorld) {
+  constructor(world: ClusterWorld, replicas: number = REPLICAS) {
+    this.#replicas = replicas;
     this.#world = world;
   }
 
-  options(process: () => Process, random: Prng): { readonly hooks: Hooks } {
-    return { hooks: this.#hooks(process, random) };
+  options(process: () => Process, random: Prng): Partial<ClusterOptions> {
+    return { replicas: this.#replicas, hooks: this.#hooks(process, random) };
   }
 
   calm(): void {

@@ -1,12 +1,10 @@
+import { AIMED_FAULTS, type WeightedFault } from "./aimed_faults.ts";
 import type { Process } from "./process.ts";
 import { TIMES } from "./process.ts";
-import type { ClusterWorld, Slot } from "./world.ts";
+import type { ClusterWorld } from "./world.ts";
 
-/** Something that may happen to a process. */
-type Fault = (world: ClusterWorld, process: Process, other: Slot) => void;
-
-/** What happens, and how often beside the others. */
-const FAULTS: readonly (readonly [weight: number, fault: Fault])[] = [
+const FAULTS: readonly WeightedFault[] = [
+  ...AIMED_FAULTS,
   [12, (world, process) => {
     world.say(`kills ${process.name}`);
     world.kill(process);
@@ -39,7 +37,7 @@ const FAULTS: readonly (readonly [weight: number, fault: Fault])[] = [
     world.say(`isolates ${process.name}`);
     world.isolate(process);
   }],
-  [20, (world) => {
+  [32, (world) => {
     if (world.heal()) world.say("heals");
   }],
   [3, (world, process) => {

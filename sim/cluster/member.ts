@@ -76,6 +76,7 @@ function strategyOf(world: ClusterWorld, process: Process, around: StrategyOptio
     new RaftStrategy({
       ...options,
       leaseMs: TIMES.leaseMs,
+      snapshotEntries: 32,
       stores: diskOf(world, process.addr) ?? new MemoryStores(),
     });
 }

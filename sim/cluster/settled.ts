@@ -1,4 +1,4 @@
-import { PARTITIONS, type Process, REPLICAS } from "./process.ts";
+import { PARTITIONS, type Process } from "./process.ts";
 
 /** What is not as it is to be once all is well; `undefined`: nothing. */
 export function unsettled(living: readonly Process[]): string | undefined {
@@ -34,6 +34,8 @@ function unbalanced({ cluster, drained, strategy, state }: Process): string | un
   if (!state?.pinned?.length && !isFair(led, PARTITIONS)) {
     return `leads ${led} of ${PARTITIONS} partitions`;
   }
-  if (!isFair(held, PARTITIONS * Math.min(REPLICAS, holders))) return `holds ${held} copies`;
+  if (!isFair(held, PARTITIONS * Math.min(cluster.config.replicas as number, holders))) {
+    return `holds ${held} copies`;
+  }
   return undefined;
 }

@@ -1,6 +1,9 @@
 import type { PartitionRecord, State } from "../../cluster/core/state.ts";
 import type { Process } from "./process.ts";
 
+/** Ten times what a busy seed has. */
+const MOST_STATES = 3_000;
+
 /** Looks at every state that is committed, on every member. */
 export class States {
   readonly #first = new Map<string, State>();
@@ -27,6 +30,7 @@ export class States {
       }`;
     }
     this.#first.set(key, state);
+    if (this.#first.size > MOST_STATES) return "commits have no end";
     const before = this.#latest.get(state.cluster);
     if (before !== undefined && before.version > state.version) return undefined;
     this.#latest.set(state.cluster, state);

@@ -35,6 +35,7 @@ export class ClusterWorld {
   readonly scenario: Scenario;
   readonly workloads: readonly Workload[];
   #lives = 0;
+  #calm = false;
 
   constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
     this.scenario = scenario;
@@ -135,6 +136,7 @@ export class ClusterWorld {
 
   /** Ends all faults. */
   calm(): void {
+    this.#calm = true;
     this.heal();
     for (const workload of this.workloads) workload.calm?.();
   }
@@ -143,6 +145,17 @@ export class ClusterWorld {
   cut(from: string, to: string): void {
     this.#cut.add(`${from} ${to}`);
     for (const addr of [from, to]) this.#trouble(addr, Infinity);
+  }
+
+  /** Takes one cut back. */
+  mend(from: string, to: string): void {
+    this.#cut.delete(`${from} ${to}`);
+    this.network.changed();
+  }
+
+  /** Does something later, unless all faults have ended by then. */
+  after(ms: number, act: () => void): void {
+    this.time.at(this.time.nowMs + ms, () => this.#calm || act());
   }
 
   /** Lets all reach each other. @returns Whether anybody could not. */

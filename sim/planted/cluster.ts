@@ -248,6 +248,21 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
         "    for (const partition of [...lost, ...gone]) {",
     }],
   },
+  // Settings
+  {
+    name: "update-repeated",
+    what: "An update of a setting whose answer was lost happens again.",
+    patches: [{ file: "core/reduce.ts", search: "sequence >= id[1]", replace: "sequence > id[1]" }],
+  },
+  {
+    name: "update-unconditional",
+    what: "An update of a setting overwrites one that came between.",
+    patches: [{
+      file: "core/reduce.ts",
+      search: "on !== (before?.number ?? 0)",
+      replace: "on < 0",
+    }],
+  },
   // Events
   {
     name: "silent-death",
