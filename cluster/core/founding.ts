@@ -179,8 +179,11 @@ export class Founding {
       .filter(({ start }) => start !== own.start);
     const callers = this.#lately(nowMs, FOUNDING_TIMES.callsMs);
     const hellos = [...answers, ...callers];
-    const working = hellos.filter(({ cluster }) => cluster?.works === true);
     const cluster = own.cluster?.id;
+    // Members of a lost cluster say for a while that it works.
+    const isPast = (id: string) =>
+      [own, ...hellos].some((one) => one.cluster && isAfter(one.cluster.id, id));
+    const working = hellos.filter(({ cluster }) => cluster?.works === true && !isPast(cluster.id));
     if (cluster !== undefined && this.#isOut(cluster)) return [{ type: "out", cluster }];
     const ids = [...new Set(working.map((one) => one.cluster!.id))];
     if (ids.length > 1) {

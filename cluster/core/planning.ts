@@ -44,9 +44,13 @@ function holdersOf(members: readonly MemberRecord[]): readonly Holder[] {
   }));
 }
 
-function copiesOf({ leader, synced, behind }: PartitionRecord): Copies {
+function copiesOf(
+  { leader, next, synced, behind }: PartitionRecord,
+  able?: ReadonlySet<MemberId>,
+): Copies {
   const names = synced.map(({ member }) => nameOf(member));
-  const first = leader && nameOf(leader.member);
+  // A hand-over under way counts as done: else plans undo each other without an end.
+  const first = leader && nameOf(next !== undefined && able?.has(next) ? next : leader.member);
   return {
     replicas: first === undefined ? names : [first, ...names.filter((name) => name !== first)],
     behind: behind.map(({ member }) => nameOf(member)),
@@ -59,12 +63,13 @@ export function planOf(state: State): Plan {
     replicas,
     Math.max(1, ...state.members.map((member) => member.minReplicas)),
   );
+  const able = new Set(state.members.filter(canHold).map(({ id }) => id));
   return plan({
     members: holdersOf(state.members),
     partitions: state.partitions.length,
     replicas,
     minReplicas,
-    today: state.partitions.map(copiesOf),
+    today: state.partitions.map((record) => copiesOf(record, able)),
   });
 }
 
@@ -78,7 +83,7 @@ export function elected(
   const ids = idsByName(members);
   const chosen = electLeaders({
     members: holdersOf(members),
-    today: partitions.map(copiesOf),
+    today: partitions.map((record) => copiesOf(record)),
     partitions: free as never,
   });
   return chosen.map(({ partition, leader }) => [partition, ids.get(leader)!]);

@@ -115,6 +115,7 @@ export class Belonging {
 
   /** Takes part in a cluster that let it in. */
   async enter(cluster: string): Promise<void> {
+    if (this.#group?.cluster === cluster) return; // Raft refuses a second log under one name
     await this.#group?.close();
     this.#only = undefined;
     await this.#open(cluster, {});

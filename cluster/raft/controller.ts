@@ -215,7 +215,7 @@ export class Controller {
     this.#again = true;
     if (this.#acting) return;
     this.#acting = true;
-    const { state, clock, wallMs } = this.#options;
+    const { state, clock, wallMs, logger } = this.#options;
     try {
       while (this.#again) {
         this.#again = false;
@@ -224,7 +224,11 @@ export class Controller {
         const command = reign.next(state(), clock.now(), wallMs());
         if (command === undefined) break;
         const outcome = await this.#propose(command);
-        if (outcome?.done) this.#again = true;
+        if (!outcome?.done) continue;
+        this.#again = true;
+        if (command.type === "end") {
+          logger.warn("a member is silent, and leads nothing now", { member: command.member });
+        }
       }
       if (this.#reign !== undefined) {
         this.#options.log.idle();

@@ -36,6 +36,8 @@ export interface GroupOptions {
 /** Seconds since 2020 leave room for a million commands each. */
 const BEGINNING_MS = Date.UTC(2020, 0, 1);
 
+const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
+
 /** A member of one cluster. */
 export class Group {
   readonly cluster: string;
@@ -91,7 +93,11 @@ export class Group {
       clock,
       random,
       defer,
-      logger,
+      // Raft warns of streams for earlier lives and of members that have left: here both are normal.
+      logger: {
+        ...logger,
+        warn: (message, fields) => logger[ROUTINE.has(message) ? "info" : "warn"](message, fields),
+      },
     }).catch(async (error) => {
       await transport.close(); // the next try needs the port
       throw error;
@@ -185,7 +191,10 @@ export async function survive(
     address: before.addr,
     ...stores,
     iAcceptThat: "acknowledged writes may be lost and the other members never come back",
-    logger,
+    logger: { ...logger, warn: logger.debug }, // it speaks to who recovers by hand
+  });
+  logger.warn("goes on without the lost majority: what only those members had is gone", {
+    cluster: before.cluster,
   });
   return nextId(before.cluster);
 }

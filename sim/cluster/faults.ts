@@ -10,11 +10,11 @@ const FAULTS: readonly WeightedFault[] = [
     world.kill(process);
   }],
   [6, (world, process) => {
-    if (!process.closing) world.say(`closes ${process.name}`);
+    if (!process.closing && process.sim.awake) world.say(`closes ${process.name}`);
     world.end(process, "close");
   }],
   [3, (world, process) => {
-    if (!process.closing) world.say(`leaves ${process.name}`);
+    if (!process.closing && process.sim.awake) world.say(`leaves ${process.name}`);
     world.end(process, "leave");
   }],
   [12, (world, process) => {
@@ -52,7 +52,7 @@ const FAULTS: readonly WeightedFault[] = [
     if (isAlone) world.isolate(process);
   }],
   [5, (world, process, { name }) => {
-    if (process.strategy === undefined || process.closing) return;
+    if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     const partition = world.int(process.cluster.partitions.length);
     if (process.cluster.partitions.length === 0) return;
     world.say(`transfers ${partition} to ${name}, asked by ${process.name}`);
@@ -68,7 +68,7 @@ const FAULTS: readonly WeightedFault[] = [
     const drained = world.living.get(addr);
     // The end of its start sets the weight.
     const life = (drained?.strategy?.session ?? 0) > 0 ? drained?.strategy?.member : undefined;
-    if (process.strategy === undefined || process.closing) return;
+    if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     world.say(`drains ${name}, asked by ${process.name}`);
     world.call(process, `drain(${name})`, async (cluster) => {
       await cluster.drain(name);
@@ -76,7 +76,7 @@ const FAULTS: readonly WeightedFault[] = [
     });
   }],
   [2, (world, process, { name }) => {
-    if (process.strategy === undefined || process.closing) return;
+    if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     world.say(`removes ${name}, asked by ${process.name}`);
     world.call(process, `remove(${name})`, (cluster) => cluster.remove(name));
   }],

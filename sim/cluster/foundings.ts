@@ -36,7 +36,7 @@ export class Foundings {
     const within = others.find(({ addr, calmSinceMs }) =>
       this.#seeds.includes(addr) || nowMs - calmSinceMs >= CALM_MS
     );
-    this.excused = true;
+    this.excused = within === undefined;
     return within && `${name} founds ${cluster} beside ${within.state!.cluster} of ${within.name}`;
   }
 

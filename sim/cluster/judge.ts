@@ -37,7 +37,7 @@ export class Judge {
 
   /** Something went wrong where nobody could throw. */
   fail(what: string | undefined): void {
-    this.#failure ??= what;
+    if (!this.excused) this.#failure ??= what;
   }
 
   /** A process begins. */

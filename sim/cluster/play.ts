@@ -61,10 +61,10 @@ async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
   world.calm();
   await until(world, () => [...world.living.values()].every(({ closing }) => !closing));
   world.startAll();
-  if (!await until(world, () => world.unsettled() === undefined)) {
-    if (world.excused) return world.say("excused: all seeds had lost their memory");
+  if (!await until(world, () => world.excused || world.unsettled() === undefined)) {
     throw new Error(`not one healthy cluster again: ${world.unsettled()}`);
   }
+  if (world.excused) return world.say("excused: all seeds had lost their memory");
   for (const workload of world.workloads) await finish(world, workload);
 }
 

@@ -200,7 +200,7 @@ export class ClusterWorld {
 
   /** Asks a process to end. */
   end(process: Process, how: "close" | "leave"): void {
-    if (process.closing) return;
+    if (process.closing || !process.sim.awake) return;
     process.closing = true;
     process.cluster[how]().then(() => {
       if (this.living.get(process.addr) !== process) return;
