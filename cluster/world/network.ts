@@ -5,21 +5,17 @@
  */
 import type { Prng } from "../../kit/pure/prng.ts";
 import { handOver } from "../../transport/_hand_over.ts";
-import { Inbox } from "../../transport/_inbox.ts";
 import {
   type Conn,
-  ConnResetError,
   type DialOptions,
   type Transport,
   type TransportHandlers,
   type TransportStats,
   UnreachableError,
 } from "../../transport/transport.ts";
+import { RESET_AFTER_MS, SimConn } from "./conn.ts";
 import type { SimProcess } from "./process.ts";
 import type { VirtualTime } from "./virtual_time.ts";
-
-/** A connection that was cut for so long is reset, at each end by itself. */
-const RESET_AFTER_MS = 15_000;
 
 /** What lies between two processes. */
 export class SimNetwork {
@@ -54,7 +50,7 @@ export class SimNetwork {
     if (place === undefined) return;
     place.process.kill();
     this.places.delete(addr);
-    for (const conn of [...this.conns]) if (conn.from === addr) conn.vanish();
+    for (const conn of [...this.conns]) if (conn.place === place) conn.vanish();
   }
 
   /** To be called when `reaches` says something else: what stood still goes on. */
@@ -152,122 +148,6 @@ export class SimTransport implements Transport {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-}
-
-/** One end of a connection. */
-export class SimConn implements Conn {
-  readonly #network: SimNetwork;
-  readonly place: SimTransport;
-  readonly remoteAddr: string;
-  readonly #inbox = new Inbox();
-  #other!: SimConn;
-  #over = false;
-  /** What is on its way to the other end, in order. */
-  #sent: ((to: SimConn) => void)[] = [];
-  #arriving = false;
-  #stoodMs: number | undefined;
-  #cancelDeadline: () => void = () => {};
-
-  constructor(network: SimNetwork, place: SimTransport, remoteAddr: string) {
-    this.#network = network;
-    this.place = place;
-    this.remoteAddr = remoteAddr;
-    network.conns.add(this);
-  }
-
-  get from(): string {
-    return this.place.addr;
-  }
-
-  join(other: SimConn): void {
-    this.#other = other;
-  }
-
-  read(): Promise<Uint8Array | undefined> {
-    return this.#inbox.read();
-  }
-
-  write(bytes: Uint8Array): Promise<void> {
-    if (this.#over) return Promise.reject(new ConnResetError("The stream is closed"));
-    const copy = bytes.slice();
-    this.#send((to) => to.#inbox.push(copy));
-    return Promise.resolve();
-  }
-
-  setReadDeadline(afterMs: number | undefined): void {
-    this.#cancelDeadline();
-    if (afterMs === undefined || afterMs === Infinity || this.#over) return;
-    this.#cancelDeadline = this.place.process.clock.setTimer(afterMs, () => {
-      this.#inbox.fail(new DOMException("The read deadline passed", "TimeoutError"));
-    });
-  }
-
-  close(): Promise<void> {
-    if (this.#over) return Promise.resolve();
-    this.#send((to) => to.#inbox.end());
-    this.#end("The own end closed the stream");
-    return Promise.resolve();
-  }
-
-  abort(): void {
-    if (this.#over) return;
-    this.#send((to) => to.#end("The other end reset the stream"));
-    this.#end("The own end reset the stream");
-  }
-
-  /** The process is gone, and with it what it had not sent. */
-  vanish(): void {
-    this.#sent = [];
-    this.abort();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
-  }
-
-  /** Tries again to bring over what was sent. */
-  resume(): void {
-    if (this.#stoodMs !== undefined) this.#arrive();
-  }
-
-  #end(why: string): void {
-    this.#over = true;
-    this.#cancelDeadline();
-    this.#inbox.shut(new ConnResetError(why));
-    if (this.#sent.length === 0) this.#network.conns.delete(this);
-  }
-
-  #send(act: (to: SimConn) => void): void {
-    this.#sent.push(act);
-    if (!this.#arriving) this.#travel();
-  }
-
-  #travel(): void {
-    this.#arriving = true;
-    const { time, latencyMs } = this.#network;
-    time.at(time.nowMs + latencyMs(), () => this.#arrive());
-  }
-
-  #arrive(): void {
-    const { time } = this.#network;
-    const other = this.#other;
-    if (!this.#network.reaches(this.from, other.from)) {
-      if (this.#stoodMs !== undefined) return;
-      this.#stoodMs = time.nowMs;
-      this.place.process.runAt(time.nowMs + RESET_AFTER_MS, () => {
-        if (this.#stoodMs === undefined) return;
-        this.#sent = [];
-        this.#end("The other end did not answer");
-      });
-      return;
-    }
-    this.#stoodMs = undefined;
-    this.#arriving = false;
-    const sent = this.#sent;
-    this.#sent = [];
-    if (this.#over) this.#network.conns.delete(this);
-    for (const act of sent) other.place.process.run(() => act(other));
   }
 }
 
