@@ -46,9 +46,9 @@ export function coordinator(cluster: Cluster): RunCoordinator {
       }
       // Who asks for longer could find the claim of another member gone.
       const patienceMs = Math.min(PATIENCE_MS, Math.max(LEAST_PATIENCE_MS, ttlMs));
-      return await running(ACTION).requests.during(undefined, ([writer, number]) => {
-        const claim = { type: "claim", name, ttlMs, by: `${writer} ${number}` } as const;
-        return askAbout<boolean>(cluster, ACTION, claim, { patienceMs });
+      const by = running(ACTION).requests.uniqueName();
+      return await askAbout<boolean>(cluster, ACTION, { type: "claim", name, ttlMs, by }, {
+        patienceMs,
       });
     },
   });

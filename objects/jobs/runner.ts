@@ -60,8 +60,10 @@ export class Runner {
   offered(partition: number, turn: DutyTurn | RunTurn): Promise<Reply> | Reply | null {
     const key = keyOf(turn);
     let taken = this.#taken.get(key);
-    const newer = taken && (turn.reign - taken.turn.reign || turn.token - taken.turn.token);
-    if (newer !== undefined && newer < 0) return { outcome: "lost" };
+    const newer = taken?.turn.session === turn.session
+      ? turn.reign - taken.turn.reign || turn.token - taken.turn.token
+      : 1;
+    if (newer < 0) return { outcome: "lost" };
     if (taken === undefined || newer !== 0) {
       if (taken?.hold.hasEnded === false || !this.#holds.lives(turn.session)) return null;
       const hold = this.#holds.take(partition, turn);

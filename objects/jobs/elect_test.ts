@@ -1,0 +1,74 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { internalsOf } from "../../cluster/internals.ts";
+import type { Cluster, Held } from "../../cluster/mod.ts";
+import { elapse, Members, SLOW } from "./_harness.ts";
+import { elect } from "./mod.ts";
+
+/** Duties that take a while to end, and what they saw. */
+class Duties {
+  readonly running = new Map<string, Cluster>();
+  readonly wrong: string[] = [];
+  readonly #tokens = new Map<string, number>();
+
+  declare(cluster: Cluster, name: string): Disposable {
+    return elect(cluster, name, async ({ token, signal }) => {
+      if (this.running.has(name) || token <= (this.#tokens.get(name) ?? 0)) this.wrong.push(name);
+      this.running.set(name, cluster);
+      this.#tokens.set(name, token);
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      await elapse(cluster, 700);
+      this.running.delete(name);
+    });
+  }
+
+  on(cluster: Cluster): number {
+    return [...this.running.values()].filter((one) => one === cluster).length;
+  }
+}
+
+describe("elect()", () => {
+  it("O56 100 duties on 5 members: 5 to 40 each, none twice, and no write", SLOW, async () => {
+    const members = await Members.of("abcde", 64);
+    const duties = new Duties();
+    for (const one of members.all) for (let i = 0; i < 100; i++) duties.declare(one, `duty ${i}`);
+    await members.until(() => duties.running.size === 100);
+    for (const one of members.all) assert(duties.on(one) >= 5 && duties.on(one) <= 40);
+    const [leaving, other] = members.around("duty 0");
+    await members.finish(leaving.close());
+    await members.until(() => duties.running.size === 100);
+    assertEquals([duties.on(leaving), duties.wrong], [0, []]);
+    const { data } = internalsOf(other, "look").running("look");
+    assertEquals(other.partitions.filter(({ id }) => data.isStored(id)), []);
+  });
+
+  it("runs where it is declared, on the leader first", SLOW, async () => {
+    const members = await Members.of("abc");
+    const [leader, worker, third] = members.around("x");
+    const duties = new Duties();
+    duties.declare(worker, "x");
+    await members.until(() => duties.on(worker));
+    const declared = duties.declare(leader, "x");
+    await members.until(() => duties.on(leader), 5_000);
+    declared[Symbol.dispose]();
+    await members.until(() => duties.on(worker), 2_000);
+    duties.declare(third, "x");
+    await members.finish(leader.transferLeadership("x", third.self.name));
+    await members.until(() => duties.on(third), 5_000);
+    assertEquals(duties.wrong, []);
+  });
+
+  it("one that throws is begun again; one that returns is still held", SLOW, async () => {
+    const members = await Members.of("a");
+    const terms: Held[] = [];
+    elect(members.all[0]!, "x", (lead) => {
+      if (terms.push(lead) < 3) throw new Error("not yet");
+    });
+    await members.world.advance(1_500);
+    assertEquals(terms.length, 2);
+    await members.world.advance(10_000);
+    assertEquals(terms.map(({ signal }) => signal.aborted), [true, true, false]);
+    await members.finish(members.all[0]!.close());
+    assert(terms[2]!.signal.aborted);
+  });
+});

@@ -1,0 +1,115 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { internalsOf } from "../../cluster/internals.ts";
+import { ClusterError, type Held } from "../../cluster/mod.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import { elapse, Members, SLOW } from "./_harness.ts";
+import { exclusive } from "./mod.ts";
+
+const never = () => new Promise<never>(() => {});
+
+describe("exclusive()", () => {
+  it("O53 ten members add 1 a hundred times each: 1,000, and tokens only grow", SLOW, async () => {
+    const members = await Members.of("abcdefghij");
+    let [sum, lastToken] = [0, 0];
+    await members.finish(Promise.all(members.all.map(async (cluster) => {
+      for (let i = 0; i < 100; i++) {
+        await exclusive(cluster, "sum", async ({ token }) => {
+          assert(token > lastToken);
+          lastToken = token;
+          const read = sum;
+          await elapse(cluster, 1);
+          sum = read + 1;
+        });
+      }
+    })));
+    assertEquals(sum, 1_000);
+  });
+
+  for (const at of [0, 1] as const) {
+    const who = at === 0 ? "that leads the name" : "beside the leader";
+    it(`O54 a holder ${who} is paused: the next has the lock within 5 s`, SLOW, async () => {
+      const members = await Members.of("abc");
+      const around = members.around("x");
+      const locks: Held[] = [];
+      void exclusive(around[at], "x", (lock) => (locks.push(lock), never()));
+      await members.until(() => locks[0]);
+      void exclusive(around[2], "x", (lock) => locks.push(lock));
+      await members.world.advance(10_000);
+      assertEquals([locks.length, locks[0]!.signal.aborted], [1, false]);
+      members.world.pause(around[at].self.name, 30_000);
+      await members.until(() => locks[1], 5_000);
+      assert(locks[1]!.token > locks[0]!.token);
+      await members.until(() => locks[0]!.signal.aborted, 30_000);
+    });
+  }
+
+  it("O55 waiters keep their order when the leader moves, and when it dies", SLOW, async () => {
+    const members = await Members.of("abc");
+    const [leader, next, third] = members.around("x");
+    const gate = Promise.withResolvers<void>();
+    const first = exclusive(leader, "x", () => gate.promise);
+    const order: number[] = [];
+    for (let i = 0; i < 12; i++) {
+      await members.world.advance(500);
+      void exclusive(i % 3 === 0 ? leader : third, "x", () => order.push(i));
+      if (i === 5) await members.finish(leader.transferLeadership("x", next.self.name));
+    }
+    await members.world.advance(100);
+    members.crash(next);
+    await members.world.advance(10_000);
+    assertEquals(order, []);
+    gate.resolve();
+    await members.until(() => order.length === 12);
+    assertEquals(order, [...order.keys()]);
+    await first;
+  });
+
+  it("a holder that is cut off is told before the next begins", SLOW, async () => {
+    const members = await Members.of("abc");
+    const [a, b, c] = members.around("x");
+    const former = await members.finish(
+      new Promise<Held>((resolve) => exclusive(b, "x", (lock) => (resolve(lock), never()))),
+    );
+    members.world.split([a.self.name, c.self.name], [b.self.name]);
+    assert(await members.finish(exclusive(c, "x", () => former.signal.aborted)));
+    const error = await assertRejects(() => members.finish(exclusive(b, "x", never)), ClusterError);
+    assertEquals([error.reason, error.outcome], ["noMajority", "not-done"]);
+  });
+
+  it("who throws or gives up frees the lock, and names leave nothing stored", SLOW, async () => {
+    const members = await Members.of("ab", 1);
+    const [leader, other] = members.around("x");
+    const abort = new AbortController();
+    const calls = Promise.allSettled([
+      exclusive(other, "x", () => elapse(other, 1_000).then(() => Promise.reject("thrown"))),
+      exclusive(other, "x", never, { signal: abort.signal }),
+      ...["x", "__proto__", "\0"].map((name) => exclusive(other, name, () => name)),
+    ]);
+    await members.world.advance(500);
+    abort.abort("given up");
+    assertEquals(
+      (await members.finish(calls)).map((one) => "value" in one ? one.value : one.reason),
+      ["thrown", "given up", "x", "__proto__", "\0"],
+    );
+    await members.world.advance(500);
+    assertEquals(internalsOf(leader, "look").running("look").data.copy(0)!.keys().length, 1);
+  });
+
+  it("refuses the 10,001st waiter; close() ends waiters and waits for work", SLOW, async () => {
+    const members = await Members.of("a");
+    const [cluster] = members.around("x");
+    const work = exclusive(cluster, "x", async ({ signal }) => {
+      await elapse(cluster, 5_000);
+      return signal.aborted;
+    });
+    await members.world.advance(500);
+    const waiters = Promise.allSettled(
+      Array.from({ length: 10_000 }, () => exclusive(cluster, "x", never)),
+    );
+    await assertRejects(() => exclusive(cluster, "y", never), ClusterError, "10000 calls");
+    await members.finish(cluster.close());
+    assertEquals(await members.finish(work), false);
+    assert((await waiters).every((one) => "reason" in one && one.reason instanceof StoppedError));
+  });
+});

@@ -1,0 +1,169 @@
+import type { State } from "../../../cluster/core/state.ts";
+import type { Held } from "../../../cluster/mod.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { coordinator, elect, exclusive, once } from "../../../objects/jobs/mod.ts";
+import type { Process } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+
+const LOCKS = ["lock 1", "lock 2"];
+const DUTIES = ["duty 1", "duty 2"];
+const [JOB, RETRIED] = ["job", "retried job"];
+/** A process that wakes needs this long to see what time it is. */
+const WAKING_MS = 120;
+
+interface Holder extends Held {
+  readonly process: Process;
+  readonly session: number;
+}
+
+/** Locks, duties, jobs and claims on members that do not all declare the same. */
+export class Jobs implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #holders = new Map<string, Set<Holder>>();
+  readonly #tokens = new Map<string, number>();
+  readonly #happened = new Set<string>();
+  readonly #unfinished = new Set<number>();
+  /** Names that were held since the faults ended. */
+  readonly #revived = new Set<string>();
+  readonly #waiting = new Set<Process>();
+  /** Nothing is promised for a partition that lost all its copies, or once a majority was lost. */
+  readonly #lost = new Set<number>();
+  readonly #clusters = new Set<string>();
+  #isCalm = false;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+  }
+
+  committed({ cluster, partitions }: State): void {
+    if (cluster !== "") this.#clusters.add(cluster);
+    partitions.forEach(({ lost }, partition) => lost !== undefined && this.#lost.add(partition));
+  }
+
+  attach(process: Process, random: Prng): void {
+    const declares = () => process.name === "b" || random() < 0.5;
+    for (const name of DUTIES.filter(declares)) {
+      elect(process.cluster, name, (held) =>
+        this.#hold(process, name, held, async () => {
+          if (!this.#isCalm && random() < 0.1) throw new Error("the duty failed");
+          await new Promise((resolve) => held.signal.addEventListener("abort", resolve));
+          await elapse(process, random() * 300);
+        }));
+    }
+    for (const name of [JOB, RETRIED].filter(declares)) {
+      const retry = name === RETRIED;
+      once(
+        process.cluster,
+        name,
+        "* * * * * *",
+        (run) =>
+          this.#hold(process, name, run, async () => {
+            this.#onlyOnce(
+              process,
+              name,
+              `${name} of ${+run.due}, attempt ${retry ? run.attempt : 1}`,
+            );
+            if (retry) this.#unfinished.add(+run.due);
+            await elapse(process, random() ** 3 * 2_000);
+            if (retry && !run.signal.aborted) this.#unfinished.delete(+run.due);
+          }),
+        { retry },
+      );
+    }
+  }
+
+  async run(process: Process, random: Prng): Promise<void> {
+    while (!process.closing && !this.#isCalm) {
+      this.#waiting.add(process);
+      await (random() < 0.75 ? this.#lock(process, random) : this.#claim(process)).catch(
+        (error) => {
+          if (!["ClusterError", "StoppedError", "AbortError"].includes(error.name)) throw error;
+        },
+      );
+      this.#waiting.delete(process);
+      await elapse(process, random() * 1_000);
+    }
+  }
+
+  calm(): void {
+    this.#isCalm = true;
+  }
+
+  unsettled(): string | undefined {
+    const living = [...this.#world.living.values()];
+    const waiter = living.find((process) => this.#waiting.has(process));
+    if (waiter !== undefined) return `${waiter.name} waits for a lock or a claim`;
+    const idle = DUTIES.find((name) => ![...this.#holders.get(name) ?? []].some(isAtWork)) ??
+      [JOB, RETRIED].find((name) => !this.#revived.has(name));
+    if (idle !== undefined) return `nobody runs ${idle}`;
+    const [due] = this.#unfinished;
+    if (due === undefined || !this.#isPromised(living[0]!, RETRIED)) return undefined;
+    return `the run of ${due} was not finished`;
+  }
+
+  async #lock(process: Process, random: Prng): Promise<void> {
+    const name = LOCKS[Math.floor(random() * LOCKS.length)]!;
+    const abort = new AbortController();
+    if (random() < 0.2) process.sim.clock.setTimer(random() * 500, () => abort.abort());
+    const work = (held: Held) =>
+      this.#hold(process, name, held, () => elapse(process, random() ** 4 * 3_000));
+    await exclusive(process.cluster, name, work, { signal: abort.signal });
+  }
+
+  async #claim(process: Process): Promise<void> {
+    const name = `claim ${Math.floor(this.#world.time.nowMs / 4_000)}`;
+    if (!await coordinator(process.cluster).shouldRun(name, 600_000)) return;
+    this.#world.say(`claims: ${process.name} has ${name}`);
+    this.#onlyOnce(process, name, name);
+  }
+
+  async #hold(
+    process: Process,
+    name: string,
+    held: Held,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    this.#world.say(`holds: ${process.name} has ${name}, token ${held.token}`);
+    const holders = this.#holders.get(name) ?? new Set();
+    for (const other of holders) {
+      if (!this.#excludes(other)) continue;
+      this.#fail(process, name, `${process.name} has ${name} while ${other.process.name} does`);
+    }
+    if (held.token <= (this.#tokens.get(name) ?? 0)) {
+      this.#fail(process, name, `the token of ${name} has not grown`);
+    }
+    const holder = { ...held, process, session: process.strategy!.session };
+    this.#tokens.set(name, held.token);
+    this.#holders.set(name, holders.add(holder));
+    if (this.#isCalm) this.#revived.add(name);
+    await work().finally(() => holders.delete(holder));
+  }
+
+  /** Work is waited for while its session lives, and is told before that ends. */
+  #excludes({ process: { sim, strategy, pausedUntilMs }, session, signal }: Holder): boolean {
+    if (sim.dead || this.#world.time.nowMs < pausedUntilMs + WAKING_MS) return false;
+    return !signal.aborted || (strategy!.holds && strategy!.session === session);
+  }
+
+  #onlyOnce(process: Process, name: string, what: string): void {
+    if (this.#happened.has(what)) this.#fail(process, name, `twice: ${what}`);
+    this.#happened.add(what);
+  }
+
+  #isPromised({ cluster }: Process, name: string): boolean {
+    return this.#clusters.size === 1 && !this.#lost.has(cluster.partition(name));
+  }
+
+  #fail(process: Process, name: string, violation: string): void {
+    if (this.#isPromised(process, name)) this.#world.fail(violation);
+  }
+}
+
+function isAtWork({ process, signal }: Holder): boolean {
+  return process.sim.awake && !signal.aborted;
+}
+
+function elapse({ sim }: Process, ms: number): Promise<void> {
+  return new Promise((resolve) => void sim.clock.setTimer(ms, resolve));
+}
