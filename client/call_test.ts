@@ -65,6 +65,7 @@ describe("M115 client.call() and fetch()", needs("net", "read", "run", "env", "s
       await world.members.c.updateSelf({
         services: { api: world.servers.c.addr, http: dying.addr },
       });
+      await world.coordination.advance(1_000);
       await sees(client, ({ members }) => members[2]!.services.http === dying.addr);
       await (await client.fetch(key, "/")).text();
       assertEquals(await failureOf(write()), "unreachable unknown");

@@ -52,6 +52,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     );
     const client = await world.connect("a", { endpoints: [frozen.addr] });
     await world.members.a.updateSelf({ zone: "new" });
+    await world.coordination.advance(1_000);
     await sees(client, ({ members }) => members[0]!.zone === "new");
   });
 
