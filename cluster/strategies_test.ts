@@ -1,10 +1,9 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { after, describe, it } from "node:test";
-import { needsEtcd, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
+import { needsEtcd, sideBySide, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
 import type { Cluster } from "./cluster.ts";
 import { GOSSIP } from "./coordination.ts";
 import { ClusterError } from "./errors.ts";
-import { sideBySide } from "./etcd/_harness.ts";
 import { etcdGround, type Ground, virtualGround } from "./etcd/_harness_grounds.ts";
 import { inMemory, memory } from "./memory.ts";
 import type { ClusterOptions } from "./options.ts";

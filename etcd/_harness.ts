@@ -10,6 +10,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import process from "node:process";
+import { it } from "node:test";
 import { needs } from "../tests/_needs.ts";
 
 /** Options for `describe`. Without the programs `etcd` and `etcdctl` tests are skipped; in CI they fail. */
@@ -111,6 +112,15 @@ export class TestEtcd {
     const line = lines.find((one) => one.includes(", true, false,"));
     if (line === undefined) throw new Error(`etcd has no leader: ${lines}`);
     return this.endpoints.indexOf(line.split(",")[0]!);
+  }
+
+  /** Turns users on: `root:root`, and `name:password`, who may read and write below a prefix. */
+  async addUser(user: string, prefix: string): Promise<void> {
+    await this.ctl("role", "add", "app");
+    await this.ctl("role", "grant-permission", "--prefix", "app", "readwrite", prefix);
+    for (const one of ["root:root", user]) await this.ctl("user", "add", one);
+    await this.ctl("user", "grant-role", user.split(":")[0]!, "app");
+    await this.ctl("auth", "enable");
   }
 
   /** Forgets all history. */
@@ -218,4 +228,17 @@ export async function listenablePorts(count: number): Promise<readonly number[]>
     }
   }
   return [...ports];
+}
+
+/** An `it` whose tests all run during the first one: they mostly wait for leases. */
+export function sideBySide(): (name: string, run: () => Promise<void>) => void {
+  const runs: (() => Promise<void>)[] = [];
+  let running: readonly Promise<void>[] | undefined;
+  return (name, run) => {
+    const at = runs.push(run) - 1;
+    it(name, { timeout: 180_000 }, async () => {
+      await Promise.allSettled(running ??= runs.map((one) => one()));
+      await running[at];
+    });
+  };
 }

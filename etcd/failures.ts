@@ -66,3 +66,13 @@ export function silenceOf(endpoint: string, error: unknown): EtcdError {
     `etcd at ${endpoint} does not answer: ${remedy} (${code || message})`,
   );
 }
+
+/** The failures of all endpoints as one, in which each cause stands once. It may pass if one of them may. */
+export function together(errors: readonly EtcdError[]): EtcdError {
+  const parts = errors.map(({ message }) => message).sort()
+    .map((message) => /^etcd at (\S+) (.*)$/s.exec(message)!);
+  const lines = [...Map.groupBy(parts, ([, , cause]) => cause)]
+    .map(([cause, all]) => `etcd at ${all.map(([, endpoint]) => endpoint).join(", ")} ${cause}`);
+  const mayPass = errors.some(({ reason }) => reason === "away");
+  return new EtcdError(mayPass ? "away" : "refused", lines.join("; "));
+}

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { Durations } from "../kit/pure/durations.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
-import { refusalOf, silenceOf } from "./failures.ts";
+import { refusalOf, silenceOf, together } from "./failures.ts";
 import {
   type Change,
   EtcdError,
@@ -136,10 +136,7 @@ export class Gateway implements KeyValue {
       }
     }
     this.#patience = Math.min(3, this.#patience + 1);
-    throw new EtcdError(
-      errors.some(({ reason }) => reason === "away") ? "away" : "refused",
-      errors.map(({ message }) => message).sort().join("; "),
-    );
+    throw together(errors);
   }
 
   /** Logs in first where that is needed, and once more if the token has run out. */

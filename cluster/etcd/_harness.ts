@@ -4,7 +4,6 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { it } from "node:test";
 import { eventually } from "../../etcd/_harness.ts";
 import { Cluster } from "../cluster.ts";
 import { internalsOf } from "../internals.ts";
@@ -51,6 +50,10 @@ export class Members {
     });
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async close(): Promise<void> {
     this.#closed.abort();
     await Promise.all(this.#all.map((one) => one.then((cluster) => cluster.close(), () => {})));
@@ -72,17 +75,4 @@ export function settled(all: readonly Cluster[]): Promise<void> {
       assert(Math.abs(led - one.partitions.length / all.length) < 1, `one leads ${led}`);
     }
   });
-}
-
-/** An `it` whose tests all run during the first one: they mostly wait for leases. */
-export function sideBySide(): (name: string, run: () => Promise<void>) => void {
-  const runs: (() => Promise<void>)[] = [];
-  let running: readonly Promise<void>[] | undefined;
-  return (name, run) => {
-    const at = runs.push(run) - 1;
-    it(name, { timeout: 180_000 }, async () => {
-      await Promise.allSettled(running ??= runs.map((one) => one()));
-      await running[at];
-    });
-  };
 }

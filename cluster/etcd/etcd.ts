@@ -73,6 +73,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   return coordination("etcd", {
     durable: dir !== undefined,
     dir,
+    leaseMs,
     // Only those on other machines tell that members are there, too, and by which network.
     servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
       .map(({ hostname, port }) => `${hostname}:${port || 2379}`),

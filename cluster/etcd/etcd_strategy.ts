@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { within } from "../../etcd/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
@@ -61,8 +62,9 @@ export class EtcdStrategy implements Strategy {
       knowledge,
       askMember: (addr, question) =>
         addr === profile().addr ? options.answer(question) : this.ask(addr, question),
-      survey: (addr, question, timeoutMs) =>
-        asking.ask(addr, question, { timeoutMs }).catch(() => undefined),
+      // A short timeout of its own would end a stream that is still being opened, again and again.
+      survey: (addr, question, ms) =>
+        within(clock, ms, asking.ask(addr, question, { timeoutMs: leaseMs }).catch(() => {})),
       heard: () => this.#look(),
     });
     this.#line = new Line({ asking, election, clock, leaseMs });

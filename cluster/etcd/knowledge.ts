@@ -70,13 +70,18 @@ export class Knowledge implements Belongs {
 
   /** Goes by a state that etcd holds. */
   adopt(state: State): void {
-    const { stores, clock, changed } = this.#options;
+    const { stores, clock, changed, logger } = this.#options;
     const before = this.#state;
     if (this.#seen && state.version === before.version) return;
     this.#seen = true;
     this.#state = sharing(state, before);
     if (before.cluster !== "" && state.cluster !== before.cluster) {
-      if (rootOf(state.cluster) !== rootOf(before.cluster)) this.outlive(this.#life);
+      if (rootOf(state.cluster) !== rootOf(before.cluster)) {
+        logger.warn(
+          "gives up the cluster that it joined, and its data: etcd had lost an older one",
+        );
+        this.outlive(this.#life);
+      }
       this.#leave();
     }
     changed(this.#state);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { within } from "../../etcd/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { ControllerAnswer, ControllerQuestion } from "../raft/messages.ts";
 import type { Asking } from "../wire/asking.ts";
@@ -55,7 +56,7 @@ export class Line {
     const timeoutMs = question.type === "command" ? leaseMs : leaseMs / 2;
     try {
       const answer = holder.id === term?.key.holder.id
-        ? await this.#answerWithin(sent, timeoutMs)
+        ? await within(clock, timeoutMs, this.answer(sent))
         : await asking.ask(holder.addr, sent, { timeoutMs }) as ControllerAnswer;
       this.#reachedMs = clock.now();
       this.#failure = undefined;
@@ -76,11 +77,5 @@ export class Line {
   async answer({ holder, question }: HolderQuestion): Promise<ControllerAnswer | undefined> {
     const { term } = this.#options.election;
     return term?.key.holder.id === holder ? await term?.answer(question) : undefined;
-  }
-
-  #answerWithin(question: HolderQuestion, ms: number): Promise<ControllerAnswer | undefined> {
-    const { promise, resolve } = Promise.withResolvers<undefined>();
-    const cancel = this.#options.clock.setTimer(ms, () => resolve(undefined));
-    return Promise.race([this.answer(question), promise]).finally(cancel);
   }
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { EtcdError } from "../../etcd/key_value.ts";
 import { pause } from "../../etcd/pause.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { Controller, type ControllerOptions } from "../raft/controller.ts";
@@ -139,11 +140,19 @@ export class Term {
     this.#controller.changed();
   }
 
+  /** Tries for as long as an election in etcd takes: the members' next renewal may be too late for their leaderships. */
   async #verify(): Promise<boolean> {
-    const { clock } = this.#options;
-    const waitMs = this.#verifiedMs + GAP_MS - clock.now();
-    if (waitMs > 0) await pause(clock, waitMs, this.key.signal);
-    this.#verifiedMs = clock.now();
-    return await this.key.verify();
+    const { clock, leaseMs } = this.#options;
+    for (const untilMs = clock.now() + leaseMs / 2;;) {
+      const waitMs = this.#verifiedMs + GAP_MS - clock.now();
+      if (waitMs > 0) await pause(clock, waitMs, this.key.signal);
+      this.#verifiedMs = clock.now();
+      try {
+        return await this.key.verify();
+      } catch (error) {
+        if ((error as EtcdError).reason !== "away" || clock.now() > untilMs) throw error;
+        await pause(clock, leaseMs / 25, this.key.signal);
+      }
+    }
   }
 }

@@ -1,0 +1,146 @@
+// deno-lint-ignore-file no-console
+/**
+ * `deno task bench:etcd [--runtime node|bun|deno] [--rounds N]`: failover with `etcd()` beside `raft()`, all clusters at the same time, and what
+ * an idle cluster asks of etcd. Needs `etcd` and `etcdctl`, and about 45 s a round.
+ *
+ * @module
+ */
+import { assert } from "@std/assert";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { loadavg } from "node:os";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { setTimeout as lasting } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
+import { eventually, listenablePorts, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
+import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
+import { help, understood, whole } from "../tasks/usage.ts";
+import type { Report } from "./etcd/member.ts";
+import { median } from "./raft/results.ts";
+
+const ENDS = [
+  ["a member is killed", "SIGKILL", false],
+  ["the controller is killed", "SIGKILL", true],
+  ["a member closes", "SIGTERM", false],
+  ["the controller closes", "SIGTERM", true],
+] as const;
+
+help(import.meta.url);
+const { values } = understood("measure", () =>
+  parseArgs({
+    options: {
+      runtime: { type: "string", default: "node" },
+      rounds: { type: "string", default: "5" },
+    },
+  }));
+const rounds = whole("measure", "rounds", values.rounds, 1);
+if (values.runtime !== "deno") await packages();
+const binary = await runtime(values.runtime as RuntimeName);
+
+/** It ends with this process. */
+function member(port: number, options: object) {
+  const child = spawn(binary, [
+    ...values.runtime === "deno" ? ["run", "-A", "--no-check"] : [],
+    fileURLToPath(new URL("./etcd/member.ts", import.meta.url)),
+    String(port),
+    JSON.stringify(options),
+  ], { stdio: ["pipe", "pipe", "ignore"] });
+  const reports: Report[] = [{ atMs: 0, leads: 0, decides: false, healthy: false }];
+  createInterface(child.stdout!).on("line", (line) => reports.push(JSON.parse(line)));
+  return { child, reports, now: () => reports.at(-1)!, ended: once(child, "exit") };
+}
+
+type Member = ReturnType<typeof member>;
+
+/** Then anywhere between two renewals. */
+async function calm(members: readonly Member[]): Promise<void> {
+  await eventually(() => assert(members.every(({ now }) => now().healthy && now().leads >= 21)));
+  await lasting(1_000 + 1_250 * Math.random());
+  for (const { reports } of members) reports.splice(0, reports.length - 1);
+}
+
+function steppedDown(members: readonly Member[]): boolean {
+  return members.some(({ reports }) => reports.some(({ leads }) => leads === 0));
+}
+
+async function failovers(name: string, settings: object) {
+  const ports = await listenablePorts(3);
+  const options = { ...settings, seeds: ports.map((port) => `127.0.0.1:${port}`) };
+  const members = ports.map((port) => member(port, options));
+  const cells = [];
+  let disturbed = 0;
+  for (const [, signal, decides] of ENDS) {
+    const tookMs = [];
+    for (let round = 0; round < rounds; round++) {
+      await calm(members);
+      const at = members.findIndex(({ now }) => now().decides === decides);
+      const others = members.toSpliced(at, 1);
+      const fromMs = Date.now();
+      members[at]!.child.kill(signal);
+      await eventually(() => assert(others.reduce((sum, { now }) => sum + now().leads, 0) === 64));
+      const ledMs = others.map(({ reports, now }) =>
+        reports.find(({ leads }) => leads === now().leads)!.atMs
+      );
+      tookMs.push(Math.max(...ledMs) - fromMs);
+      if (steppedDown(others)) disturbed++;
+      await members[at]!.ended;
+      members[at] = member(ports[at]!, options);
+    }
+    cells.push(`${median(tookMs)} (${Math.max(...tookMs)})`);
+  }
+  return { members, row: `| ${name} | ${cells.join(" | ")} | ${disturbed} of ${4 * rounds} |` };
+}
+
+/** Requests that etcd has served, and bytes that its first member uses. */
+async function useOf({ endpoints }: TestEtcd): Promise<readonly [number, number]> {
+  const texts = await Promise.all(
+    endpoints.map(async (url) => (await fetch(`${url}/metrics`)).text()),
+  );
+  const sum = (text: string, pattern: RegExp) =>
+    [...text.matchAll(pattern)].reduce((all, [, value]) => all + Number(value), 0);
+  return [
+    sum(texts.join("\n"), /^grpc_server_started_total\S* (\S+)/gm),
+    sum(texts[0]!, /^etcd_mvcc_db_total_size_in_use_in_bytes (\S+)/gm),
+  ];
+}
+
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1)); // ends etcd
+const etcd = await startEtcd({ members: 3 });
+const results = await Promise.all([
+  failovers("`etcd()`, lease 5,000", { leaseMs: 5_000, endpoints: etcd.endpoints }),
+  failovers("`raft()`, lease 5,000", { leaseMs: 5_000 }),
+  failovers("`raft()`, lease 2,500", { leaseMs: 2_500 }),
+]);
+console.log(
+  `| median (slowest), ms | ${ENDS.map(([what]) => what).join(" | ")} | others stepped down |`,
+);
+console.log(`| --- |${" ---: |".repeat(5)}\n${results.map(({ row }) => row).join("\n")}`);
+console.log(`\nload: ${loadavg().map((one) => one.toFixed(1)).join(", ")}`);
+const [{ members }, ...rafts] = results;
+for (const { child } of rafts.flatMap((one) => one.members)) child.kill("SIGKILL");
+
+await calm(members);
+const before = await useOf(etcd);
+await lasting(60_000);
+const [requests, bytes] = (await useOf(etcd)).map((after, at) => (after - before[at]!) / 60);
+console.log(
+  `idle: ${requests!.toFixed(1)} requests a second, ${(bytes! * 0.0864).toFixed(0)} MB a day`,
+);
+
+for (const how of ["killed", "frozen"]) {
+  let disturbed = 0;
+  for (let round = 0; round < rounds; round++) {
+    await calm(members);
+    const leader = await eventually(() => etcd.leader());
+    if (how === "killed") await etcd.kill(leader);
+    else etcd.signal("SIGSTOP", leader);
+    await lasting(6_000);
+    etcd.signal("SIGCONT");
+    await etcd.start();
+    if (steppedDown(members)) disturbed++;
+  }
+  console.log(`etcd's leader is ${how}: a member stepped down in ${disturbed} of ${rounds} rounds`);
+}
+process.exit(0);

@@ -1,0 +1,39 @@
+/**
+ * One member for `deno task bench:etcd`: `PORT OPTIONS`. It tells its parent how it is, whenever that changes.
+ *
+ * @module
+ */
+import process from "node:process";
+import { internalsOf } from "../../cluster/internals.ts";
+import { Cluster, etcd, raft } from "../../mod.ts";
+
+/** How a member is. */
+export interface Report {
+  readonly atMs: number;
+  /** Partitions for which `isLeader()` says yes. */
+  readonly leads: number;
+  readonly decides: boolean;
+  readonly healthy: boolean;
+}
+
+const [port, json] = process.argv.slice(2) as [string, string];
+const { leaseMs, seeds, endpoints } = JSON.parse(json);
+const cluster = await Cluster.join({
+  clusterName: "bench",
+  listen: `127.0.0.1:${port}`,
+  ...endpoints
+    ? { coordination: etcd({ endpoints, leaseMs }) }
+    : { coordination: raft({ leaseMs }), seeds },
+});
+const { strategy } = internalsOf(cluster, "measure").running("measure");
+process.stdin.on("end", () => process.exit()).resume();
+let last = "";
+setInterval(() => {
+  const now = {
+    leads: cluster.partitions.filter(({ id }) => cluster.isLeader(id)).length,
+    decides: strategy.decider?.self === true,
+    healthy: cluster.health.status === "healthy",
+  };
+  if (last === (last = JSON.stringify(now))) return;
+  process.stdout.write(`${JSON.stringify({ atMs: Date.now(), ...now })}\n`);
+}, 20);

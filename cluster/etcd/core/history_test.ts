@@ -1,0 +1,61 @@
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { describe, it } from "node:test";
+import { type Beginning, type Document, firstDocument, givesWay, standingOf } from "./history.ts";
+
+const NOW_MS = Date.UTC(2030, 0, 1);
+const usual = { partitions: 1, hash: "xxh64", wallMs: NOW_MS, draw: 0 };
+const begin = (what: Partial<Beginning>) =>
+  firstDocument({ stored: undefined, lost: undefined, ...usual, ...what });
+const changed = ({ state, ...rest }: Document): Document => ({
+  ...rest,
+  state: { ...state, version: state.version + 1 },
+});
+
+describe("the history of a cluster in etcd", () => {
+  it("tells exactly what a restore has lost, whatever the clocks say and whoever went on", () => {
+    // A command, or a new controller with a wrong clock.
+    const steps = fc.array(fc.option(fc.integer({ min: -5_000, max: 5_000 }), { freq: 2 }));
+    fc.assert(
+      fc.property(steps, steps, fc.nat(), (before, after, cut) => {
+        let draws = 0;
+        const step = (stored: Document, skewMs: number | null) =>
+          skewMs === null
+            ? changed(stored)
+            : begin({ stored, wallMs: NOW_MS + skewMs, draw: Math.abs(Math.sin(++draws ** 2)) });
+        const all = [begin({})];
+        for (const one of before) all.push(step(all.at(-1)!, one));
+        const backup = cut % all.length;
+        const stored = [0, ...after].reduce(step, all[backup]!);
+        for (const [at, { state }] of all.entries()) {
+          assertEquals(standingOf(state, stored), at <= backup ? "follows" : "lost");
+        }
+        const mended = begin({ stored, lost: all.at(-1)!.state, wallMs: NOW_MS - 60_000 });
+        for (const { state } of [...all, stored]) {
+          assertEquals(standingOf(state, mended), "follows");
+          assert(mended.state.base > state.version && mended.state.anew);
+        }
+      }),
+      { seed: 1, numRuns: 200 },
+    );
+  });
+
+  it("lets only a younger cluster give way, and only in its first minute", () => {
+    const [old, young] = [begin({}), begin({ wallMs: NOW_MS + 5_000 })];
+    const [a, b] = [old.state.cluster, young.state.cluster];
+    assertEquals(standingOf(old.state, young), "foreign");
+    assertEquals(
+      [
+        givesWay(b, a, NOW_MS + 9_000),
+        givesWay(a, b, NOW_MS + 9_000),
+        givesWay(b, a, NOW_MS + 70_000),
+      ],
+      [true, false, false],
+    );
+    const mended = begin({ stored: young, lost: old.state });
+    assertEquals([old, young].map(({ state }) => standingOf(state, mended)), [
+      "follows",
+      "follows",
+    ]);
+  });
+});

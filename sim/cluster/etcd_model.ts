@@ -1,0 +1,165 @@
+/**
+ * An etcd in virtual time: one store with revisions, behind a network that loses requests, answers and watches.
+ *
+ * @module
+ */
+import type { SimProcess } from "../../cluster/world/process.ts";
+import type { VirtualTime } from "../../cluster/world/virtual_time.ts";
+import {
+  type Change,
+  EtcdError,
+  type Found,
+  type KeyValue,
+  type Range,
+  sameValue,
+  type Swap,
+  type Watch,
+} from "../../etcd/key_value.ts";
+import { abortable } from "../../kit/abortable.ts";
+import type { Prng } from "../../kit/pure/prng.ts";
+
+interface Revision {
+  readonly entries: ReadonlyMap<string, Uint8Array>;
+  readonly changes: readonly Change[];
+}
+
+interface Watcher {
+  readonly tell: (revision: number) => void;
+  readonly end: () => void;
+}
+
+/** After so long a client gives a call up. */
+const TIMEOUT_MS = 140;
+
+/** All members of one etcd, as one. */
+export class EtcdModel {
+  readonly #time: VirtualTime;
+  readonly #random: Prng;
+  /** The index is the revision. */
+  readonly #history: Revision[] = [{ entries: new Map(), changes: [] }];
+  readonly #watchers = new Set<Watcher>();
+  #compacted = 0;
+  /** Virtual milliseconds, one way. */
+  latencyMs: number = 0.25;
+  /** Until when, in virtual time, it answers nobody, refuses writes, and loses or delays a third of the calls. */
+  readonly untilMs: Record<"away" | "full" | "flaky", number> = { away: 0, full: 0, flaky: 0 };
+  /** Until when it does not answer an address. */
+  readonly cutUntilMs: Map<string, number> = new Map();
+
+  constructor(time: VirtualTime, random: Prng) {
+    this.#time = time;
+    this.#random = random;
+  }
+
+  get revision(): number {
+    return this.#history.length - 1;
+  }
+
+  /** Writes, as another user of this etcd does. */
+  write(changes: readonly Change[]): void {
+    const entries = new Map(this.#history.at(-1)!.entries);
+    for (const [key, value] of changes) {
+      if (value === undefined) entries.delete(key);
+      else entries.set(key, value);
+    }
+    this.#history.push({ entries, changes });
+    for (const { tell } of this.#watchers) tell(this.revision);
+  }
+
+  compact(): void {
+    this.#compacted = this.revision;
+  }
+
+  /** Goes back to a backup; 0: to nothing. */
+  restore(revision: number): void {
+    this.#history.length = revision + 1;
+    this.#compacted = 0;
+    this.dropWatches(false);
+  }
+
+  dropWatches(silently: boolean): void {
+    if (!silently) { for (const { end } of this.#watchers) end(); }
+    this.#watchers.clear();
+  }
+
+  /** How one process reaches it. */
+  client(addr: string, sim: SimProcess): KeyValue {
+    const call = <T>(act: () => T, signal: AbortSignal) =>
+      signal.aborted
+        ? Promise.reject(signal.reason)
+        : abortable(this.#call(addr, sim, act), signal);
+    return {
+      operations: new Map(),
+      range: (range, signal) => call(() => this.#range(range), signal),
+      swap: (swap, signal) => call(() => this.#swap(swap), signal),
+      watch: async (watch, signal) => {
+        await call(() => {}, signal);
+        return await abortable(this.#watch(addr, sim, watch, signal), signal);
+      },
+    };
+  }
+
+  #answers(addr: string): boolean {
+    return this.#time.nowMs >= Math.max(this.untilMs.away, this.cutUntilMs.get(addr) ?? 0);
+  }
+
+  /** A call that was given up may still be carried out, also much later. */
+  #call<T>(addr: string, sim: SimProcess, act: () => T): Promise<T> {
+    const time = this.#time;
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    const arrivalMs = () => {
+      const isLate = time.nowMs < this.untilMs.flaky && this.#random() < 0.2;
+      return time.nowMs + this.latencyMs + (isLate ? this.#random() ** 2 * 2_000 : 0);
+    };
+    const cancel = sim.runAt(
+      time.nowMs + TIMEOUT_MS,
+      () => reject(new EtcdError("away", "etcd does not answer")),
+    );
+    time.at(arrivalMs(), () => {
+      if (!this.#answers(addr)) return;
+      const result = new Promise<T>((resolve) => resolve(act()));
+      result.catch(() => {});
+      sim.runAt(arrivalMs(), () => this.#answers(addr) && resolve(result));
+    });
+    return promise.finally(cancel);
+  }
+
+  #range({ key, revision = this.revision }: Range): Found {
+    if (revision < this.#compacted) throw new EtcdError("compacted", "etcd has compacted");
+    if (revision > this.revision) throw new EtcdError("future", "etcd has gone back");
+    const entries = [...this.#history[revision]!.entries].filter(([one]) => isIn(key, one));
+    return { revision: this.revision, entries: new Map(entries) };
+  }
+
+  #swap({ key, expected, value, changes }: Swap): boolean {
+    if (this.#time.nowMs < this.untilMs.full) throw new EtcdError("full", "etcd is full");
+    const found = this.#history.at(-1)!.entries.get(key);
+    if (!sameValue(found, expected)) return sameValue(found, value);
+    this.write([[key, value], ...changes]);
+    return true;
+  }
+
+  #watch(addr: string, sim: SimProcess, watch: Watch, signal: AbortSignal): Promise<never> {
+    const { key, fromRevision, changed } = watch;
+    const { promise, reject } = Promise.withResolvers<never>();
+    const inOrder: (() => void)[] = [];
+    const watcher: Watcher = {
+      end: () => sim.run(() => reject(new EtcdError("away", "etcd ended the watch"))),
+      tell: (revision) => {
+        if (signal.aborted || sim.dead || !this.#answers(addr)) this.#watchers.delete(watcher);
+        const changes = this.#history[revision]!.changes.filter(([one]) => isIn(key, one));
+        if (!this.#watchers.has(watcher) || revision < fromRevision || changes.length === 0) return;
+        inOrder.push(() => signal.aborted || changed(revision, changes));
+        sim.runAt(this.#time.nowMs + this.latencyMs, () => inOrder.shift()!());
+      },
+    };
+    if (fromRevision < this.#compacted) throw new EtcdError("compacted", "etcd has compacted");
+    this.#watchers.add(watcher);
+    for (let revision = fromRevision; revision <= this.revision; revision++) watcher.tell(revision);
+    return promise;
+  }
+}
+
+function isIn(range: string, key: string): boolean {
+  return range.endsWith("/") ? key.startsWith(range) : key === range;
+}

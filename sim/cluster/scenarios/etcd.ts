@@ -1,0 +1,181 @@
+import { EtcdStrategy, keysOf } from "../../../cluster/etcd/mod.ts";
+import type { ClusterBug } from "../../planted/cluster.ts";
+import { EtcdModel } from "../etcd_model.ts";
+import { KeptStores } from "../kept_stores.ts";
+import { TIMES } from "../process.ts";
+import type { Scenario, Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+import { scenario as members } from "./members.ts";
+
+const keys = keysOf("/clusterkit", "simulated");
+const ENTRIES = ["a", "b", "c", "d", "e", "f"];
+
+/** The etcd of one world, and what happens to it. */
+class EtcdFaults implements Workload {
+  readonly #world: ClusterWorld;
+  readonly model: EtcdModel;
+  #calm = false;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.model = new EtcdModel(world.time, world.random);
+    if (world.chance(0.3)) this.model.latencyMs = 20 * world.random();
+    if (world.chance(0.8)) void this.#disturb();
+  }
+
+  calm(): void {
+    this.#calm = true;
+  }
+
+  unsettled(): string | undefined {
+    const { untilMs, cutUntilMs } = this.model;
+    const endMs = Math.max(...Object.values(untilMs), ...cutUntilMs.values());
+    return this.#world.time.nowMs < endMs ? "etcd is in trouble" : undefined;
+  }
+
+  /** What promises more than safety needs a healthy cluster to begin with. */
+  async finish(): Promise<string | undefined> {
+    await this.#wait(2 * TIMES.leaseMs);
+    await this.#settled();
+    const draw = this.#world.random();
+    return await (draw < 0.2 ? this.#outage() : draw < 0.4 ? this.#loneController() : this.#loss());
+  }
+
+  #wait(ms: number): Promise<void> {
+    const { time } = this.#world;
+    return new Promise((resolve) => void time.at(time.nowMs + ms, resolve));
+  }
+
+  async #settled(): Promise<void> {
+    while (this.#world.unsettled() !== undefined) await this.#wait(250);
+  }
+
+  async #disturb(): Promise<void> {
+    const world = this.#world;
+    const { model } = this;
+    for (;;) {
+      await this.#wait(world.random() * 4_000);
+      if (this.#calm) return;
+      const untilMs = world.time.nowMs + world.random() ** 2 * 5_000;
+      const { addr, name } = world.slots[world.int(world.slots.length)]!;
+      const fault = (["away", "full", "flaky", "cut", "cut", "watch"] as const)[world.int(6)]!;
+      world.say(`etcd-${fault} ${fault === "cut" ? name : "all"} until ${untilMs.toFixed(0)}`);
+      if (fault === "cut") model.cutUntilMs.set(addr, untilMs);
+      else if (fault === "watch") model.dropWatches(world.chance(0.5));
+      else model.untilMs[fault] = untilMs;
+      model.write([["/another/user", new Uint8Array(1)]]);
+      if (world.chance(0.3)) model.compact();
+    }
+  }
+
+  async #outage(): Promise<string | undefined> {
+    const { living, time } = this.#world;
+    const sessions = () => [...living.values()].map(({ strategy }) => strategy!.session).join();
+    const before = sessions();
+    this.#world.say("etcd-outage");
+    this.model.untilMs.away = time.nowMs + 1.5 * TIMES.evictAfterMs;
+    await this.#wait(1.1 * TIMES.leaseMs);
+    if ([...living.values()].some(({ strategy }) => strategy!.holds)) return "leads without etcd";
+    await this.#settled();
+    return sessions() === before ? undefined : "a session ended only because etcd was away";
+  }
+
+  async #loneController(): Promise<string | undefined> {
+    const world = this.#world;
+    const all = [...world.living.values()];
+    const lone = all.find(({ strategy }) => strategy!.decider?.self)!;
+    world.say(`etcd-only for the controller ${lone.name}`);
+    world.isolate(lone);
+    await this.#wait(3 * TIMES.leaseMs);
+    const out = all.find((one) => one !== lone && !one.strategy!.holds);
+    return out && `${out.name} has no session, though only ${lone.name} is cut off`;
+  }
+
+  /** etcd loses data while one member is started anew, stands still, or is late to reach it. */
+  async #loss(): Promise<string | undefined> {
+    const world = this.#world;
+    const { model } = this;
+    const slot = world.slots[world.int(world.slots.length)]!;
+    const victim = world.living.get(slot.addr)!;
+    const { cluster } = [...world.living.values()].find((one) => one !== victim)!;
+    const backup = world.chance(0.3) ? 0 : world.int(model.revision);
+    for (const key of ENTRIES) await cluster.store("kept").set(key, key);
+    await cluster.setting("kept").set(true);
+    if (world.chance(0.2)) {
+      world.say("etcd-deleted");
+      model.write(
+        [keys.state, keys.controller].slice(0, 1 + world.int(2)).map((key) => [key, undefined]),
+      );
+    } else {
+      world.say(`etcd-restored to ${backup} of ${model.revision}`);
+      model.untilMs.away = world.time.nowMs + 1.1 * TIMES.leaseMs;
+      model.restore(backup);
+      // Others may bring the revision to where it was.
+      for (let more = world.int(300); more > 0; more--) model.write([]);
+    }
+    const draw = world.random();
+    if (draw < 0.4 && cluster.partitions.every(({ replicas }) => replicas.length > 1)) {
+      await this.#wait(TIMES.leaseMs / 2);
+      world.kill(victim);
+      world.start(slot);
+    } else if (draw < 0.6) world.pause(victim, 3_000 * world.random(), false);
+    else if (draw < 0.8) model.cutUntilMs.set(slot.addr, world.time.nowMs + 3_000);
+    await this.#wait(3 * TIMES.leaseMs);
+    await this.#settled();
+    for (const { name, cluster } of world.living.values()) {
+      if (cluster.setting("kept").value !== true) return `${name} has lost a setting`;
+    }
+    for (const key of ENTRIES) {
+      if (await cluster.store("kept").get(key) !== key) return `the entry ${key} is lost`;
+    }
+    return undefined;
+  }
+}
+
+function bug(name: string, what: string, [file, search, replace]: readonly string[]): ClusterBug {
+  return { name, what, patches: [{ file: `etcd/${file}`, search: search!, replace: replace! }] };
+}
+
+/** The workloads of `members`, decided by a model of etcd. */
+export const scenario: Scenario = {
+  workloads: (world) => [...members.workloads(world), new EtcdFaults(world)],
+  strategy(options, { addr, sim }, { workloads, disks }) {
+    const { model } = workloads.find((one) => one instanceof EtcdFaults)!;
+    if (disks?.has(addr) === false) disks.set(addr, new KeptStores());
+    const etcd = model.client(addr, sim);
+    const { leaseMs } = TIMES;
+    return new EtcdStrategy({ ...options, leaseMs, etcd, keys, stores: disks?.get(addr) });
+  },
+  bugs: [
+    bug("etcd-unverified", "The controller renews sessions without reading its key.", [
+      "term.ts",
+      "return await this.key.verify();",
+      "return true;",
+    ]),
+    bug("etcd-unfenced", "The controller goes on after a write that etcd turned down.", [
+      "controller_key.ts",
+      "changes }, signal)) this.end();",
+      "changes }, signal)) break;",
+    ]),
+    bug("etcd-outage-is-silence", "Time without etcd counts as silence of the members.", [
+      "term.ts",
+      "now: () => key.answeredMs",
+      "now: () => clock.now()",
+    ]),
+    bug("etcd-backup-believed", "Members go by a state that is older than their own.", [
+      "core/history.ts",
+      'if (known.version > version) return "lost";',
+      "",
+    ]),
+    bug("etcd-lone-controller", "A controller that no member reaches stays.", [
+      "survey.ts",
+      "return agreeing > 0 &&",
+      "return agreeing < 0 &&",
+    ]),
+    bug("etcd-silent-watch", "A watch that has fallen silent is trusted.", [
+      "../../etcd/mirror.ts",
+      "if (await this.#isRight({}, signal))",
+      "if (!signal.aborted)",
+    ]),
+  ],
+};

@@ -1,0 +1,222 @@
+// deno-lint-ignore-file no-console
+/**
+ * `deno task etcd:failures [--only WORD]`: three members write to a store while a real etcd of three is killed, frozen, compacted, filled,
+ * restored and emptied. Needs `etcd` and `etcdctl`, and about 90 s. Exit codes: 0 fine, 1 something failed, 2 usage.
+ */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import process from "node:process";
+import { setTimeout as lasting } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Members, settled } from "../cluster/etcd/_harness.ts";
+import { Witness } from "../cluster/etcd/_harness_witness.ts";
+import type { Cluster } from "../cluster/mod.ts";
+import { eventually, needsEtcd, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
+import { Gateway } from "../etcd/gateway.ts";
+import { help, understood, usage } from "./usage.ts";
+
+interface Trial {
+  readonly etcd: TestEtcd;
+  readonly members: Members;
+  readonly all: readonly Cluster[];
+  readonly witness: Witness;
+}
+
+/** Longer than a lease. */
+const LONG_MS = 6_000;
+
+/** Each resolves with what the members logged, once etcd is well again. */
+const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
+  async "its leader is killed"({ etcd, members, all, witness }) {
+    await etcd.kill(await etcd.leader());
+    await spreads(all);
+    await etcd.start();
+    assertEquals(witness.downs, []);
+    return await members.logged(/etcd has elected a leader/);
+  },
+  async "its leader is frozen, and wakes"({ etcd, members, all, witness }) {
+    const frozen = await etcd.leader();
+    const { endpoints } = etcd;
+    const first = await members.join("d", { weight: 0 }, {
+      endpoints: [endpoints[frozen]!, ...endpoints],
+    });
+    etcd.signal("SIGSTOP", frozen);
+    await Promise.all([spreads([...all, first]), lasting(LONG_MS)]);
+    etcd.signal("SIGCONT");
+    await spreads(all);
+    assertEquals(witness.downs, []);
+    await first.close();
+    return await members.logged(/d: goes on with .*silent for/);
+  },
+  async "all of it is paused"(trial) {
+    trial.etcd.signal("SIGSTOP");
+    return await outage(trial, /does not answer.*silent for/, () => trial.etcd.signal("SIGCONT"));
+  },
+  async "it has no majority"(trial) {
+    await trial.etcd.kill(0, 1);
+    return await outage(trial, /has no leader: most of its members/, () => trial.etcd.start());
+  },
+  async "all of it is killed"(trial) {
+    await trial.etcd.kill();
+    return await outage(trial, /does not answer: start it/, () => trial.etcd.start());
+  },
+  async "its history is compacted while a watch is away"({ etcd, members, all }) {
+    const only = (await etcd.leader() + 1) % 3;
+    const away = await members.join("e", { weight: 0 }, { endpoints: [etcd.endpoints[only]!] });
+    await etcd.kill(only);
+    await spreads(all);
+    await all[0]!.setting("missed").set(true);
+    await etcd.compact();
+    await etcd.start();
+    await eventually(() => assert(away.setting("missed").value && away.health.ready));
+    await away.close();
+    return await members.logged(/e: reads everything again, as .* has compacted its history/);
+  },
+  async "its storage is full"({ etcd, members, all, witness }) {
+    await fill(etcd);
+    const change = all[1]!.setting("waited").set(true).catch((error) => error);
+    await lasting(LONG_MS);
+    await witness.writes(); // leaders stay
+    await eventually(() => {
+      for (const { health } of all) {
+        assertEquals([health.status, health.ready], ["degraded", true]);
+        assertMatch(health.reasons.join(), /is full/);
+      }
+    });
+    await etcd.ctl("del", "--prefix", "/ballast/");
+    await etcd.compact();
+    await etcd.ctl("defrag");
+    await etcd.ctl("alarm", "disarm");
+    const error = await change;
+    assert(error === undefined || error.outcome === "unknown", error);
+    await spreads(all);
+    assertEquals(witness.downs, []);
+    return await members.logged(/is full.*compact, defrag and alarm disarm/);
+  },
+  async "it is restored from a backup"(trial) {
+    await trial.etcd.backUp();
+    // Partitions move away and back: the table in the backup names copies that are gone.
+    const guest = await trial.members.join("f");
+    await settled([...trial.all, guest]);
+    await guest.close();
+    return await loss(trial, () => trial.etcd.restore());
+  },
+  "it comes back empty": (trial) => loss(trial, () => trial.etcd.wipe()),
+  async "keys are deleted, and a newcomer comes before the members"({ etcd }) {
+    const only = (await etcd.leader() + 1) % 3;
+    await using members = new Members({ endpoints: etcd.endpoints });
+    const old = await members.join("h", { partitions: 4 }, { endpoints: [etcd.endpoints[only]!] });
+    await old.store("s").set("key", "kept");
+    await etcd.kill(only);
+    await lasting(1_000); // the age of a cluster counts in seconds
+    await etcd.ctl("del", "--prefix", members.prefix);
+    const newcomer = await members.join("i", { partitions: 4 });
+    await newcomer.store("s").set("key", "of another cluster");
+    await etcd.start();
+    await settled([old, newcomer]);
+    assertEquals(await newcomer.store("s").get("key"), "kept");
+    return await members.logged(/i: gives up the cluster/);
+  },
+};
+
+/** A change reaches all. */
+async function spreads(all: readonly Cluster[]): Promise<number> {
+  const value = Math.random();
+  await all[0]!.setting("probe").set(value, { signal: AbortSignal.timeout(45_000) });
+  await eventually(() => all.forEach((one) => assertEquals(one.setting("probe").value, value)));
+  return value;
+}
+
+/** Routing goes on, leaders step down, and nobody is taken for dead. */
+async function outage(trial: Trial, said: RegExp, mend: () => unknown): Promise<string> {
+  const { all, members, witness } = trial;
+  const routes = () => all.map((one) => one.partitions.map(({ leader }) => leader!.name));
+  const held = () =>
+    all.flatMap((one) => one.partitions.flatMap(({ id }) => one.leadership(id) ?? []));
+  const before = { routes: routes(), held: held() };
+  await lasting(LONG_MS);
+  assertEquals([routes(), held()], [before.routes, []]);
+  assert(before.held.length > 0 && before.held.every(({ signal }) => signal.aborted));
+  await eventually(() => {
+    for (const { health } of all) {
+      assertEquals([health.status, health.ready], ["critical", false]);
+      assertMatch(health.reasons.join(), said);
+    }
+  });
+  const line = await members.logged(/^\w: etcd at/);
+  await mend();
+  await settled(all);
+  assertEquals(witness.downs, []);
+  return line;
+}
+
+async function loss({ etcd, members, all }: Trial, lose: () => Promise<void>): Promise<string> {
+  const value = await spreads(all);
+  await lose();
+  await etcd.start();
+  await members.logged(/wrote the newest state that a member knew back/);
+  const newcomer = await members.join("g", { weight: 0 });
+  assertEquals(newcomer.setting("probe").value, value);
+  await newcomer.close();
+  return await members.logged(/etcd has lost changes.*restored from a backup/);
+}
+
+async function fill({ endpoints }: TestEtcd): Promise<void> {
+  const gateway = new Gateway({ endpoints, timeoutMs: 5_000 });
+  const swap = { expected: undefined, value: new Uint8Array(1_000_000), changes: [] };
+  for (let count = 0; count < 100; count++) {
+    const error = await gateway.swap(
+      { ...swap, key: `/ballast/${count}` },
+      AbortSignal.timeout(30_000),
+    )
+      .catch((error) => error);
+    if (error.reason === "full") return;
+  }
+  throw new Error("etcd does not get full");
+}
+
+/** One cluster meets all failures, without a restart. @returns How many passed before the first that did not. */
+async function meet(names: readonly string[]): Promise<number> {
+  await using etcd = await startEtcd({ members: 3, flags: ["--quota-backend-bytes=8388608"] });
+  const { endpoints } = etcd;
+  const members = new Members({ endpoints });
+  const all = await Promise.all(
+    ["a", "b", "c"].map((name, at) =>
+      members.join(name, { partitions: 12 }, { endpoints: [endpoints[at]!, ...endpoints] })
+    ),
+  );
+  await settled(all);
+  const witness = new Witness(all);
+  await witness.writes();
+  for (const [passed, name] of names.entries()) {
+    const beganMs = performance.now();
+    members.log.length = 0;
+    try {
+      witness.downs.length = 0;
+      const line = await FAILURES[name]!({ etcd, members, all, witness });
+      await settled(all);
+      await witness.check();
+      console.log(
+        `ok ${name} (${((performance.now() - beganMs) / 1_000).toFixed(1)} s)\n   ${line}`,
+      );
+    } catch (error) {
+      console.log(`FAIL ${name}\n${members.log.join("\n")}\n`, error);
+      console.log(`  again: deno task etcd:failures --only "${name}"`);
+      return passed;
+    }
+  }
+  return names.length;
+}
+
+help(import.meta.url);
+const ACTION = "try failures of etcd";
+const { only = "" } =
+  understood(ACTION, () => parseArgs({ options: { only: { type: "string" } } })).values;
+const names = Object.keys(FAILURES).filter((name) => name.includes(only));
+const { skip } = needsEtcd();
+if (skip || names.length === 0) {
+  usage(`Cannot ${ACTION} as it ${skip || `has only these: ${Object.keys(FAILURES).join("; ")}`}`);
+}
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1)); // ends etcd
+const passed = await Promise.race([meet(names), lasting(600_000, 0)]);
+console.log(`etcd:failures: ${passed} passed, ${names.length - passed} failed`);
+process.exit(passed === names.length ? 0 : 1);
