@@ -49,6 +49,8 @@ export class Leaderships {
   readonly #work = new Set<LeaderWork>();
   #state: State | undefined;
   #cancel: () => void = () => {};
+  /** Whether everything was given up, as the member ends. */
+  isEnding: boolean = false;
 
   constructor(options: LeadershipsOptions) {
     this.#options = options;
@@ -101,6 +103,7 @@ export class Leaderships {
 
   /** Gives everything up, for good: the member ends. */
   giveUpAll(): void {
+    this.isEnding = true;
     for (const [partition, { held }] of [...this.#led]) this.#giveUp(partition, held.token);
   }
 

@@ -1,6 +1,7 @@
 import { type Leadership, memberOf, nameOf } from "../../cluster/core/state.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import { Tally } from "../../kit/pure/tally.ts";
+import { GATES_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
 import { OwnerEnd } from "./owner_end.ts";
 import { Route } from "./route.ts";
@@ -35,11 +36,14 @@ export class Gate {
   readonly #admittedMs: number[] = [];
   #admitted = 0;
   #lastId = 0;
+  #tickedMs: number;
+  #wokeMs = -Infinity;
 
   /** @param connect Opens a link to the member at an address, or to the own one. */
   constructor(engine: Engine, connect: (addr: string | undefined) => Link) {
     this.engine = engine;
     this.#connect = connect;
+    this.#tickedMs = engine.clock.now();
     this.#process = Math.floor(engine.surroundings.random() * 2 ** 52);
   }
 
@@ -48,9 +52,20 @@ export class Gate {
     return this.routes.values().reduce((sum, { waiting }) => sum + waiting.size, 0);
   }
 
-  /** Whether anything is under way. */
+  /** Whether this process stood still a moment ago: what it hears now may be old. */
+  get hasJustWoken(): boolean {
+    const nowMs = this.engine.clock.now();
+    return nowMs - this.#tickedMs >= GATES_MS || nowMs - this.#wokeMs < GATES_MS;
+  }
+
+  /** Whether anything is under way that somebody can finish. */
   get isBusy(): boolean {
-    return this.waiting + this.sockets.size > 0 ||
+    const { seen, strategy } = this.engine;
+    const othersStay = strategy.works &&
+      seen.state.members.some(({ id, session, leaving }) =>
+        id !== strategy.member && session !== undefined && leaving === undefined
+      );
+    return (othersStay && this.waiting + this.sockets.size > 0) ||
       this.#owners.values().some(({ pending, bodies }) => pending.size + bodies.size > 0);
   }
 
@@ -103,6 +118,8 @@ export class Gate {
 
   tick(nowMs: number): void {
     const { strategy, seen } = this.engine;
+    if (nowMs - this.#tickedMs >= GATES_MS) this.#wokeMs = nowMs;
+    this.#tickedMs = nowMs;
     const isCutOff = !strategy.works && nowMs - strategy.believedUntilMs >= CUT_OFF_MS;
     const inUse = new Set<OwnerEnd | undefined>();
     for (const route of this.routes.values()) {

@@ -21,8 +21,10 @@ export class Route {
   #phase: "detached" | "attaching" | "open" | "leaving" = "detached";
   /** Of the latest leader in the table. */
   #token: number | undefined;
-  /** Of the latest owner that served this gate. */
+  /** Of the latest owner that knew of this gate. */
   #servedToken: number | undefined;
+  /** The own session when an owner last spoke. */
+  #servedSession = 0;
   #attempt = 0;
   #detachedMs = 0;
   #retryMs = FIRST_RETRY_MS;
@@ -72,9 +74,7 @@ export class Route {
     const leader = this.gate.engine.seen.state.partitions[this.partition]?.leader;
     const isOther = leader?.token !== this.#token;
     if (isOther) {
-      // An owner that never heard of these sockets may have served without them.
-      const wasSkipped = this.#token !== undefined && this.#token !== this.#servedToken;
-      if (wasSkipped && this.#unservedMs >= GATES_MS / 2) this.#loseSockets();
+      if (this.#mayHaveMissedReign) this.#loseSockets();
       this.#detach(false);
       this.#token = leader?.token;
       this.#retryMs = FIRST_RETRY_MS;
@@ -96,11 +96,14 @@ export class Route {
     if (message.type === "released") from.link.send({ type: "confirm", partition, attempt });
     if (from !== this.owner || attempt !== this.#attempt) return;
     this.#hindrance = "noOwner";
+    if (message.type !== "notMine") {
+      this.#servedToken = this.#token;
+      this.#servedSession = this.gate.engine.strategy.session;
+    }
     if (message.type === "notMine" || message.type === "released") {
       this.#detach(message.type === "notMine" || message.isClean);
       return this.#retry();
     }
-    this.#servedToken = this.#token;
     this.#retryMs = FIRST_RETRY_MS;
     if (message.type === "leaving") {
       this.#phase = "leaving";
@@ -142,6 +145,13 @@ export class Route {
 
   get #unservedMs(): number {
     return this.#isServed ? 0 : this.gate.engine.clock.now() - this.#detachedMs;
+  }
+
+  /** An owner serves without the sockets of a gate that is late, or down; and a member that is down sees no tables. */
+  get #mayHaveMissedReign(): boolean {
+    if (this.#servedSession !== this.gate.engine.strategy.session) return true;
+    const wasSkipped = this.#token !== undefined && this.#token !== this.#servedToken;
+    return wasSkipped && (this.#unservedMs >= GATES_MS / 2 || this.gate.hasJustWoken);
   }
 
   #flush(which?: (pending: Pending) => boolean): void {

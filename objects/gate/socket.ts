@@ -74,15 +74,15 @@ export class GateSocket implements SocketListener {
   deliver(data: string | Uint8Array): void {
     if (this.#isOver) return;
     const client = this.#client;
-    if (client === undefined) return void this.#early.push(data);
-    const waitingBytes = client.bufferedBytes();
+    const waitingBytes = client?.bufferedBytes() ?? this.#sentBytes;
     if (waitingBytes > MOST_BURST_BYTES) return this.close(1013, "reads too slowly");
-    if (waitingBytes > MOST_BEHIND_BYTES && this.#takenBytes === undefined) {
+    if (client && waitingBytes > MOST_BEHIND_BYTES && this.#takenBytes === undefined) {
       this.#takenBytes = this.#sentBytes - waitingBytes;
       this.#lookIn(CATCH_UP_MS);
     }
     this.#sentBytes += data.length;
-    client.send(data);
+    if (client === undefined) this.#early.push(data);
+    else client.send(data);
   }
 
   acknowledge(sequence: number): void {

@@ -23,7 +23,8 @@ export class Life {
   /** Its place among the idle ones. */
   older: Life | undefined;
   newer: Life | undefined;
-  idleSinceMs: number = 0;
+  /** While it starts: since when. */
+  idleSinceMs: number;
   /** Handlers and changes under way. */
   #busy = 0;
   /** Events that ran and are not answered, in order. */
@@ -39,6 +40,7 @@ export class Life {
   constructor(slot: Slot, population: Population) {
     this.slot = slot;
     this.population = population;
+    this.idleSinceMs = slot.reign.owner.clock.now();
     population.live++;
   }
 

@@ -44,8 +44,9 @@ export class Owner {
   }
 
   get isClosing(): boolean {
-    const { seen, strategy } = this.engine;
-    return this.#isClosed || memberOf(seen.state, strategy.member)?.leaving !== undefined;
+    const { seen, strategy, leaderships } = this.engine;
+    return this.#isClosed || leaderships.isEnding ||
+      memberOf(seen.state, strategy.member)?.leaving !== undefined;
   }
 
   declare(kind: Kind): void {

@@ -64,7 +64,9 @@ export class Saving {
   /** Nothing that waits will leave. */
   abandon(): void {
     this.#open = undefined;
-    this.#life.slot.reign.owner.ticking.delete(this);
+    const { owner } = this.#life.slot.reign;
+    owner.ticking.delete(this);
+    owner.counts.refusedWrites += this.#changes.length;
     for (const { outputs } of this.#changes.splice(0)) for (const output of outputs) output(false);
   }
 
@@ -98,7 +100,6 @@ export class Saving {
   /** The object's memory may be ahead of what is stored. */
   #refused(why: string): void {
     const { slot } = this.#life;
-    slot.reign.owner.counts.refusedWrites++;
     if (why === "elsewhere") return slot.reign.drop();
     slot.warn("an object is dropped, as its change is not saved; it starts anew from its storage", {
       why,

@@ -9,6 +9,8 @@ import type { OwnedSocket } from "./socket.ts";
 
 /** After `make` threw it is not called again for so long. */
 const RESTART_MS = 1_000;
+/** A `make` that takes longer is given up when somebody waits, or it would block its key for ever. */
+const LONGEST_START_MS = 60_000;
 
 interface Waiting {
   readonly event: ObjectEvent;
@@ -114,6 +116,10 @@ export class Slot implements Address {
     if (nowMs >= (this.#sleepsByMs ?? Infinity)) {
       this.warn("an object is left behind, as it did not stop within 5 s");
       this.life?.end();
+    }
+    if (this.life?.phase === "starting" && nowMs - this.life.idleSinceMs >= LONGEST_START_MS) {
+      this.warn("an object starts anew, as its 'make' did not end within 60 s");
+      this.life.end("notStarted");
     }
     const reason = this.reign.owner.populations.has(this.kind) ? "notStarted" : "unknownKind";
     this.refuse(reason, ({ event, sinceMs }) => event.isRequest && nowMs - sinceMs >= PATIENCE_MS);

@@ -118,6 +118,7 @@ type RequestListener = ReturnType<typeof getRequestListener>;
 
 /** Has a server take WebSockets. A request that offers another upgrade, as `curl --http2` does, stays an ordinary one. */
 function upgrading<S extends Server>(server: S, options: ListenOptions): S {
+  if (!("shouldUpgradeCallback" in server)) return server; // before Node 24.9
   server.on("upgrade", upgrade((request, env) => options.fetch(request, env)));
   return Object.assign(server, {
     shouldUpgradeCallback: ({ headers }: IncomingMessage) =>

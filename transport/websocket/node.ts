@@ -49,7 +49,7 @@ const KEEP_ALIVE_MS = 60_000;
  * @throws {TypeError} When `fetch` is no function.
  */
 export function upgrade(
-  fetch: (request: Request, env?: unknown) => Response | Promise<Response>,
+  fetch: (request: Request, env: object) => Response | Promise<Response>,
 ): (request: unknown, socket: unknown, head: unknown) => void {
   if (typeof fetch !== "function") {
     throw new TypeError(misuse("upgrade", "'fetch' must be a function, such as app.fetch", fetch));

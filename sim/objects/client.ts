@@ -1,0 +1,49 @@
+import { ACCEPT, type Accept, type SocketListener } from "../../transport/websocket/env.ts";
+import type { Remote } from "../../objects/types.ts";
+
+/** The headers of a request for a WebSocket. */
+export const HANDSHAKE: Readonly<Record<string, string>> = {
+  upgrade: "websocket",
+  connection: "upgrade",
+  "sec-websocket-version": "13",
+  "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==",
+};
+
+/** A WebSocket client in virtual time: it stands where a server's socket would. */
+export class Client {
+  readonly heard: (string | Uint8Array)[] = [];
+  closedWith: readonly [code: number, reason: string] | undefined;
+  response!: Response;
+  onMessage: (data: string | Uint8Array) => void = (data) => this.heard.push(data);
+  /** What it was sent and has not read. */
+  unreadBytes: number = 0;
+  #listener: SocketListener | undefined;
+
+  get isOpen(): boolean {
+    return this.#listener !== undefined && this.closedWith === undefined;
+  }
+
+  async connect(object: Remote<object>, path = ""): Promise<this> {
+    const accept: Accept = (listener) => {
+      this.#listener = listener;
+      listener.opened({
+        send: (data) => this.onMessage(data),
+        close: (code, reason) => this.closedWith ??= [code, reason],
+        bufferedBytes: () => this.unreadBytes,
+      });
+      return new Response(null);
+    };
+    const request = new Request(`http://localhost/${path}`, { headers: HANDSHAKE });
+    this.response = await object.fetch(request, { [ACCEPT]: accept });
+    return this;
+  }
+
+  send(data: string | Uint8Array): void {
+    this.#listener!.message(data);
+  }
+
+  close(code: number, reason = ""): void {
+    this.closedWith = [code, reason];
+    this.#listener!.closed(code, reason);
+  }
+}

@@ -1,0 +1,154 @@
+import { internalsOf } from "../../cluster/internals.ts";
+import type { Prng } from "../../kit/pure/prng.ts";
+import { objects, objectsPart } from "../../objects/objects.ts";
+import type { Objects, Remote } from "../../objects/types.ts";
+import type { Process } from "../cluster/process.ts";
+import type { ClusterWorld } from "../cluster/world.ts";
+import type { Account, Visitor } from "./account.ts";
+import { Client } from "./client.ts";
+import { type Ledger, ledgerOf, type Site } from "./ledger.ts";
+
+/** What the users of one world share. */
+export interface Stage {
+  readonly world: ClusterWorld;
+  readonly accounts: readonly Account[];
+  readonly idleMs: number;
+  readonly isCalm: boolean;
+  /** A text that nobody has used. */
+  text(prefix: string): string;
+}
+
+/** The application on one process: it has ledgers, calls them, connects to them, and troubles them. */
+export class User implements Site {
+  readonly visitors: Visitor[] = [];
+  readonly #stage: Stage;
+  readonly #process: Process;
+  readonly #random: Prng;
+  readonly #kinds: Readonly<Record<Account["kind"], Objects<Ledger>>>;
+
+  constructor(stage: Stage, process: Process, random: Prng) {
+    this.#stage = stage;
+    this.#process = process;
+    this.#random = random;
+    const declare = (kind: Account["kind"]) =>
+      objects(process.cluster, kind, (self) => {
+        stage.world.say(`makes ${self.key} on ${process.name}`);
+        const ledger = ledgerOf(self, stage.accounts.find(({ key }) => key === self.key)!, this);
+        return random() < 0.3 ? this.sleep(random() * 100).then(() => ledger) : ledger;
+      }, { sockets: kind, idleMs: stage.idleMs });
+    this.#kinds = { close: declare("close"), resend: declare("resend") };
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.#process.sim.clock.setTimer(ms, resolve));
+  }
+
+  wallMs(): number {
+    return this.#process.sim.wallMs();
+  }
+
+  add(to: number, text: string): Promise<number> {
+    return this.ledger(this.#stage.accounts[to]!).add(text, 0);
+  }
+
+  ledger({ kind, key }: Account): Remote<Ledger> {
+    return this.#kinds[kind].get(key);
+  }
+
+  /** Acts in bursts, so that moves and faults meet much that is under way. */
+  async run(): Promise<void> {
+    const random = this.#random;
+    let account = this.#pick(this.#stage.accounts)!;
+    while (!this.#stage.isCalm && !this.#process.closing) {
+      const draw = random();
+      if (draw < 0.08) this.#trouble(account);
+      else if (draw < 0.45) this.#write(account);
+      else this.#visit(account);
+      const rests = random() < 0.25;
+      if (rests) account = this.#pick(this.#stage.accounts)!;
+      await this.sleep(random() * (rests ? 2_000 : 2 * this.#stage.world.network.latencyMs()));
+    }
+  }
+
+  #write(account: Account): void {
+    const { world, accounts } = this.#stage;
+    const how = this.#pick(["call", "call", "slow", "post", "relay", "alarm"] as const)!;
+    const text = this.#stage.text(how);
+    const ledger = this.ledger(account);
+    const ways = {
+      call: () => ledger.add(text, 0),
+      slow: () => ledger.add(text, this.#random() * 500),
+      relay: () => this.ledger(this.#pick(accounts)!).relay(accounts.indexOf(account), text),
+      alarm: () =>
+        ledger.plan(text, this.#random() * 3_000).then(() => void account.planned.push(text)),
+      async post() {
+        const response = await ledger.fetch(
+          new Request(`http://localhost/${text}`, { method: "POST" }),
+        );
+        return response.ok ? Number(response.headers.get("position")) : undefined;
+      },
+    };
+    world.call(this.#process, `${text} to ${account.key}`, () =>
+      ways[how]().then((position) => {
+        if (position === undefined) return;
+        world.say(`acknowledges ${text} at ${position}`);
+        account.acknowledge(position, text);
+      }, (error) => {
+        if (error.outcome === "not-done") account.notDone.push(text);
+        throw error;
+      }));
+  }
+
+  #visit(account: Account): void {
+    const { world } = this.#stage;
+    const known = account.visitors.find((one) => one.client.isOpen && this.visitors.includes(one));
+    if (known === undefined) {
+      const visitor: Visitor = { name: this.#stage.text("client"), client: new Client(), sent: [] };
+      const { name, client } = visitor;
+      client.onMessage = (data) => account.heard(visitor, JSON.parse(data as string));
+      for (const { visitors } of [this, account]) visitors.push(visitor);
+      world.call(
+        this.#process,
+        `${name} to ${account.key}`,
+        () => client.connect(this.ledger(account), name),
+      );
+    } else if (this.#random() < 0.08) {
+      world.say(`disconnects ${known.name}`);
+      known.client.close(1000);
+    } else {
+      const text = this.#stage.text("message");
+      world.say(`sends ${text} from ${known.name}`);
+      known.sent.push(text);
+      known.client.send(text);
+    }
+  }
+
+  /** What the world's own faults bring too seldom: a move, a broken link, a refused change. */
+  #trouble({ key }: Account): void {
+    const { world } = this.#stage;
+    const { cluster, name } = this.#process;
+    const { owner, gate } = internalsOf(cluster, "simulate").part(objectsPart).host!;
+    const draw = this.#random();
+    const data = owner.reigns.get(cluster.partition(key))?.data;
+    if (draw < 0.2) {
+      world.say(`unlinks ${name} from the owner of ${key}`);
+      gate.routes.get(cluster.partition(key))?.owner?.link.end();
+    } else if (draw < 0.6 && data !== undefined) {
+      data.append = () => {
+        world.say(`refuses a change on ${name}`);
+        Reflect.deleteProperty(data, "append");
+        return "overloaded";
+      };
+    } else {
+      const to = this.#pick(cluster.replicas(key).slice(1))?.name ?? name;
+      world.say(`moves ${key} to ${to}`);
+      const giveUp = new AbortController(); // two who want different leaders would never end
+      void this.sleep(200).then(() => giveUp.abort());
+      cluster.transferLeadership(key, to, { signal: giveUp.signal }).catch(() => {});
+    }
+  }
+
+  #pick<T>(from: readonly T[]): T | undefined {
+    return from[Math.floor(this.#random() * from.length)];
+  }
+}
