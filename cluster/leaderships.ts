@@ -47,6 +47,7 @@ export class Leaderships {
   /** What still works under a leadership that is over. */
   readonly #ending = new Map<number, Promise<unknown>>();
   readonly #work = new Set<LeaderWork>();
+  readonly #counts: number[] = [];
   #state: State | undefined;
   #cancel: () => void = () => {};
   /** Whether everything was given up, as the member ends. */
@@ -77,6 +78,11 @@ export class Leaderships {
     return isOwn ? leader.token : undefined;
   }
 
+  /** How many leaderships of a partition this member has seen, of any member. Watchers skip tables; this does not. */
+  countOf(partition: number): number {
+    return this.#counts[partition] ?? 0;
+  }
+
   /** Adds work for every leadership: those that are held already, and all that come. Returns what takes it back. */
   add(work: LeaderWork): () => void {
     this.#work.add(work);
@@ -86,9 +92,13 @@ export class Leaderships {
 
   /** Takes a new state, or another belief in the own session. */
   update(state: State): void {
+    const former = this.#state?.partitions;
     this.#state = state;
     const session = this.#options.session();
     state.partitions.forEach(({ leader, next }, partition) => {
+      if (leader !== undefined && leader.token !== former?.[partition]?.leader?.token) {
+        this.#counts[partition] = this.countOf(partition) + 1;
+      }
       const own = leader !== undefined && leader.session === session ? leader.token : undefined;
       const before = this.#led.get(partition);
       if (before !== undefined && before.held.token !== own) this.#end(partition, before);

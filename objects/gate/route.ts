@@ -21,8 +21,9 @@ export class Route {
   #phase: "detached" | "attaching" | "open" | "leaving" = "detached";
   /** Of the latest leader in the table. */
   #token: number | undefined;
-  /** Of the latest owner that knew of this gate. */
-  #servedToken: number | undefined;
+  /** How many leaderships there have been up to that one, and up to the latest that knew of this gate. */
+  #reigns = 0;
+  #servedReigns = 0;
   /** The own session when an owner last spoke. */
   #servedSession = 0;
   #attempt = 0;
@@ -74,6 +75,7 @@ export class Route {
     const leader = this.gate.engine.seen.state.partitions[this.partition]?.leader;
     const isOther = leader?.token !== this.#token;
     if (isOther) {
+      this.#reigns = this.gate.engine.leaderships.countOf(this.partition);
       if (this.#mayHaveMissedReign) this.#loseSockets();
       this.#detach(false);
       this.#token = leader?.token;
@@ -97,7 +99,7 @@ export class Route {
     if (from !== this.owner || attempt !== this.#attempt) return;
     this.#hindrance = "noOwner";
     if (message.type !== "notMine") {
-      this.#servedToken = this.#token;
+      this.#servedReigns = this.#reigns;
       this.#servedSession = this.gate.engine.strategy.session;
     }
     if (message.type === "notMine" || message.type === "released") {
@@ -149,8 +151,9 @@ export class Route {
 
   /** An owner serves without the sockets of a gate that is late, or down; and a member that is down sees no tables. */
   get #mayHaveMissedReign(): boolean {
-    if (this.#servedSession !== this.gate.engine.strategy.session) return true;
-    const wasSkipped = this.#token !== undefined && this.#token !== this.#servedToken;
+    const { holds, session } = this.gate.engine.strategy;
+    if (!holds || session !== this.#servedSession) return true;
+    const wasSkipped = this.#reigns > this.#servedReigns + 1;
     return wasSkipped && (this.#unservedMs >= GATES_MS / 2 || this.gate.hasJustWoken);
   }
 
