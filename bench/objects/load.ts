@@ -1,0 +1,100 @@
+import { Agent, request } from "node:http";
+import { setTimeout as delay } from "node:timers/promises";
+
+/** How many were done, and how long each took. */
+export interface Timing {
+  readonly count: number;
+  readonly perSecond: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+}
+
+export function timingOf(samplesMs: readonly number[], tookMs: number): Timing {
+  const sorted = Float64Array.from(samplesMs).sort();
+  const count = sorted.length;
+  const at = (share: number) => sorted[Math.floor(count * share)] ?? NaN;
+  return { count, perSecond: count / tookMs * 1_000, p50Ms: at(0.5), p99Ms: at(0.99) };
+}
+
+/** Each caller begins its next call when its last has ended. */
+export async function closedLoop(
+  callers: number,
+  forMs: number,
+  call: (caller: number, count: number) => Promise<unknown>,
+): Promise<Timing> {
+  const samplesMs: number[] = [];
+  const beganMs = performance.now();
+  await Promise.all(Array.from({ length: callers }, async (_, caller) => {
+    for (let count = 0; performance.now() < beganMs + forMs; count++) {
+      const atMs = performance.now();
+      await call(caller, count);
+      samplesMs.push(performance.now() - atMs);
+    }
+  }));
+  return timingOf(samplesMs, performance.now() - beganMs);
+}
+
+/** Begins so many a second, however long each takes, until `signal` aborts. @returns How many. */
+export async function openLoop(
+  perSecond: number,
+  signal: AbortSignal,
+  begin: (count: number) => void,
+): Promise<number> {
+  let count = 0;
+  for (const beganMs = performance.now(); !signal.aborted; await delay(2)) {
+    const due = (performance.now() - beganMs) * perSecond / 1_000;
+    while (count < due) begin(count++);
+  }
+  return count;
+}
+
+/** Does something for each number below `count`, so many at a time. */
+export async function forEachBelow(
+  count: number,
+  atOnce: number,
+  act: (index: number) => Promise<unknown>,
+): Promise<void> {
+  let next = 0;
+  await Promise.all(Array.from({ length: atOnce }, async () => {
+    while (next < count) await act(next++);
+  }));
+}
+
+/** Idle connections are closed here before a server would. */
+const agent = new Agent({ keepAlive: true, timeout: 2_000 });
+
+/** The body of the answer of a port of this machine. @throws {Error} Unless the status is 200. */
+export function http(method: string, port: number, path: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    request({ host: "127.0.0.1", port, path, method, agent }, (response) => {
+      const { statusCode } = response;
+      let body = "";
+      response.on("data", (chunk) => body += chunk).on("error", reject);
+      response.on(
+        "end",
+        () => statusCode === 200 ? resolve(body) : reject(new Error(`${statusCode} ${body}`)),
+      );
+    }).on("error", reject).end();
+  });
+}
+
+/** Commands that have a server call itself. Without a key, callers have keys of their own: about 1,000 over three servers. */
+export function loadCommands(
+  server: string,
+  operations: Readonly<Record<string, (key: string) => Promise<unknown>>>,
+): Record<string, (...args: never[]) => unknown> {
+  return {
+    one: (name: string, key: string) => operations[name]!(key),
+    each: (name: string, count: number) =>
+      forEachBelow(count, 200, (i) => operations[name]!(`${server} ${i}`)),
+    load: (name: string, callers: number, forMs: number, key?: string) =>
+      closedLoop(
+        callers,
+        forMs,
+        (caller, count) =>
+          operations[name]!(
+            key ?? `${server} ${caller + callers * (count % Math.ceil(333 / callers))}`,
+          ),
+      ),
+  };
+}

@@ -1,0 +1,47 @@
+/** A member with the accounts of the PostgreSQL recipe, which can stop itself just before a query. */
+import process from "node:process";
+import { accounts, SCHEMA } from "../../../examples/objects/postgres.ts";
+import { Cluster, raft } from "../../../mod.ts";
+import { serveCommands } from "../commands.ts";
+import type { Settings } from "../fleet.ts";
+import { requirePeer } from "../peers/packages.ts";
+import { eventually } from "../program.ts";
+
+const { name, listen, seeds, databasePort: port }: Settings = JSON.parse(process.env.SETTINGS!);
+const pool = new (requirePeer("pg").Pool)({
+  host: "127.0.0.1",
+  port,
+  user: "trial",
+  database: "postgres",
+});
+const cluster = await Cluster.join({ name, listen, seeds, coordination: raft({ leaseMs: 1_000 }) });
+let woke: ((changedRows: number) => void) | undefined;
+const account = accounts(cluster, {
+  async query(sql, values) {
+    const tell = sql.startsWith("UPDATE") ? woke : undefined;
+    if (tell !== undefined) {
+      woke = undefined;
+      process.kill(process.pid, "SIGSTOP");
+    }
+    const result = await pool.query(sql, values);
+    tell?.(result.rowCount);
+    return result;
+  },
+}).get("it's mine");
+
+serveCommands({
+  settled: () =>
+    eventually(
+      "all lead, and PostgreSQL answers",
+      () =>
+        cluster.partitions.filter(({ leader }) => leader?.self).length >= 21 &&
+        cluster.health.status === "healthy" && pool.query(SCHEMA),
+    ),
+  owner: () => cluster.leader("it's mine")?.name,
+  add: (amount: number) => account.add(amount),
+  addAfterPause: (amount: number) =>
+    new Promise((resolve) => {
+      woke = resolve;
+      account.add(amount).catch(() => {});
+    }),
+});
