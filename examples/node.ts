@@ -1,3 +1,4 @@
+// A `Node` on Deno, Bun or Node. Give each process a PORT, and all the same SEEDS: 127.0.0.1:8081,127.0.0.1:8082
 import process from "node:process";
 import { Hono } from "hono";
 import { Node, ring, swim } from "@ck/cluster";
@@ -7,7 +8,7 @@ const port = Number(process.env.PORT ?? 8080);
 const seeds = (process.env.SEEDS ?? "").split(",").filter(Boolean);
 
 const node = new Node({
-  name: `node-${port}`,
+  name: process.env.MEMBER ?? `node-${port}`,
   advertiseAddr: `127.0.0.1:${port}`,
   clusterName: "example",
   gossip: swim("fast"),
@@ -23,7 +24,7 @@ app.get("/owners", (c) => {
   return c.json(keys.map((key) => node.sharder.lookup(key, 1, "readWrite")[0]?.name));
 });
 
-// HTTP/1.1 and HTTP/2 on one port, through @hono/node-server.
+// HTTP/1.1 and HTTP/2 on one port, by the runtime's own server.
 const server = await listen({ hostname: "127.0.0.1", port, fetch: app.fetch });
 node.observe((peers) => console.log(JSON.stringify(peers)));
 await node.start(seeds);

@@ -1,5 +1,5 @@
 /**
- * `deno task demo [--once]`: the README's three examples as three processes, one on Deno, one on Bun, one on Node 24. They form a cluster
+ * `deno task demo [--once]`: `examples/node.ts` as three processes, one on Deno, one on Bun, one on Node 24. They form a cluster
  * over HTTP/2, agree on the owner of every key, lose a member, and heal. `--once` runs the story to its end and exits 0 only if every step was
  * observed; without it the cluster runs on until Ctrl-C.
  *
@@ -25,8 +25,8 @@ const live = Deno.stdout.isTerminal() && !once;
 
 await packages();
 const kinds = [
-  { runtime: "deno", command: [Deno.execPath(), "run", "-A", `${rootFolder}examples/deno.ts`] },
-  { runtime: "bun", command: [await runtime("bun"), `${rootFolder}examples/bun.ts`] },
+  { runtime: "deno", command: [Deno.execPath(), "run", "-A", `${rootFolder}examples/node.ts`] },
+  { runtime: "bun", command: [await runtime("bun"), `${rootFolder}examples/node.ts`] },
   { runtime: "node", command: [...await fromSource(), `${rootFolder}examples/node.ts`] },
 ];
 

@@ -55,10 +55,12 @@ async function step(
   return sound;
 }
 
-/** The first program of the README, as it stands there. */
+/** The first program of the README, on a free port, and ended by its first line of output. */
 async function firstProgram(): Promise<string> {
   const readme = await Deno.readTextFile(`${rootFolder}README.md`);
-  return /^```ts\n([^]*?)^```/m.exec(readme)![1]!;
+  return /^```ts.*\n([^]*?)^```/m.exec(readme)![1]!
+    .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
+    .replace("console.log(", "void cluster.close();\n$&");
 }
 
 /** Imports every export. A class that exists twice would break `instanceof` for whoever imports two of them. */
@@ -115,7 +117,12 @@ const count = Object.keys(exports).length;
 
 /** Both programs on one runtime. */
 async function programs(name: string, command: readonly string[], folder: string): Promise<void> {
-  await step(`${name}: the README's program`, [...command, "first.ts"], folder, /leads user:42/);
+  await step(
+    `${name}: the README's program`,
+    [...command, "first.ts"],
+    folder,
+    /writes the report/,
+  );
   const all = new RegExp(`^${count} modules`, "m");
   await step(`${name}: all ${count} exports`, [...command, "all.ts"], folder, all);
 }

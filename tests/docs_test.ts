@@ -69,6 +69,25 @@ async function program(page: string, heading: string, ...ports: number[]): Promi
   return shown;
 }
 
+describe("programs in the README", needs("net", "read", "write", "run", "env"), () => {
+  const uses = [
+    ["a job runs", "", /writes the report of \d{4}-/],
+    ["a cart keeps its items", `"/carts/ada", { method: "POST", body: "tea" }`, /:1} {"items":2}/],
+    ["a page is made once", `"/pages/news"`, /(news, made at \d+) \1\n/],
+  ] as const;
+  for (const [index, [name, request, expected]] of uses.entries()) {
+    it(name, async () => {
+      const blocks = [...readFileSync(`${root}README.md`, "utf8").matchAll(/```ts.*\n([^]*?)```/g)];
+      assert(blocks.length === uses.length, "each program has its test");
+      const ask = `await (await fetch("http://127.0.0.1:8080" + ${request})).text()`;
+      const shown = (blocks[index]![1]! + (request && `console.log(${ask}, ${ask});`))
+        .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
+        .replaceAll("8080", String(await freePort()));
+      await prints(shown, expected);
+    });
+  }
+});
+
 describe("programs in docs/", needs("net", "read", "write", "run", "env"), () => {
   it("transport.md: the transport in this runtime's own server takes a packet", async () => {
     const shown = await program("transport.md", here(), 12345);

@@ -24,7 +24,7 @@ export interface MemberOptions {
   readonly onView: () => void;
 }
 
-/** One of the README's examples as a process. Its views arrive on standard output, its owners over its own HTTP routes. */
+/** `examples/node.ts` as a process. Its views arrive on standard output, its owners over its own HTTP routes. */
 export class MemberProcess {
   readonly runtime: string;
   readonly name: string;
@@ -40,7 +40,7 @@ export class MemberProcess {
     this.addr = `127.0.0.1:${port}`;
     this.#child = new Deno.Command(command[0]!, {
       args: command.slice(1),
-      env: { PORT: String(port), SEEDS: seeds.join(","), NO_COLOR: "1" },
+      env: { MEMBER: this.name, PORT: String(port), SEEDS: seeds.join(","), NO_COLOR: "1" },
       stdin: "null",
       stdout: "piped",
       stderr: "inherit",
