@@ -32,7 +32,7 @@ describe("Cluster", () => {
     await a!.close();
   });
 
-  it("all members see the same members, leaders and replicas, spread evenly", async () => {
+  it("M65 all members see the same members, leaders and replicas, spread evenly", async () => {
     const { members } = await cluster(["a", "b", "c", "d"]);
     for (const one of members) {
       assertEquals(namesOf(one.members), ["a", "b", "c", "d"]);
@@ -60,7 +60,7 @@ describe("Cluster", () => {
     assertEquals(a!.self.name, "a");
   });
 
-  it("who closes hands on everything at once", async () => {
+  it("M16 M17 M68 who closes hands on everything at once", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const reasons: string[] = [];
     b!.addEventListener("leave", ({ detail }) => reasons.push(detail.reason));
@@ -71,7 +71,7 @@ describe("Cluster", () => {
     await a!.close(); // once more does nothing
   });
 
-  it("a member that was cut off leads nothing, before others do", async () => {
+  it("M66 a member that was cut off leads nothing, before others do", async () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     coordination.split(["a"], ["b", "c"]);
     for (let step = 0; step < 100; step++) {
@@ -111,7 +111,7 @@ describe("Cluster", () => {
     assert(tokens().every((token) => token > before), `${tokens()} after ${before}`);
   });
 
-  it("drains, removes, transfers and pauses", async () => {
+  it("M83 drains, removes, transfers and pauses", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c", "d"]);
     const { leader, replicas } = a!.partitions[0]!;
     const other = replicas.find((one) => one !== leader)!;
@@ -145,7 +145,7 @@ describe("Cluster", () => {
     assert(a!.partitions.some((one) => namesOf(one.replicas).includes("e")));
   });
 
-  it("tells the others what it says of itself, now and after a change", async () => {
+  it("M145 M146 M147 tells the others what it says of itself, now and after a change", async () => {
     const { coordination, members: [a, b] } = await cluster(["a", "b"], {
       services: { http: ":3000", grpc: "10.9.9.9:9000" },
       metadata: { gpu: "yes" },
@@ -175,7 +175,7 @@ describe("Cluster", () => {
     assertEquals([a!.version, namesOf(a!.members)], [version, ["a", "b"]]);
   });
 
-  it("settings are at hand everywhere, and no increment is lost", async () => {
+  it("M150 settings are at hand everywhere, and no increment is lost", async () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     const [a, b] = members as [Cluster, Cluster];
     await a.setting<object>("flags").set({ new: true, key: Uint8Array.of(1, 2) });
@@ -214,7 +214,7 @@ describe("Cluster", () => {
     assert((error as Error).message.includes("the value.at[0] is a Date"), String(error));
   });
 
-  it("watch() gives the latest view, and ends with the member", async () => {
+  it("M108 watch() gives the latest view, and ends with the member", async () => {
     const { coordination, members: [a] } = await cluster(["a"]);
     const views: number[] = [];
     const watching = (async () => {
@@ -226,147 +226,4 @@ describe("Cluster", () => {
     await watching;
     assertEquals([views[0], views.includes(2)], [1, true]);
   });
-});
-
-describe("hooks", () => {
-  /** An application that keeps something for each partition, and copies it from who has it. */
-  function application() {
-    const data = new Map<string, Map<number, string>>();
-    const work: string[] = [];
-    const join = (name: string, coordination: MemoryCoordination) => {
-      const own = new Map<number, string>();
-      data.set(name, own);
-      return Cluster.join({
-        name,
-        coordination,
-        partitions: 12,
-        replicas: 2,
-        logger: silent,
-        hooks: {
-          partitionAssigned: ({ partition, from }) => {
-            const source = from[0] && data.get(from[0].name)!.get(partition);
-            if (from.length > 0 && source === undefined) throw new Error("nothing there");
-            own.set(partition, source ?? `made by ${name}`);
-          },
-          partitionUnassigned: ({ partition }) => void own.delete(partition),
-          leaderElected: async ({ partition, signal }) => {
-            work.push(`${name} leads ${partition}`);
-            await new Promise((resolve) => signal.addEventListener("abort", resolve));
-            work.push(`${name} led ${partition}`);
-          },
-        },
-      });
-    };
-    return { data, work, join };
-  }
-
-  it("data follows its partition when members join and leave, and only holders have it", async () => {
-    const coordination = memory();
-    const { data, join } = application();
-    const a = await join("a", coordination);
-    assertEquals(data.get("a")!.size, 12);
-    const b = await join("b", coordination);
-    const c = await join("c", coordination);
-    await coordination.advance(10_000);
-    for (const [name, own] of data) {
-      const held = a.partitions.filter(({ replicas }) => namesOf(replicas).includes(name));
-      assertEquals([...own.keys()].sort((x, y) => x - y), held.map(({ id }) => id));
-      assert([...own.values()].every((value) => value === "made by a"));
-    }
-    await a.close();
-    await b.close();
-    assertEquals([...data.get("c")!.values()], new Array(12).fill("made by a"));
-    assertEquals(led(c), 12);
-  });
-
-  it("work under a leadership ends before the next one begins", async () => {
-    const coordination = memory();
-    const { work, join } = application();
-    const a = await join("a", coordination);
-    await join("b", coordination);
-    await coordination.advance(10_000);
-    await a.close();
-    await coordination.advance(1_000);
-    for (let partition = 0; partition < 12; partition++) {
-      const own = work.filter((line) => line.endsWith(` ${partition}`));
-      own.forEach((line, i) => {
-        const [name, what] = line.split(" ");
-        if (i % 2 === 0) assertEquals(what, "leads");
-        else assertEquals([name, what], [own[i - 1]!.split(" ")[0], "led"]);
-      });
-      assertEquals(own.at(-1), `b leads ${partition}`);
-    }
-  });
-
-  it("a thousand that hang, and call every read, hold up nothing but their partitions", async () => {
-    const coordination = memory();
-    const join = (name: string, hangs: boolean) =>
-      Cluster.join({
-        name,
-        coordination,
-        partitions: 1_000,
-        logger: silent,
-        ...(hangs && {
-          hooks: {
-            partitionAssigned: async ({ cluster, partition, signal }) => {
-              cluster.replicas(partition);
-              cluster.isLeader(partition);
-              cluster.health;
-              await new Promise((resolve) => signal.addEventListener("abort", resolve));
-            },
-          },
-        }),
-      });
-    const a = await join("a", false);
-    const b = await join("b", true);
-    await coordination.advance(60_000);
-    assertEquals([a.health.reasons, led(a), b.members.length], [
-      [
-        "1000 partitions with fewer than 2 copies",
-      ],
-      1_000,
-      2,
-    ]);
-  });
-
-  it("one that fails is called again, and its partition waits", async () => {
-    const coordination = memory();
-    let calls = 0;
-    const a = await Cluster.join({
-      name: "a",
-      coordination,
-      partitions: 1,
-      logger: silent,
-      hooks: {
-        partitionAssigned: () => {
-          if (++calls < 4) throw new Error("not yet");
-        },
-      },
-    });
-    assertEquals([calls, a.isLeader("x")], [4, true]);
-  });
-});
-
-describe("options of Cluster", () => {
-  const wrong: Readonly<Record<string, readonly [Record<string, unknown>, string]>> = {
-    "no address": [{ advertiseAddr: "10.0.0.1" }, "advertiseAddr"],
-    "an unknown option": [{ advertiseAddr: ":1", replica: 3 }, "replica"],
-    "no copies": [{ advertiseAddr: ":1", replicas: 0 }, "replicas"],
-    "too many partitions": [{ advertiseAddr: ":1", partitions: 5_000 }, "partitions"],
-    "an unknown hash": [{ advertiseAddr: ":1", hash: "sha1" }, "hash"],
-    "a service without a port": [{ advertiseAddr: ":1", services: { http: "x" } }, "services.http"],
-    "an unknown hook": [{ advertiseAddr: ":1", hooks: { onLeader: () => {} } }, "onLeader"],
-    "discovery alone": [
-      { advertiseAddr: ":1", discovery: { discover: () => [] } },
-      "minClusterSize",
-    ],
-    "a weight below 0": [{ advertiseAddr: ":1", weight: -1 }, "weight"],
-    "a name with a line break": [{ advertiseAddr: ":1", name: "a\nb" }, "name"],
-  };
-  for (const [what, [options, named]] of Object.entries(wrong)) {
-    it(`${what} is refused, and named`, () => {
-      const error = assertThrows(() => new Cluster(options as never), Error) as Error;
-      assert(error.message.includes(named), error.message);
-    });
-  }
 });

@@ -121,8 +121,9 @@ export class Holdings {
     const sources = this.#sources.get(partition) ?? { now, used: now, lost: 0, begins };
     this.#sources.set(partition, sources);
     sources.now = now;
+    const isLost = begins && !sources.begins;
     sources.begins = begins;
-    if (now.length > 0 && !now.includes(sources.used[0]!)) {
+    if (isLost || (now.length > 0 && !now.includes(sources.used[0]!))) {
       sources.used = now;
       sources.lost++;
     }

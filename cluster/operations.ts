@@ -58,7 +58,7 @@ export async function transfer(
   signal?: AbortSignal,
 ): Promise<void> {
   const isLeader = () => engine.seen.view.partitions[partition]?.leader?.name === to;
-  while (!isLeader()) {
+  for (let isPinned = false; !isPinned || !isLeader();) {
     const { members, partitions } = engine.seen.state;
     const record = partitions[partition]!;
     const target = members.find(({ name, session }) => name === to && session !== undefined);
@@ -79,6 +79,7 @@ export async function transfer(
     const change = { partition, on: record.number, next: target.id, lead: target.id };
     const pin = [partition, target.id] as const;
     const { done } = await engine.send({ type: "assign", changes: [change], pin, atMs: 0 }, signal);
+    isPinned = done;
     await engine.until(
       ({ partitions: { [partition]: now } }) =>
         now !== record && (!done || now!.next !== target.id),

@@ -195,6 +195,11 @@ export class Founding {
     }
     const to = ids[0];
     if (to !== undefined) {
+      // A seed that is about to answer may tell of a second cluster.
+      if (
+        this.#round < 2 && this.#seeds.some((addr) => !this.#replies.has(addr)) &&
+        nowMs < this.#nextMs
+      ) return [];
       const may = cluster === undefined
         ? own.only === undefined || own.only === to || isAfter(to, own.only)
         : to !== cluster && (isAfter(to, cluster) || this.#isLost(cluster, hellos, nowMs));

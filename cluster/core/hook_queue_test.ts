@@ -43,7 +43,7 @@ describe("HookQueue", () => {
     assertEquals(queue.ended(1, true, 0), [{ type: "done", partition: 1, task: task("a") }]);
   });
 
-  it(`runs ${MOST_HOOKS} at once, and the others in their order`, () => {
+  it(`M103 runs ${MOST_HOOKS} at once, and the others in their order`, () => {
     const queue = new HookQueue();
     for (let partition = 0; partition < 60; partition++) queue.want(partition, task("a"));
     assertEquals(queue.next(0).length, MOST_HOOKS);

@@ -104,7 +104,7 @@ describe("reduce()", () => {
     assertEquals(log.state.partitions[0]!.leader!.member, "a~1");
   });
 
-  it("a change that was decided on an older state does nothing", () => {
+  it("M78 a change that was decided on an older state does nothing", () => {
     const { log } = two();
     const changes = [{ partition: 0, on: 1, next: "b~1" }];
     assertEquals(log.do({ type: "assign", atMs: 0, changes }), { done: false, reason: "outdated" });
@@ -197,7 +197,7 @@ describe("reduce()", () => {
     assert(behind[0]!.added > added);
   });
 
-  it("keeps its rules, whatever comes in whatever order", () => {
+  it("M124 keeps its rules, whatever comes in whatever order", () => {
     const member = fc.constantFrom("a~1", "a~2", "b~1", "c~1");
     const partition = fc.nat(3);
     const some = fc.uniqueArray(member, { maxLength: 3 });

@@ -23,6 +23,8 @@ export interface BelongingOptions extends StrategyOptions {
   readonly groupChanged: () => void;
   /** The group has a leader that may be another one. */
   readonly led: () => void;
+  /** The own log cannot be written any more. */
+  readonly halted: (error: Error) => void;
   readonly askMember: AskMember;
 }
 
@@ -197,6 +199,8 @@ export class Belonging {
     });
     events.addEventListener("halted", ({ detail }) => {
       logger.error("this member takes part no more until it is started again", { error: detail });
+      group.controller.close();
+      this.#options.halted(detail);
     });
   }
 

@@ -73,6 +73,13 @@ export class RaftStrategy implements Strategy {
       },
       askMember: (addr, question) =>
         addr === options.profile().addr ? options.answer(question) : this.ask(addr, question),
+      // It hears of no change any more, so it must not count as living.
+      halted: (error) => {
+        this.#search.stop();
+        this.#session.giveUp();
+        this.#session.refuse(error);
+        options.sessionChanged();
+      },
       led: () => {
         this.#ledSinceMs = options.wallMs();
         this.#session.renew();
@@ -122,7 +129,8 @@ export class RaftStrategy implements Strategy {
   }
 
   get works(): boolean {
-    return this.#options.clock.now() < this.#worksUntilMs;
+    return this.#options.clock.now() < this.#worksUntilMs &&
+      this.#belonging.group?.node.failure === undefined;
   }
 
   /** Longer than an election, and than two renewals. */

@@ -205,7 +205,7 @@ export class Session {
     this.#cancelRenewal();
     if (this.#givenUp || group === undefined) return;
     const isNew = this.#lease.session === 0; // the first answer is waited for
-    this.#cancelRenewal = clock.setTimer(leaseMs / (isNew ? 20 : 4), () => this.renew());
+    this.#renewIn(isNew ? Math.min(leaseMs / 20, 250) : leaseMs / 4);
     if (!isNew && (!this.holds || clock.now() - this.#heardMs > leaseMs * 0.4)) {
       this.#lapsed = true;
       this.#options.sessionChanged();
@@ -227,6 +227,7 @@ export class Session {
     });
     if (group !== this.#belonging.group || this.#givenUp || answer === undefined) return;
     if (answer.type !== "notController") this.#heardMs = asked.monotonicMs;
+    else if (this.holds) this.#renewIn(this.#options.leaseMs / 20); // an election must not cost the belief
     if (answer.type === "session") {
       const isNews = !this.holds || this.#lapsed || answer.number !== this.number;
       this.#lapsed = false;
@@ -235,6 +236,11 @@ export class Session {
       this.#started.resolve();
     } else if (answer.type === "gone") void this.once(() => this.#belonging.forget(cluster));
     else if (answer.type === "refused") this.#started.reject(refusal(answer, name));
+  }
+
+  #renewIn(ms: number): void {
+    this.#cancelRenewal();
+    this.#cancelRenewal = this.#options.clock.setTimer(ms, () => this.renew());
   }
 
   #asker(): Omit<JoinQuestion, "type"> {

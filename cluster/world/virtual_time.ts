@@ -47,17 +47,21 @@ export class VirtualTime {
 
   /** Lets so much time pass. @throws What `afterEach` or an event throws. */
   advance(ms: number): Promise<void> {
-    return this.during(
+    return this.#passWhile(
       new Promise((resolve) => this.at(this.#nowMs + ms, () => this.#due.push(resolve))),
     );
   }
 
   /** Lets time pass until a promise settles. */
   during<T>(promise: Promise<T>): Promise<T> {
+    this.#release(); // what holds time may be who waits now
+    return this.#passWhile(promise);
+  }
+
+  #passWhile<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#waiting.add(reject);
       promise.finally(() => this.#waiting.delete(reject)).then(resolve, reject);
-      this.#release(); // what holds time may be who waits now
       if (!this.#running) void this.#run();
     });
   }

@@ -1,0 +1,195 @@
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { describe, it } from "node:test";
+import { Streams } from "../../kit/pure/prng.ts";
+import { filesOn } from "../../raft/wal/_harness_files.ts";
+import { SimDisk } from "../../sim/disk.ts";
+import { Protocols } from "../../transport/protocols/protocols.ts";
+import { Cluster } from "../cluster.ts";
+import { profile } from "../core/_harness.ts";
+import { ClusterError } from "../errors.ts";
+import { internalsOf } from "../internals.ts";
+import { DiskStores } from "../raft/disk_stores.ts";
+import { Asking } from "../wire/asking.ts";
+import { secured } from "../wire/secret.ts";
+import { SimProcess } from "../world/process.ts";
+import { addrOf, ledBy, Machines } from "./_harness.ts";
+
+/** A program on machine z that speaks to the controller. */
+function outsider(machines: Machines) {
+  const sim = new SimProcess(machines.time);
+  const transport = new Protocols(
+    secured(machines.network.transport(addrOf("z"), sim), { secret: undefined, refused: () => {} }),
+  ).transport("cluster");
+  const asking = new Asking({ transport, clock: sim.clock, answer: () => Promise.resolve() });
+  const ask = (question: unknown) =>
+    machines.time.during(asking.ask(addrOf("a"), question, { timeoutMs: 500 }))
+      .then((answer) => (answer as { readonly type: string }).type, () => "no answer");
+  return { transport, ask };
+}
+
+describe("bad input", () => {
+  it("malformed and oversized questions are refused, logged once, and change nothing", async () => {
+    const machines = await Machines.with("abc");
+    const a = machines.of("a");
+    let cluster = "";
+    internalsOf(a.cluster, "test").withEngine(({ seen }) => cluster = seen.state.cluster);
+    const { version } = a.cluster;
+    const { ask, transport } = outsider(machines);
+    const profiles = [{ weight: "1" }, { replicas: 1e9 }, { addr: null }, { services: [] }, {
+      metadata: { a: "x".repeat(1e5) },
+    }];
+    const commands = [
+      null,
+      { type: "toString" },
+      { type: "found", cluster: "other.1", base: 2 ** 52, partitions: 1, hash: "md5" },
+      { type: "update", name: "b", profile: { addr: addrOf("z") } },
+      { type: "update", name: "b", profile: { weight: -1 } },
+      { type: "set", name: "x", text: {} },
+      { type: "pause", forMs: "long", atMs: 0 },
+      { type: "assign", changes: [{ partition: "length" }] },
+    ];
+    for (
+      const question of [
+        7,
+        [],
+        { type: "join" },
+        { type: "renew", cluster },
+        { type: "bye", cluster },
+        ...profiles.map((wrong) => ({
+          type: "join",
+          member: "z~1",
+          profile: profile(addrOf("z"), wrong as never),
+        })),
+        ...commands.map((command) => ({ type: "command", cluster, command })),
+        null,
+        { type: "hello" },
+        { type: "hello", hello: { name: 1 } },
+      ]
+    ) {
+      assert(
+        ["refused", "no answer"].includes(await ask(question)),
+        JSON.stringify(question).slice(0, 200),
+      );
+    }
+    for (
+      const bytes of [new Uint8Array(64).fill(255), Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 1, 123)]
+    ) {
+      const conn = await machines.time.during(transport.dial(addrOf("a")));
+      await conn.write(bytes);
+      await assertRejects(() => machines.time.during(conn.read()));
+    }
+    await machines.advance(3_000);
+    machines.assertOneCluster("abc");
+    assertEquals([
+      a.cluster.version,
+      a.log.filter((line) => line.includes("malformed question")).length,
+    ], [version, 1]);
+  });
+
+  it("M13 M165 a second process of a name is refused, and takes neither session nor address", async () => {
+    const machines = await Machines.with("abc");
+    const { member } = machines.of("c").strategy;
+    assertEquals(
+      await outsider(machines).ask({ type: "join", member, profile: profile(addrOf("z")) }),
+      "wait",
+    );
+    const { started } = machines.start("c", { on: "x" });
+    await assertRejects(
+      () => machines.time.during(started),
+      ClusterError,
+      "c runs at 10.0.0.3:1: give this one another name",
+    );
+    machines.assertOneCluster("abc");
+    assertEquals(machines.all.flatMap(({ events }) => events), []);
+  });
+
+  it("M164 M167 who lacks the secret changes nothing, and is never dialled", async () => {
+    const machines = await Machines.with("abc", { secret: "one" });
+    const { ask } = outsider(machines);
+    let dialled = 0;
+    machines.network.places.get(addrOf("z"))!.handlers = {
+      packet: () => {},
+      connection: () => void dialled++,
+    };
+    assertEquals(
+      await ask({ type: "join", member: "z~1", profile: profile(addrOf("z")) }),
+      "no answer",
+    );
+    await machines.advance(3_000);
+    assertEquals([dialled, machines.of("a").events], [0, []]);
+  });
+
+  it("M14 a member that comes back to its disk with other partitions is refused", async () => {
+    const machines = await Machines.with("a", { disk: true });
+    machines.kill("a");
+    const { started } = machines.start("a", { partitions: 7 });
+    await assertRejects(
+      () => machines.time.during(started),
+      ClusterError,
+      "has 12 partitions, and 7",
+    );
+  });
+
+  it("M120 M123 M125 a controller whose disk is full steps down, is critical, and loses nothing", async () => {
+    const machines = new Machines({ disk: true });
+    const disk = new SimDisk(new Streams(1).named("disk"));
+    const start = () =>
+      machines.start("a", {
+        raft: {
+          stores: new DiskStores({
+            directory: "a",
+            name: "a",
+            clusterName: "default",
+            files: filesOn(disk),
+          }),
+        },
+      });
+    const [a, b] = [start(), machines.start("b"), machines.start("c")];
+    await machines.advance(5_000);
+    const shown = disk.read(disk.names.find((name) => name.endsWith("state.json"))!);
+    assertEquals(JSON.parse(new TextDecoder().decode(shown)).version, a.cluster.version);
+    disk.fault = ({ type }) => type === "write" ? "ENOSPC" : undefined;
+    await machines.time.during(b.cluster.setting("kept").set(1));
+    await machines.advance(6_000);
+    machines.assertOneCluster("bc");
+    const { status, reasons } = a.cluster.health;
+    assertEquals([status, ledBy(a)], ["critical", 0]);
+    assert(reasons.some((line) => line.includes("ENOSPC")), `${reasons}`);
+    await machines.time.during(a.cluster.close());
+    disk.fault = () => undefined;
+    const again = start();
+    await machines.time.during(again.started);
+    assertEquals(again.cluster.setting("kept").value, 1);
+  });
+});
+
+describe("M4 M5 options of Cluster", () => {
+  const wrong: Readonly<Record<string, readonly [Record<string, unknown>, string]>> = {
+    "no address": [{ advertiseAddr: "10.0.0.1" }, "advertiseAddr"],
+    "an unknown option": [{ advertiseAddr: ":1", replica: 3 }, "replica"],
+    "no copies": [{ advertiseAddr: ":1", replicas: 0 }, "replicas"],
+    "too many partitions": [{ advertiseAddr: ":1", partitions: 5_000 }, "partitions"],
+    "an unknown hash": [{ advertiseAddr: ":1", hash: "sha1" }, "hash"],
+    "a service without a port": [{ advertiseAddr: ":1", services: { http: "x" } }, "services.http"],
+    "an unknown hook": [{ advertiseAddr: ":1", hooks: { onLeader: () => {} } }, "onLeader"],
+    "discovery alone": [
+      { advertiseAddr: ":1", discovery: { discover: () => [] } },
+      "minClusterSize",
+    ],
+    "a weight as text": [{ advertiseAddr: ":1", weight: "1" }, "weight"],
+    "metadata as a Map": [{ advertiseAddr: ":1", metadata: new Map() }, "metadata"],
+    "no services": [{ advertiseAddr: ":1", services: null }, "services"],
+    "a hook that is no function": [
+      { advertiseAddr: ":1", hooks: { leaderElected: 1 } },
+      "leaderElected",
+    ],
+    "a weight below 0": [{ advertiseAddr: ":1", weight: -1 }, "weight"],
+    "a name with a line break": [{ advertiseAddr: ":1", name: "a\nb" }, "name"],
+  };
+  for (const [what, [options, named]] of Object.entries(wrong)) {
+    it(`${what} is refused, and named`, () => {
+      const error = assertThrows(() => new Cluster(options as never), Error) as Error;
+      assert(error.message.includes(named), error.message);
+    });
+  }
+});

@@ -1,0 +1,127 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { Cluster } from "../cluster.ts";
+import { memory, type MemoryCoordination } from "../memory.ts";
+import { namesOf } from "./_harness.ts";
+
+const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;
+
+describe("hooks", () => {
+  /** An application that keeps something for each partition, and copies it from who has it. */
+  function application() {
+    const data = new Map<string, Map<number, string>>();
+    const work: string[] = [];
+    const join = (name: string, coordination: MemoryCoordination) => {
+      const own = new Map<number, string>();
+      data.set(name, own);
+      return Cluster.join({
+        name,
+        coordination,
+        partitions: 12,
+        replicas: 2,
+        logger: silent,
+        hooks: {
+          partitionAssigned: ({ partition, from }) => {
+            const source = from[0] && data.get(from[0].name)!.get(partition);
+            if (from.length > 0 && source === undefined) throw new Error("nothing there");
+            own.set(partition, source ?? `made by ${name}`);
+          },
+          partitionUnassigned: ({ partition }) => void own.delete(partition),
+          leaderElected: async ({ partition, signal }) => {
+            work.push(`${name} leads ${partition}`);
+            await new Promise((resolve) => signal.addEventListener("abort", resolve));
+            work.push(`${name} led ${partition}`);
+          },
+        },
+      });
+    };
+    return { data, work, join };
+  }
+
+  it("M99 M100 data follows its partition when members join and leave, and only holders have it", async () => {
+    const coordination = memory();
+    const { data, join } = application();
+    const a = await join("a", coordination);
+    assertEquals(data.get("a")!.size, 12);
+    const b = await join("b", coordination);
+    const c = await join("c", coordination);
+    await coordination.advance(10_000);
+    for (const [name, own] of data) {
+      const held = a.partitions.filter(({ replicas }) => namesOf(replicas).includes(name));
+      assertEquals([...own.keys()].sort((x, y) => x - y), held.map(({ id }) => id));
+      assert([...own.values()].every((value) => value === "made by a"));
+    }
+    await a.close();
+    await b.close();
+    assertEquals([...data.get("c")!.values()], new Array(12).fill("made by a"));
+    assertEquals(led(c), 12);
+  });
+
+  it("work under a leadership ends before the next one begins", async () => {
+    const coordination = memory();
+    const { work, join } = application();
+    const a = await join("a", coordination);
+    await join("b", coordination);
+    await coordination.advance(10_000);
+    await a.close();
+    await coordination.advance(1_000);
+    for (let partition = 0; partition < 12; partition++) {
+      const own = work.filter((line) => line.endsWith(` ${partition}`));
+      own.forEach((line, i) => {
+        const [name, what] = line.split(" ");
+        if (i % 2 === 0) assertEquals(what, "leads");
+        else assertEquals([name, what], [own[i - 1]!.split(" ")[0], "led"]);
+      });
+      assertEquals(own.at(-1), `b leads ${partition}`);
+    }
+  });
+
+  it("M102 a thousand that hang, and call every read, hold up nothing but their partitions", async () => {
+    const coordination = memory();
+    const join = (name: string, hangs: boolean) =>
+      Cluster.join({
+        name,
+        coordination,
+        partitions: 1_000,
+        logger: silent,
+        ...(hangs && {
+          hooks: {
+            partitionAssigned: async ({ cluster, partition, signal }) => {
+              cluster.replicas(partition);
+              cluster.isLeader(partition);
+              cluster.health;
+              await new Promise((resolve) => signal.addEventListener("abort", resolve));
+            },
+          },
+        }),
+      });
+    const a = await join("a", false);
+    const b = await join("b", true);
+    await coordination.advance(60_000);
+    assertEquals([a.health.reasons, led(a), b.members.length], [
+      [
+        "1000 partitions with fewer than 2 copies",
+      ],
+      1_000,
+      2,
+    ]);
+  });
+
+  it("M94 one that fails is called again, and its partition waits", async () => {
+    const coordination = memory();
+    let calls = 0;
+    const a = await Cluster.join({
+      name: "a",
+      coordination,
+      partitions: 1,
+      logger: silent,
+      hooks: {
+        partitionAssigned: () => {
+          if (++calls < 4) throw new Error("not yet");
+        },
+      },
+    });
+    assertEquals([calls, a.isLeader("x")], [4, true]);
+  });
+});

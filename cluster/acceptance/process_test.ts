@@ -1,0 +1,90 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { Hono } from "hono";
+import { spawn } from "node:child_process";
+import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import process from "node:process";
+import { describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
+import { needs } from "../../tests/_needs.ts";
+import { listen } from "../../transport/listen.ts";
+import { Cluster } from "../cluster.ts";
+import { raft } from "../coordination.ts";
+
+const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+
+/** Sends one signal for each line that the program prints. @returns Those lines, and how it ended. */
+async function signalled(mode: string, signals: NodeJS.Signals[]): Promise<string> {
+  const file = fileURLToPath(new URL("./testdata/signals_main.ts", import.meta.url));
+  const flags = "Deno" in globalThis ? ["run", "-A", "--no-check"] : [];
+  const child = spawn(process.execPath, [...flags, file, mode], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const killer = setTimeout(() => child.kill("SIGKILL"), 50_000);
+  let printed = "";
+  child.stdout.on("data", (chunk) => {
+    printed += chunk;
+    if (signals.length > 0) child.kill(signals.shift()!);
+  });
+  const end = await new Promise((resolve) =>
+    child.on("close", (code, signal) => resolve(signal ?? code))
+  );
+  clearTimeout(killer);
+  return `${printed.replaceAll("\n", " ")}${end}`;
+}
+
+describe("a member on a real machine", needs("net", "run", "read", "write", "env", "sys"), () => {
+  it("a signal closes it, then ends the process unless the program listens; a second SIGINT does not wait", async () => {
+    assertEquals(
+      await Promise.all([
+        signalled("plain", ["SIGTERM"]),
+        signalled("listens", ["SIGTERM"]),
+        signalled("hangs", ["SIGINT", "SIGINT"]),
+      ]),
+      ["ready ending saved SIGTERM", "ready ending saved 0", "ready ending SIGINT"],
+    );
+  });
+
+  it("workers that share a port are refused", async () => {
+    let requests = 0;
+    const apps = [new Hono(), new Hono()];
+    await using server = await listen({
+      hostname: "127.0.0.1",
+      port: 0,
+      fetch: (request, env) => apps[requests++ % 2]!.fetch(request, env as object),
+    });
+    const workers = apps.map((app) => {
+      const cluster = new Cluster({ advertiseAddr: server.addr, logger });
+      app.route("/", cluster.routes());
+      return cluster;
+    });
+    try {
+      await assertRejects(
+        () => Promise.all(workers.map((one) => one.start([]))),
+        Error,
+        "is answered by another process",
+      );
+    } finally {
+      await Promise.all(workers.map((one) => one.close()));
+    }
+  });
+
+  it("M6 M7 M18 M122 port 0 on the loopback is advertised as it is, and files are the owner's alone", async () => {
+    const dir = await mkdtemp(`${tmpdir()}/member-`);
+    try {
+      {
+        await using a = await Cluster.join({ listen: ":0", logger, coordination: raft({ dir }) });
+        await using b = await Cluster.join({ listen: ":0", logger, seeds: [a.self.addr] });
+        assertEquals(b.members.filter(({ addr }) => /^127\.0\.0\.1:\d{4,5}$/.test(addr)).length, 2);
+      }
+      const names = await readdir(dir, { recursive: true });
+      assert(names.includes("member.json"));
+      for (const name of names) {
+        const file = await stat(`${dir}/${name}`);
+        if (file.isFile()) assertEquals(file.mode & 0o777, 0o600, name);
+      }
+    } finally {
+      await rm(dir, { recursive: true });
+    }
+  });
+});
