@@ -168,6 +168,21 @@ describe("founding", () => {
     await machines.within(4_000, () => ledBy(a) === 12);
   });
 
+  for (const places of ["wxyz", "bcda"]) {
+    it(`M38 all come back with their disks on the machines ${places}`, async () => {
+      const machines = await Machines.with("abcd", { disk: true });
+      machines.kill("abcd");
+      [..."abcd"].forEach((name, i) =>
+        machines.start(name, { on: places[i]!, seeds: addrs(places) })
+      );
+      await machines.advance(10_000);
+      machines.assertOneCluster("abcd");
+      machines.kill("a");
+      await machines.advance(5_000);
+      machines.assertOneCluster("bcd");
+    });
+  }
+
   it("M12 M20 the founder, evicted and started again without seeds, finds its cluster", async () => {
     const machines = new Machines({ disk: true, evictAfterMs: 2_000, seeds: addrs("a") });
     for (const name of "abc") machines.start(name);

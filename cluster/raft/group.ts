@@ -6,13 +6,13 @@
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
-import { nextId, NOWHERE, type Position } from "../core/hello.ts";
-import { type MemberId, memberOf, type State } from "../core/state.ts";
+import { type Hello, nextId, NOWHERE, type Position } from "../core/hello.ts";
+import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Controller } from "./controller.ts";
 import type { AskMember } from "./doubt.ts";
 import { Machine } from "./machine.ts";
-import { raftController } from "./raft_controller.ts";
+import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { StorePair } from "./stores.ts";
 
@@ -44,11 +44,13 @@ export class Group {
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
   readonly #machine: Machine;
+  readonly #moved: Moved;
   readonly #complete: () => Promise<void>;
 
   private constructor(
     cluster: string,
-    { node, machine, controller, complete }: {
+    { node, machine, controller, complete, moved }: {
+      readonly moved: Moved;
       readonly complete: () => Promise<void>;
       readonly node: RaftNode<Outcome>;
       readonly machine: Machine;
@@ -59,6 +61,7 @@ export class Group {
     this.node = node;
     this.controller = controller;
     this.#machine = machine;
+    this.#moved = moved;
     this.#complete = complete;
   }
 
@@ -102,6 +105,7 @@ export class Group {
       await transport.close(); // the next try needs the port
       throw error;
     });
+    const moved: Moved = new Map();
     let completing: Promise<void> | undefined;
     const complete = () =>
       completing ??= completeFounding(node, machine, options).finally(() => completing = undefined);
@@ -113,8 +117,8 @@ export class Group {
       evictAfterMs,
       logger,
       askMember,
-    }, complete);
-    return new Group(cluster, { node, machine, controller, complete });
+    }, { prepare: complete, moved });
+    return new Group(cluster, { node, machine, controller, complete, moved });
   }
 
   /** What is committed, as far as this member has heard. */
@@ -137,6 +141,16 @@ export class Group {
       const member = memberOfRaftId(id);
       return [member, latest.get(member) ?? addrs.get(id) ?? ""];
     });
+  }
+
+  /** Members with disks may come back elsewhere, all at once: only their hellos say where. */
+  met({ name, life, addr }: Hello): void {
+    for (const [id, known] of this.node.status.config.addresses) {
+      if (memberOfRaftId(id) === memberId(name, life)) {
+        this.node.suggestAddress(id, addr);
+        this.#moved.set(id, { from: known, to: addr });
+      }
+    }
   }
 
   /** Begins a cluster: leads alone, and waits for the first commands. */

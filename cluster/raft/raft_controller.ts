@@ -8,11 +8,14 @@ import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "./controller.ts";
 import { Votes } from "./votes.ts";
 
+/** Where members said last that they are, and what the configuration said then. */
+export type Moved = Map<string, { readonly from: string; readonly to: string }>;
+
 /** A controller that decides while its node leads the Raft group. `prepare` is awaited before each reign. */
 export function raftController(
   node: RaftNode<Outcome>,
   options: Omit<ControllerOptions, "log">,
-  prepare: () => Promise<void>,
+  { prepare, moved }: { readonly prepare: () => Promise<void>; readonly moved: Moved },
 ): Controller {
   const { leaseMs } = options;
   const votes = new Votes({ ...options, node });
@@ -27,7 +30,8 @@ export function raftController(
       },
       leaderAddr: () => {
         const { leader, id } = node.status;
-        return leader?.id === id ? undefined : leader?.address;
+        if (leader === undefined || leader.id === id) return undefined;
+        return moved.get(leader.id)?.to ?? leader.address;
       },
       admit: (member, addr) => votes.admit(member, addr),
       idle: () => votes.look(),
@@ -48,6 +52,10 @@ export function raftController(
       if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
     });
   };
+  node.events.addEventListener("config", ({ detail }) => {
+    const addresses = new Map(detail.config.addresses);
+    for (const [id, { from }] of moved) if (addresses.get(id) !== from) moved.delete(id);
+  });
   node.events.addEventListener("role", roleChanged);
   roleChanged();
   return controller;

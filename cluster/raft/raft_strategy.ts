@@ -97,6 +97,7 @@ export class RaftStrategy implements Strategy {
       own: () => this.#own(),
       members: () => this.#belonging.state.members,
       join: (addrs) => void this.#session.once(() => this.#session.join(addrs)),
+      met: (hello) => this.#belonging.group?.met(hello),
       found: () => void this.#session.once(() => this.#found()),
       out: (cluster) => void this.#session.once(() => this.#belonging.forget(cluster)),
       addr: options.profile().addr,

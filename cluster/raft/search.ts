@@ -28,6 +28,7 @@ export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
   readonly own: () => Own["hello"];
   readonly members: () => readonly MemberRecord[];
   readonly join: (addrs: readonly string[]) => void;
+  readonly met: (hello: Hello) => void;
   readonly found: () => void;
   readonly out: (cluster: string) => void;
   /** Somebody who hears the leader of the own cluster answers at an address. */
@@ -174,6 +175,7 @@ export class Search {
 
   #feed(input: FoundingInput): void {
     const now = this.#options.clock.now();
+    if ("hello" in input) this.#options.met(input.hello);
     this.#founding.step({ type: "own", own: this.#own() }, now);
     for (const effect of this.#founding.step(input, now)) {
       switch (effect.type) {

@@ -274,6 +274,14 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
+   * Says where a member may be (`host:port`), as you have learned it in another way. It is looked for there when it is not where the
+   * configuration says, which stays as it is. A wrong address does no harm.
+   */
+  suggestAddress(id: NodeId, address: string): void {
+    this.#engine.transport.suggest(id, address);
+  }
+
+  /**
    * Takes a snapshot of the state machine and cuts the log. Happens by itself; see `snapshotEntries` and `snapshotBytes`.
    *
    * @param options.signal Ends the waiting; the snapshot is taken all the same.

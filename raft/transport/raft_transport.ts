@@ -338,6 +338,11 @@ export class RaftTransport {
     }
   }
 
+  /** Looks for a node there, too, when it is not where the configuration says. */
+  suggest(id: NodeId, address: string): void {
+    this.#addresses.announced(id, address);
+  }
+
   /** Whether a node answers at an address. */
   async finds(to: NodeId, address: string, signal?: AbortSignal): Promise<boolean> {
     try {

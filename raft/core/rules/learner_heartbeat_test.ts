@@ -9,7 +9,11 @@ describe("learnerHeartbeatMs", () => {
     solo.step({
       type: "changeConfig",
       proposal: 1,
-      changes: [{ type: "addLearner", id: "d", address: "d:1" }],
+      change: {
+        type: "change",
+        transition: "auto",
+        changes: [{ type: "addLearner", id: "d", address: "d:1" }],
+      },
     });
     solo.flush();
     for (const id of "bcd") solo.acknowledge(id);
