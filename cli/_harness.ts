@@ -8,6 +8,9 @@ import { once } from "node:events";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
+/** Without it, most of the time of a command on Node goes into taking the types out. */
+const NODE_COMPILE_CACHE = fileURLToPath(new URL("../.runtimes/compile-cache", import.meta.url));
+
 /** What starts it. */
 export function program(): readonly string[] {
   const main = fileURLToPath(new URL("./mod.ts", import.meta.url));
@@ -36,7 +39,7 @@ export class Started {
   ) {
     const child = this.child = spawn(command!, [...first, ...args], {
       cwd,
-      env: { ...process.env, CLUSTER_SECRET: "", CLUSTER_URL: "", ...env },
+      env: { NODE_COMPILE_CACHE, ...process.env, CLUSTER_SECRET: "", CLUSTER_URL: "", ...env },
     });
     const timer = setTimeout(() => child.kill("SIGKILL"), 120_000);
     child.stdin.on("error", () => {}); // it may end without reading

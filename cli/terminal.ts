@@ -69,3 +69,8 @@ export function printJson(value: unknown): void {
 export function note(lines: readonly string[]): void {
   process.stderr.write(lines.map((line) => `${line}\n`).join(""));
 }
+
+/** Reads no more, so that the process can end. Deno lets go only by `pause()`. */
+export function releaseInput(): void {
+  process.stdin.pause().destroy();
+}

@@ -1,10 +1,11 @@
 /**
  * `deno task install:check`: installs the npm package as users do, in empty folders outside of the repository, from the file that `npm pack`
- * makes and from a git URL, and runs there the README's first program, an import of every export and a strict type check.
+ * makes and from a git URL, and runs there the README's first program, an import of every export, the command line and a strict type check.
  *
  * @module
  */
 import { dirname } from "node:path";
+import { Started } from "../cli/_harness.ts";
 import { manifest } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
@@ -21,6 +22,7 @@ const hono = "hono@4";
 /** Nothing of these installs stays in the caches of whoever runs this. */
 const env = {
   BUN_INSTALL_CACHE_DIR: `${place}/bun-cache`,
+  CLUSTER_URL: "",
   NO_COLOR: "1",
   npm_config_audit: "false",
   npm_config_fund: "false",
@@ -127,6 +129,24 @@ async function programs(name: string, command: readonly string[], folder: string
   await step(`${name}: all ${count} exports`, [...command, "all.ts"], folder, all);
 }
 
+/** The package's `bin`, as its launcher finds it; and `up` on a runtime, until `status` finds it healthy. */
+async function commandLine(
+  name: string,
+  { launcher, runs }: Readonly<Record<"launcher" | "runs", readonly string[]>>,
+  folder: string,
+): Promise<void> {
+  await step(`${name}: the command line`, [...launcher, "help"], folder, /^Usage: ck-cluster/);
+  const bin = [...runs, "node_modules/@ck/cluster/cli/bin.mjs"];
+  const up = new Started(["up", "--port=0", "--members=1"], { cwd: folder, env }, bin);
+  try {
+    await up.writes("out", "Ctrl-C");
+    await step(`${name}: up, and status`, [...bin, "status", "--wait"], folder, /is healthy/);
+  } finally {
+    up.child.kill();
+    await up.ended;
+  }
+}
+
 async function types(name: string, folder: string): Promise<void> {
   const tsc = `${place}/tools/node_modules/typescript/bin/tsc`;
   for (const resolution of ["nodenext", "bundler"]) {
@@ -167,6 +187,15 @@ async function withNpm({ file, url }: Packages): Promise<void> {
   if (await step("npm, file", ["npm", "install", file, hono], fromFile)) {
     await programs("Node, npm, file", [node], fromFile);
     await programs("Deno, npm's node_modules", deno, fromFile);
+    await commandLine(
+      "Node, npm, file",
+      { launcher: ["npx", "--no", "@ck/cluster"], runs: [node] },
+      fromFile,
+    );
+    await commandLine("Deno, npm's node_modules", {
+      launcher: [...deno, "npm:@ck/cluster"],
+      runs: deno,
+    }, fromFile);
     await types("npm, file", fromFile);
   }
   const fromGit = await project("npm git");
@@ -202,6 +231,8 @@ async function withBun({ file, url }: Packages): Promise<void> {
   const fromGit = await project("bun git");
   if (await step("Bun, git URL", [bun, "add", "--trust", url, hono], fromGit)) {
     await programs("Bun, git URL", [bun], fromGit);
+    const launcher = [bun, "x", "--no-install", "--bun", "@ck/cluster"];
+    await commandLine("Bun, git URL", { launcher, runs: [bun] }, fromGit);
     await types("Bun, git URL", fromGit);
   }
 }

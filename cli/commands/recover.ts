@@ -11,7 +11,7 @@ import { Failure, type Outcome } from "../failure.ts";
 import { secretOf } from "../folder.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
-import { note, print, printable, printJson, table } from "../terminal.ts";
+import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
 
 /** Does nothing while anybody hears a majority, or if others answer after the question than before. */
 export async function recover(invocation: Invocation): Promise<Outcome> {
@@ -97,6 +97,6 @@ async function agrees(question: string): Promise<boolean> {
     return false;
   } finally {
     if (!process.stdin.isTTY) note([""]);
-    process.stdin.destroy();
+    releaseInput();
   }
 }

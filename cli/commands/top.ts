@@ -11,7 +11,7 @@ import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { eventsOf, screenOf } from "../screen.ts";
-import { note, painted, print, printable, printJson } from "../terminal.ts";
+import { note, painted, print, printable, printJson, releaseInput } from "../terminal.ts";
 
 const INTERVAL_MS = 1_000;
 
@@ -102,7 +102,7 @@ function fullScreen(first: Status, quit: () => void): Display {
       process.off("SIGTERM", quit).off("SIGINT", quit);
       stdout.off("resize", draw).write(LEAVE);
       stdin.setRawMode(false);
-      stdin.destroy();
+      releaseInput();
     },
   };
 }

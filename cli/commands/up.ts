@@ -13,7 +13,7 @@ import { Failure, type Outcome } from "../failure.ts";
 import { notePorts, prepareFolder, secretOf } from "../folder.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
-import { note, print, printable, printJson, table } from "../terminal.ts";
+import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
 import { spawnMember } from "./up_member.ts";
 
 const NAMES = "abcdefghijklmnopqrstuvwxyz";
@@ -47,7 +47,7 @@ export async function up(invocation: Invocation): Promise<Outcome> {
     stop();
     await members.end();
     forgetPorts();
-    process.stdin.destroy();
+    releaseInput();
     for (const signal of SIGNALS) process.off(signal, stop);
   }
 }

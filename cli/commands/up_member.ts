@@ -6,7 +6,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
 import type { Outcome } from "../failure.ts";
-import { note, printable } from "../terminal.ts";
+import { note, printable, releaseInput } from "../terminal.ts";
 
 /** Starts the main program again, as {@link member}. The secret goes by the environment, which other users cannot read. */
 export function spawnMember(args: readonly string[], secret: string): ChildProcess {
@@ -39,6 +39,6 @@ export async function member([name, listen, ...seeds]: readonly string[]): Promi
     await cluster.close();
     return "done";
   } finally {
-    process.stdin.destroy();
+    releaseInput();
   }
 }

@@ -1,0 +1,126 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { after, before, describe, it } from "node:test";
+import { Hono } from "hono";
+import { basicAuth } from "hono/basic-auth";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { Cluster, memory } from "../cluster/mod.ts";
+import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
+import { freePorts, MemberProcess } from "../tests/_harness_members.ts";
+import { listen } from "../transport/listen.ts";
+
+const SLOW = { timeout: 120_000 };
+
+describe("the page in a browser", needsBrowser(), () => {
+  let browser: Browser;
+  before(async () => void (browser = await openBrowser()), SLOW);
+  after(() => browser?.close(), SLOW);
+
+  /** The page may have no error, be loaded once, and ask for nothing but its own URL. */
+  async function visit(
+    url: string,
+    options: BrowserContextOptions,
+    act: (page: Page) => Promise<void>,
+  ) {
+    const page = await browser.newPage(options);
+    const seen: string[] = [];
+    page.setDefaultTimeout(50_000);
+    page.on("pageerror", ({ message }) => seen.push(message));
+    page.on("load", () => seen.push("loaded"));
+    page.on("request", (request) => request.url() === url || seen.push(request.url()));
+    try {
+      await page.goto(url);
+      await page.locator("#link.good").waitFor();
+      await act(page);
+      assertEquals(seen, ["loaded"]);
+    } finally {
+      await page.close();
+    }
+  }
+
+  it("changes when a member is killed, and says so when its own is", SLOW, async () => {
+    const ports = await freePorts(3);
+    const seeds = ports.map((port) => `127.0.0.1:${port}`);
+    const members = ports.map((port) => new MemberProcess(port, [seeds.join()]));
+    try {
+      await members[0]!.until("all three are there", ({ live }) => live.length === 3);
+      await visit(`http://${seeds[0]}/cluster`, {}, async (page) => {
+        const victim = page.locator(`[data-member=m${ports[2]}]`);
+        await victim.locator(".leads").first().waitFor();
+        await page.locator("#members .state", { hasText: /voter|controller/ }).nth(2).waitFor();
+        await members[2]!.end("SIGKILL");
+        await page.getByText(`m${ports[2]} is down`).first().waitFor();
+        await victim.locator(".leads").first().waitFor({ state: "detached" });
+        await page.locator(".bar .leads").nth(15).waitFor();
+        await members[0]!.end("SIGKILL");
+        await page.getByText("No answer since").waitFor();
+        assertStringIncludes(await page.title(), "no answer");
+      });
+    } finally {
+      for (const member of members) await member.end("SIGKILL");
+    }
+  });
+
+  it(
+    "keeps names as text, and works by keyboard, on a phone, in the dark, behind a password",
+    SLOW,
+    async () => {
+      const odd = `"'></title></script><u>&amp;${"long".repeat(30)}`;
+      const coordination = memory();
+      const join = (name: string) =>
+        Cluster.join({
+          name,
+          coordination,
+          clusterName: odd,
+          zone: odd,
+          metadata: { version: odd },
+        });
+      const cluster = await join(odd);
+      const httpCredentials = { username: "ops", password: "for this test" };
+      const app = new Hono().get("/ops/*", basicAuth(httpCredentials)).route("/ops", cluster.api());
+      let isAway = false;
+      const server = await listen({
+        fetch: (request) => isAway ? new Response(null, { status: 502 }) : app.fetch(request),
+      });
+      const phone = {
+        viewport: { width: 360, height: 740 },
+        colorScheme: "dark",
+        httpCredentials,
+      } as const;
+      await visit(`http://${server.addr}/ops`, phone, async (page) => {
+        for (const key of ["Tab", "Tab", "ArrowDown", "ArrowRight", "Tab", "Enter"]) {
+          await page.keyboard.press(key);
+        }
+        const { token } = cluster.leadership(cluster.partitions[9]!.id)!;
+        assertEquals(await page.locator("#chosen dd").allTextContents(), [
+          "9",
+          odd,
+          odd,
+          String(token),
+        ]);
+
+        await join(`2${odd}`);
+        await coordination.advance(5_000);
+        await page.locator("#chosen").getByText(`2${odd}`).first().waitFor();
+        assertStringIncludes((await page.textContent("#events"))!, `2${odd} joined`);
+        assertEquals(
+          await page.locator("details[open] summary:focus, #p9[aria-selected]").count(),
+          2,
+        );
+        assertEquals(await page.locator("u").count(), 0);
+        assert((await page.title()).endsWith(odd));
+        assertEquals(await page.evaluate("document.documentElement.scrollWidth"), 360);
+        assertEquals(
+          await page.evaluate("getComputedStyle(document.body).backgroundColor"),
+          "rgb(14, 17, 23)",
+        );
+
+        await page.getByRole("button", { name: "Pause" }).press("Enter");
+        isAway = true;
+        await page.getByRole("button", { name: "Resume" }).press("Enter");
+        await page.locator("body.stale").waitFor();
+        isAway = false;
+        await page.locator("body:not(.stale) #link.good").waitFor();
+      }).finally(() => server.close());
+    },
+  );
+});
