@@ -24,7 +24,6 @@ const things = objects(cluster, "thing", ({ storage, sockets }) => {
   return {
     noted: (id: string) => note(id).promise,
     add: () => (storage.append(0), storage.size),
-    block: (ms: string) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, +ms),
     async fetch(request, { address }) {
       const { method, url, headers, signal } = request;
       const { does, id, on } = Object.fromEntries(new URL(url).searchParams);
