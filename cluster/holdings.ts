@@ -64,6 +64,7 @@ export class Holdings {
   #copied: Copied["copies"][number][] = [];
   /** Timers that tell of slow hooks. */
   readonly #slow = new Set<() => void>();
+  #state: State | undefined;
   #closed = false;
   #cancel: () => void = () => {};
 
@@ -88,7 +89,11 @@ export class Holdings {
     const live = new Set(
       state.members.flatMap(({ id, session }) => session === undefined ? [] : id),
     );
-    state.partitions.forEach(({ synced, behind, leader }, partition) => {
+    const before = this.#state?.members === state.members ? this.#state.partitions : [];
+    this.#state = state;
+    state.partitions.forEach((record, partition) => {
+      if (record === before[partition] && !this.#sources.has(partition)) return;
+      const { synced, behind, leader } = record;
       const place = behind.find(({ member }) => member === own);
       const whole = this.#whole.get(partition);
       // Of those who began with nothing at the same time the first counts.

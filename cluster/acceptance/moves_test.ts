@@ -81,8 +81,11 @@ describe("rebalancing", () => {
     );
     const rebalancing = machines.of("b").cluster.rebalance();
     copies.finish();
+    let moved = 0;
+    d.cluster.addEventListener("rebalanceComplete", ({ detail }) => moved = detail.moves.length);
     assert((await machines.time.during(rebalancing)).durationMs > 31_000);
     await machines.advance(100);
+    assertEquals(moved, 9);
     assertEquals([copies.calls.length, copies.deleted.length, ledBy(d), d.cluster.health.ready], [
       9,
       9,

@@ -167,9 +167,13 @@ export class Control {
       });
     }
     handOver(state, { replicas, ids, mayBalance }, change);
-    const all = copies.map((copy) => moveOf(copy, ids));
-    const known = new Set(isMoving(state) ? state.rebalance!.moves.map(keyOf) : []);
-    const fresh = all.filter((move) => !known.has(keyOf(move)));
+    // Plans made on the way name other, equally good copies: of those only what begins is noted.
+    const waits = new Set(isMoving(state) ? dear : []);
+    for (const copy of begun) waits.delete(copy);
+    const fresh = unnoted(
+      state,
+      copies.filter((copy) => !waits.has(copy)).map((copy) => moveOf(copy, ids)),
+    );
     if (changes.size > 0) {
       return {
         ...assign(wallMs, [...changes.values()]),
@@ -230,8 +234,11 @@ export function isMoving({ rebalance }: State): boolean {
   return rebalance !== undefined && rebalance.durationMs === undefined;
 }
 
-function keyOf({ partition, to }: Move): string {
-  return `${partition} ${to}`;
+/** Moves that the rebalancing under way does not name yet. */
+function unnoted(state: State, moves: readonly Move[]): readonly Move[] {
+  if (!isMoving(state) || moves.length === 0) return moves;
+  const known = Map.groupBy(state.rebalance!.moves, ({ partition }) => partition);
+  return moves.filter(({ partition, to }) => !known.get(partition)?.some((one) => one.to === to));
 }
 
 function without(replicas: readonly { readonly member: MemberId }[], id: MemberId): MemberId[] {

@@ -132,7 +132,11 @@ export class Founding {
 
   /** Begins a round. */
   #ask(nowMs: number): readonly FoundingEffect[] {
-    this.#nextMs = nowMs + FOUNDING_TIMES.roundMs;
+    const patientMs = this.#startedMs + FOUNDING_TIMES.patienceMs;
+    this.#nextMs = Math.min(
+      nowMs + FOUNDING_TIMES.roundMs,
+      nowMs < patientMs ? patientMs : Infinity,
+    );
     const { hello, memberAddrs, calls } = this.#own;
     const works = hello.cluster?.works === true;
     const addrs = works ? calls ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : [] : [

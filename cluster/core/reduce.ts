@@ -199,6 +199,15 @@ function assigned(draft: Draft, command: Assign): Outcome | undefined {
   for (const { awaitsShare: _, ...member } of placed.flatMap((id) => draft.member(id) ?? [])) {
     draft.setMember(member);
   }
+  if (command.settled === true && draft.rebalance !== undefined) {
+    // What was planned may have been replaced on the way: what has arrived is kept.
+    const arrived = draft.rebalance.moves.filter(({ partition, to }) =>
+      draft.partitions[partition]!.synced.some(({ member }) => member === to)
+    );
+    draft.set({
+      rebalance: Object.freeze({ ...draft.rebalance, moves: Object.freeze(arrived) }),
+    });
+  }
   if (pin !== undefined) {
     const others = draft.before.pinned?.filter(([partition]) => partition !== pin[0]) ?? [];
     draft.set({ pinned: [...others, pin] });

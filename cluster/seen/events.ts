@@ -77,6 +77,10 @@ export function eventsBetween(before: Seen, after: Seen): readonly ClusterEvent[
     tell("rebalanceStart", { moves: moves() });
   }
   after.view.partitions.forEach((partition, id) => {
+    if (
+      after.state.partitions[id] === before.state.partitions[id] &&
+      partition === before.view.partitions[id]
+    ) return;
     const old = before.view.partitions[id];
     const lost = after.state.partitions[id]!.lost;
     if (lost !== undefined && lost !== before.state.partitions[id]?.lost) {

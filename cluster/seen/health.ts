@@ -39,11 +39,15 @@ export function healthOf(
   const down = members.filter(({ session, isNew }) => session === undefined && isNew === undefined);
   const live = members.filter(({ session, weight }) => session !== undefined && weight > 0).length;
   const wanted = Math.min(live, Math.max(1, ...members.map(({ replicas }) => replicas)));
-  const free = partitions.filter(({ leader }) => leader === undefined).length;
-  const few = partitions.filter(({ synced }) => synced.length < wanted).length;
   const own = memberOf(state, member);
-  const filling =
-    partitions.filter(({ behind }) => behind.some((replica) => replica.member === member)).length;
+  let [free, few, filling] = [0, 0, 0];
+  // One plain loop: this runs for every commit, and methods of frozen arrays are slow.
+  for (let id = 0; id < partitions.length; id++) {
+    const { leader, synced, behind } = partitions[id]!;
+    if (leader === undefined) free++;
+    if (synced.length < wanted) few++;
+    if (behind.length > 0 && behind.some((replica) => replica.member === member)) filling++;
+  }
   const count = (number: number) => `${number} partition${number === 1 ? "" : "s"}`;
   const critical = [
     ...works ? [] : [unheard ?? "hears no majority of the members"],

@@ -75,13 +75,15 @@ export class Views {
     const byId = new Map([...members].map(([{ id }, member]) => [id, member]));
     const sameMembers = members.size === before.size &&
       [...members.keys()].every((record) => before.has(record));
-    const partitions = state.partitions.map((record, id) =>
+    // Copied first, as frozen arrays are slow to walk.
+    const records = [...state.partitions];
+    const partitions = records.map((record, id) =>
       sameMembers && this.#records[id] === record
         ? this.#view.partitions[id]!
         : kept(this.#view.partitions[id], partitionOf(record, id, byId))
     );
     this.#members = members;
-    this.#records = state.partitions;
+    this.#records = records;
     return this.#view = Object.freeze({
       version: state.version,
       members: sameMembers ? this.#view.members : Object.freeze([...members.values()]),
