@@ -228,7 +228,7 @@ export class ClusterWorld {
   start(slot: Slot): void {
     const { name, addr, weight } = slot;
     this.say(`starts ${name}`);
-    const sim = new SimProcess(this.time, 1 - this.random() * 0.05);
+    const sim = new SimProcess(this.time, 1 - this.random() * 0.09);
     const random = this.#streams.named(`${name} ${++this.#lives}`);
     const cluster = memberIn(this, { slot, sim, random, process: () => process });
     const isCut = [...this.#cut].some((pair) => pair.split(" ").includes(addr));
