@@ -5,7 +5,7 @@
  */
 import type { Discovery } from "../discovery/discovery.ts";
 import { hostPort, splitHostPort } from "../kit/ip.ts";
-import { harmless, type Logger, logtape } from "../kit/logger.ts";
+import { harmless, lastResort, type LogFields, type Logger, logtape } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
@@ -72,7 +72,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly secret?: string;
   /** TLS between members: each shows this certificate. */
   readonly tls?: ClientTlsOptions;
-  /** Where to write what happens. @default {logtape()} */
+  /** Where to write what happens. @default {logtape()} and warnings on the console while LogTape is not configured */
   readonly logger?: Logger;
   /** Takes the metrics, too: `new Registry()` of `prom-client`. @default {undefined} only `metricsRoutes()` has them */
   readonly registry?: Registry;
@@ -196,10 +196,20 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     provide,
     secret: secretOf(options),
     tls,
-    logger: harmless(logger ?? logtape()),
+    logger: harmless(logger ?? defaultLogger(isOwnWorld)),
     registry: options.registry,
     member: memberOptions(options),
   };
+}
+
+/** A test makes its own trouble, and hears only of errors. */
+function defaultLogger(isTest: boolean): Logger {
+  const logger = logtape();
+  const loud = (level: "warn" | "error") => (message: string, fields: LogFields = {}) => {
+    logger[level](message, fields);
+    lastResort(level, message, fields);
+  };
+  return { ...logger, ...(!isTest && { warn: loud("warn") }), error: loud("error") };
 }
 
 /** What a member says of itself to the others, once it is known where it is reached. */
