@@ -55,7 +55,6 @@ app.get("/jobs/:id", async (c) => {
 
 const server = await listen({ port: Number(port), fetch: app.fetch });
 await cluster.start(seeds.split(","));
-
 for (const signal of ["SIGINT", "SIGTERM"]) {
   process.on(signal, () => cluster.close().then(() => server.close()).then(() => process.exit()));
 }

@@ -40,7 +40,7 @@ const STEP_MS = 40_000;
 const silent = () => {};
 const logger = { debug: silent, info: silent, warn: silent, error: silent };
 
-/** Ten members, then one more, of which one is killed and comes back. */
+/** Some members, then one more, of which one is killed and comes back. */
 export class Story {
   /** Steps that went well. */
   passed = 0;
@@ -74,10 +74,12 @@ export class Story {
   }
 
   /** Plays it. Rejects when a step takes too long, or keys are missing that must not be. */
-  async play(): Promise<void> {
-    const ports = await freePorts(11);
+  async play(
+    { members, keys }: { readonly members: number; readonly keys: number },
+  ): Promise<void> {
+    const ports = await freePorts(members + 1);
     this.#seeds = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`).join();
-    for (let i = 0; i < 10; i++) this.#start(i, ports[i]!);
+    for (let i = 0; i < members; i++) this.#start(i, ports[i]!);
     // Holds nothing: it only sees who does.
     this.#watcher = await Cluster.join({
       listen: "127.0.0.1:0",
@@ -91,13 +93,13 @@ export class Story {
       "partitionChange",
       ({ detail }) => this.#changed.add(detail.after.id),
     );
-    await this.#until("ten members to share the partitions", (view) => this.#isShared(view));
-    this.#note(`ten members share ${this.#watcher.partitions.length} partitions`);
-    await this.#write(1_000);
-    await this.#look("1,000 keys were written", this.#watcher.partitions);
+    await this.#until("the members to share the partitions", (view) => this.#isShared(view));
+    this.#note(`${members} members share ${this.#watcher.partitions.length} partitions`);
+    await this.#write(keys);
+    await this.#look(`${keys} keys were written`, this.#watcher.partitions);
 
     await this.#step("another one joined", async () => {
-      this.#start(10, ports[10]!);
+      this.#start(members, ports[members]!);
       await this.#until("the new one to have its share", (view) => this.#isShared(view));
     });
     const killed = this.#members[1]!;
