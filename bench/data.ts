@@ -1,131 +1,77 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:data [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N]`: confirmed writes and reads on a replica of three
- * members with `cluster.store()`, beside Redis with two replicas and `WAIT 2`, called by three processes, in turns. Needs `redis-server`.
+ * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
+ * `cluster.store()`. The parts: `memory` and `disk`, beside Redis, which need `redis-server`; `sync`, that example over HTTP; `move`, data
+ * goes to a new member under writes; `kill`, how long writes pause.
  *
  * @module
  */
 import { parseArgs } from "node:util";
-import { fromFileUrl } from "../interop/paths.ts";
-import { freePorts } from "../tasks/free_ports.ts";
-import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
-import { help, understood, whole } from "../tasks/usage.ts";
-import type { Done } from "./data/load.ts";
+import { thisRuntime } from "../cluster/store/processes/_harness_remote.ts";
+import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
+import { help, understood, usage, whole } from "../tasks/usage.ts";
+import type { Bench, Rows } from "./data/bench.ts";
+import { besideRedis } from "./data/beside_redis.ts";
+import { syncExample } from "./data/sync_example.ts";
+import { kill, move } from "./data/under_writes.ts";
 import { median } from "./raft/results.ts";
 
+const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
+  ["memory", (bench) => besideRedis(bench, false)],
+  ["disk", (bench) => besideRedis(bench, true)],
+  ["sync", syncExample],
+  ["move", move],
+  ["kill", kill],
+]);
+const commands = new Map<string, () => Promise<readonly string[]> | readonly string[]>([
+  ["node", fromSource],
+  ["bun", async () => [await runtime("bun")]],
+  ["deno", thisRuntime],
+]);
+
 help(import.meta.url);
-const { values } = understood("measure", () =>
+const { values, positionals } = understood("measure", () =>
   parseArgs({
     args: Deno.args,
+    allowPositionals: true,
     options: {
       runtime: { type: "string", default: "node" },
       callers: { type: "string", default: "200" },
-      seconds: { type: "string", default: "4" },
+      seconds: { type: "string", default: "3" },
       rounds: { type: "string", default: "3" },
+      megabytes: { type: "string", default: "1000" },
     },
   }));
-const name = values.runtime as RuntimeName;
-const callers = String(whole("measure", "callers", values.callers, 1));
-const seconds = String(whole("measure", "seconds", values.seconds, 1));
-if (name !== "deno") await packages();
-const binary = await runtime(name);
-
-function run(program: string, args: readonly (string | number)[]): Deno.ChildProcess {
-  const flags = name === "deno" ? ["run", "-A", "--no-check"] : [];
-  const path = fromFileUrl(new URL(`./data/${program}`, import.meta.url));
-  return new Deno.Command(binary, {
-    args: [...flags, path, ...args.map(String)],
-    stdin: "piped",
-    stdout: "piped",
-  }).spawn();
+if (positionals.some((name) => !parts.has(name))) {
+  usage(`Cannot measure as PART must be of ${[...parts.keys()]}: current value is ${positionals}`);
 }
-
-/** Starts the load on all at once, when all are ready. */
-async function measure(children: readonly Deno.ChildProcess[]): Promise<Done> {
-  const lines = children.map(({ stdout }) => linesOf(stdout));
-  try {
-    for (const one of lines) await one.next();
-    for (const { stdin } of children) {
-      const writer = stdin.getWriter();
-      await writer.write(new TextEncoder().encode("go\n"));
-    }
-    const done = await Promise.all(lines.map(async (one) => JSON.parse((await one.next()).value!)));
-    const sum = (of: (one: Done) => number) => done.reduce((all, one) => all + of(one), 0);
-    return {
-      writes: sum(({ writes }) => writes),
-      reads: sum(({ reads }) => reads),
-      p50Ms: median(done.map(({ p50Ms }) => p50Ms)),
-      p99Ms: Math.max(...done.map(({ p99Ms }) => p99Ms)),
-    };
-  } finally {
-    for (const child of children) end(child);
-    await Promise.all(children.map(({ status }) => status));
-  }
-}
-
-async function* linesOf(stdout: ReadableStream<Uint8Array>): AsyncGenerator<string> {
-  let rest = "";
-  for await (const text of stdout.pipeThrough(new TextDecoderStream())) {
-    const lines = (rest + text).split("\n");
-    rest = lines.pop()!;
-    yield* lines;
-  }
-  throw new Error("A process ended before it was done");
-}
-
-function end(child: Deno.ChildProcess): void {
-  try {
-    child.kill("SIGKILL");
-  } catch {
-    // it has ended
-  }
-}
-
-async function store(): Promise<Done> {
-  const ports = await freePorts(3);
-  const seeds = ports.map((port) => `127.0.0.1:${port}`).join();
-  return await measure(ports.map((port) => run("member.ts", [port, seeds, callers, seconds])));
-}
-
-async function redis(): Promise<Done> {
-  const directory = await Deno.makeTempDir();
-  const ports = await freePorts(3);
-  const server = (port: number, more: readonly string[]) =>
-    new Deno.Command("redis-server", {
-      args: ["--port", String(port), "--bind", "127.0.0.1", "--save", "", ...more],
-      cwd: directory,
-      stdout: "null",
-    }).spawn();
-  const [first, ...others] = ports as [number, number, number];
-  const follows = ["--replicaof", "127.0.0.1", String(first), "--repl-diskless-sync-delay", "0"];
-  const servers = [server(first, []), ...others.map((port) => server(port, follows))];
-  try {
-    await new Promise((resolve) => setTimeout(resolve, 3_000)); // the replicas follow by then
-    return await measure(
-      ports.map((_, i) => run("redis_client.ts", [first, others[i % 2]!, callers, seconds])),
-    );
-  } finally {
-    servers.forEach(end);
-    await Promise.all(servers.map(({ status }) => status));
-    await Deno.remove(directory, { recursive: true });
-  }
-}
-
-const all: Record<string, Done[]> = { "cluster.store()": [], "Redis, WAIT 2": [] };
-for (let round = 0; round < whole("measure", "rounds", values.rounds, 1); round++) {
-  all["cluster.store()"]!.push(await store());
-  all["Redis, WAIT 2"]!.push(await redis());
-}
-console.log(
-  `${name}, 3 processes with ${callers} callers each, medians of ${values.rounds} rounds`,
-);
-console.log("| | writes a second | p50, ms | p99, ms | reads on a replica a second |");
-console.log("| --- | ---: | ---: | ---: | ---: |");
-for (const [what, rounds] of Object.entries(all)) {
-  const of = (pick: (done: Done) => number, digits = 0) =>
-    median(rounds.map(pick)).toLocaleString("en", { maximumFractionDigits: digits });
-  console.log(
-    `| ${what} | ${of(({ writes }) => writes)} | ${of(({ p50Ms }) => p50Ms, 1)} | ` +
-      `${of(({ p99Ms }) => p99Ms, 1)} | ${of(({ reads }) => reads)} |`,
+if (!commands.has(values.runtime)) {
+  usage(
+    `Cannot measure as 'runtime' must be node, bun or deno: current value is ${values.runtime}`,
   );
+}
+const count = whole("measure", "rounds", values.rounds, 1);
+await packages();
+const bench: Bench = {
+  callers: whole("measure", "callers", values.callers, 1),
+  ms: 1_000 * whole("measure", "seconds", values.seconds, 1),
+  megabytes: whole("measure", "megabytes", values.megabytes, 1),
+  command: await commands.get(values.runtime)!(),
+};
+
+for (const name of positionals.length > 0 ? positionals : parts.keys()) {
+  const rounds: Rows[] = [];
+  while (rounds.length < count) rounds.push(await parts.get(name)!(bench));
+  const columns = Object.keys(Object.values(rounds[0]!)[0]!);
+  console.log(
+    `\n${name}: ${values.runtime}, medians of ${count}, load ${Deno.loadavg()[0]!.toFixed(1)}`,
+  );
+  console.log(`| | ${columns.join(" | ")} |\n| --- |${" ---: |".repeat(columns.length)}`);
+  Object.keys(rounds[0]!).forEach((row, i) => {
+    const figures = columns.map((column) =>
+      median(rounds.map((one) => Object.values(one)[i]![column]!))
+    )
+      .map((one) => one.toLocaleString("en", { maximumFractionDigits: one < 100 ? 1 : 0 }));
+    console.log(`| ${row} | ${figures.join(" | ")} |`);
+  });
 }

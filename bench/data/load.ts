@@ -1,54 +1,61 @@
-/** One process of the load: says that it is ready, waits for a line, then measures. */
+/** Callers, and what they saw. */
 import process from "node:process";
+import { setImmediate, setTimeout } from "node:timers/promises";
 
 /** What one process did. */
 export interface Done {
-  readonly writes: number;
-  readonly reads: number;
+  readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  readonly mostMs: number;
 }
 
-/** What is measured. */
-export interface Load {
-  readonly callers: number;
-  readonly seconds: number;
-  /** Resolves once all replicas have it. */
-  readonly write: (caller: number, key: string, value: string) => Promise<unknown>;
-  /** From a replica. */
-  readonly read: (caller: number, key: string) => Promise<unknown>;
+type Call = (key: string, caller: number) => Promise<unknown>;
+
+export const VALUE = "x".repeat(100);
+const KEYS = Array.from({ length: 1_000 }, (_, i) => `${process.pid}-${i}`);
+
+/** Runs callers for so long, each with one call at a time. */
+export async function flatOut(callers: number, ms: number, call: Call): Promise<Done> {
+  const tookMs: number[] = [];
+  const sinceMs = performance.now();
+  await Promise.all(Array.from({ length: callers }, async (_, caller) => {
+    for (let i = 1, now = performance.now(); now < sinceMs + ms; i++) {
+      await call(KEYS[(caller * 37 + i) % KEYS.length]!, caller);
+      const then = performance.now();
+      tookMs.push(then - now);
+      now = then;
+      if (i % 100 === 0) await setImmediate(); // reads that need no network would starve all else
+    }
+  }));
+  return doneOf(tookMs, sinceMs);
 }
 
-const VALUE = "x".repeat(100);
-const KEYS = 1_000;
-
-/** Runs the callers, each with one call at a time: first all write, then all read. */
-export async function runLoad({ callers, seconds, write, read }: Load): Promise<void> {
-  console.log("ready");
-  await new Promise<void>((resolve) => void process.stdin.once("data", () => resolve()));
-  const key = (caller: number, i: number) => `${process.pid}-${(caller * 37 + i) % KEYS}`;
-  const during = async (ms: number, call: (caller: number, i: number) => Promise<unknown>) => {
-    const tookMs: number[] = [];
-    const endMs = performance.now() + ms;
-    await Promise.all(Array.from({ length: callers }, async (_, caller) => {
-      for (let i = 0, now = performance.now(); now < endMs; i++) {
-        await call(caller, i);
-        const then = performance.now();
-        tookMs.push(then - now);
-        now = then;
+/** Begins calls at a fixed rate, whether or not those before were answered. Times count from when a call was due. */
+export function steadily(perSecond: number, call: Call): () => Promise<Done> {
+  const tookMs: number[] = [];
+  const sinceMs = performance.now();
+  const calls: Promise<unknown>[] = [];
+  let isOver = false;
+  const dueMs = () => sinceMs + calls.length * 1_000 / perSecond;
+  const running = (async () => {
+    for (; !isOver; await setTimeout(Math.max(1, dueMs() - performance.now()))) {
+      for (let due = dueMs(); due <= performance.now(); due = dueMs()) {
+        const answered = call(KEYS[calls.length % KEYS.length]!, 0);
+        calls.push(answered.then(() => tookMs.push(performance.now() - due)));
       }
-    }));
-    return tookMs.sort((a, b) => a - b);
+    }
+  })();
+  return async () => {
+    isOver = true;
+    await Promise.all([running, ...calls]);
+    return doneOf(tookMs, sinceMs);
   };
-  const writing = (caller: number, i: number) => write(caller, key(caller, i), VALUE);
-  await during(2_000, writing); // code gets warm, and partitions begin
-  const writes = await during(seconds * 1_000, writing);
-  const reads = await during(seconds * 1_000, (caller, i) => read(caller, key(caller, i)));
-  const done: Done = {
-    writes: writes.length / seconds,
-    reads: reads.length / seconds,
-    p50Ms: writes[writes.length >> 1]!,
-    p99Ms: writes[Math.floor(writes.length * 0.99)]!,
-  };
-  console.log(JSON.stringify(done));
+}
+
+function doneOf(tookMs: readonly number[], sinceMs: number): Done {
+  const perSecond = tookMs.length / (performance.now() - sinceMs) * 1_000;
+  const sorted = Float32Array.from(tookMs).sort();
+  const at = (share: number) => sorted[Math.floor((sorted.length - 1) * share)]!;
+  return { perSecond, p50Ms: at(0.5), p99Ms: at(0.99), mostMs: at(1) };
 }

@@ -1,26 +1,40 @@
-/** A member with a store, which calls itself: `PORT SEEDS CALLERS SECONDS`. */
-import process from "node:process";
-import { Cluster } from "../../mod.ts";
-import { runLoad } from "./load.ts";
+/** A member with a store, which calls itself. */
+import { internalsOf } from "../../cluster/internals.ts";
+import { cluster, member } from "../../cluster/store/processes/_harness_member.ts";
+import { serveCalls } from "../../cluster/store/processes/_harness_remote.ts";
+import { type Done, flatOut, steadily, VALUE } from "./load.ts";
 
-const [port, seeds, callers, seconds] = process.argv.slice(2) as [string, string, string, string];
-const silent = () => {};
-const cluster = await Cluster.join({
-  name: `m${port}`,
-  listen: `127.0.0.1:${port}`,
-  seeds: seeds.split(","),
-  logger: { debug: silent, info: silent, warn: silent, error: console.error },
-});
-const all = seeds.split(",").length;
-for await (const { members, partitions } of cluster.watch()) {
-  const isWhole = partitions.every(({ leader, replicas }) => leader && replicas.length === all);
-  if (members.length === all && isWhole) break;
-}
-const store = cluster.store<string>("load");
-await runLoad({
-  callers: Number(callers),
-  seconds: Number(seconds),
-  write: (_, key, value) => store.set(key, value),
-  read: (_, key) => store.get(key, { from: "nearest" }),
-});
-await new Promise((resolve) => setTimeout(resolve, 60_000)); // the others go on; ended by who started it
+const engine = () => internalsOf(cluster, "measure").running("measure");
+let stop: () => Promise<Done>;
+
+export const functions = {
+  ...member,
+  write(callers: number, ms: number) {
+    const store = cluster.store("load");
+    return flatOut(callers, ms, (key) => store.set(key, VALUE));
+  },
+  read(callers: number, ms: number) {
+    const store = cluster.store("load");
+    return flatOut(callers, ms, (key) => store.get(key, { from: "nearest" }));
+  },
+  writeSteadily(perSecond: number) {
+    const store = cluster.store("load");
+    stop = steadily(perSecond, (key) => store.set(key, VALUE));
+  },
+  stop: () => stop(),
+  /** Writes those of so many entries that this member leads. */
+  async fill(count: number, bytes: number) {
+    const store = cluster.store("ballast");
+    let next = 0;
+    await Promise.all(Array.from({ length: 100 }, async () => {
+      while (next < count) {
+        const key = String(next++);
+        if (cluster.leader(key)?.self) await store.set(key, key.padEnd(bytes, "x"));
+      }
+    }));
+  },
+  heldBytes: () => engine().keeping.copies.bytes,
+  isController: () => engine().strategy.decider?.self === true,
+};
+
+serveCalls(functions);

@@ -1,17 +1,10 @@
-/** An application beside Redis: `PORT REPLICA_PORT CALLERS SECONDS`. One connection a caller, as `WAIT` needs. */
+/** An application beside Redis. */
 import { connect } from "node:net";
-import process from "node:process";
-import { runLoad } from "./load.ts";
-
-const [port, replica, callers, seconds] = process.argv.slice(2).map(Number) as [
-  number,
-  number,
-  number,
-  number,
-];
+import { serveCalls } from "../../cluster/store/processes/_harness_remote.ts";
+import { flatOut, VALUE } from "./load.ts";
 
 /** Sends commands, and resolves once so many replies came. */
-function client(port: number): (commands: readonly (readonly string[])[]) => Promise<unknown> {
+function client(port: number): (commands: readonly (readonly string[])[]) => Promise<string> {
   const socket = connect(port, "127.0.0.1").setNoDelay(true);
   let wake = () => {};
   let text = "";
@@ -38,12 +31,43 @@ function replies(text: string): number {
     (text.startsWith("$") && !text.startsWith("$-1") && text.split("\r\n").length < 3 ? 1 : 0);
 }
 
-const writers = Array.from({ length: callers }, () => client(port));
-const readers = Array.from({ length: callers }, () => client(replica));
-await runLoad({
-  callers,
-  seconds,
-  write: (caller, key, value) => writers[caller]!([["SET", key, value], ["WAIT", "2", "1000"]]),
-  read: (caller, key) => readers[caller]!([["GET", key]]),
-});
-process.exit();
+let writers: ReturnType<typeof client>[];
+let readers: ReturnType<typeof client>[];
+let gathered: { readonly keys: string[]; readonly written: Promise<void> } | undefined;
+let before: Promise<void> = Promise.resolve();
+
+async function write(connection: number, keys: readonly string[]): Promise<void> {
+  const sets = keys.map((key) => ["SET", key, VALUE]);
+  const answer = await writers[connection]!([...sets, ["WAIT", "2", "20000"]]);
+  if (!answer.endsWith(":2\r\n")) throw new Error(`Not both replicas have it: ${answer}`);
+}
+
+/** All callers share one connection, and those who came during one `WAIT` share the next. */
+function writeTogether(key: string): Promise<void> {
+  if (gathered === undefined) {
+    const keys: string[] = [];
+    const written = before = before.then(() => {
+      gathered = undefined;
+      return write(0, keys);
+    });
+    gathered = { keys, written };
+  }
+  gathered.keys.push(key);
+  return gathered.written;
+}
+
+export const functions = {
+  /** One connection a caller, as `WAIT` blocks its connection. */
+  async connect(port: number, replica: number, callers: number) {
+    writers = Array.from({ length: callers }, () => client(port));
+    readers = Array.from({ length: callers }, () => client(replica));
+    await write(0, ["first"]);
+  },
+  write: (callers: number, ms: number) =>
+    flatOut(callers, ms, (key, caller) => write(caller, [key])),
+  writeTogether: (callers: number, ms: number) => flatOut(callers, ms, writeTogether),
+  read: (callers: number, ms: number) =>
+    flatOut(callers, ms, (key, caller) => readers[caller]!([["GET", key]])),
+};
+
+serveCalls(functions);

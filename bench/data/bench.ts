@@ -1,0 +1,78 @@
+/** What the parts of the benchmark share. */
+import type { MemberStart } from "../../cluster/store/processes/_harness_member.ts";
+import { Remote } from "../../cluster/store/processes/_harness_remote.ts";
+import { freePorts } from "../../tasks/free_ports.ts";
+import { median } from "../raft/results.ts";
+import type { Done } from "./load.ts";
+import type { functions } from "./member.ts";
+
+/** As the command line says. */
+export interface Bench {
+  readonly command: readonly string[];
+  readonly callers: number;
+  readonly ms: number;
+  readonly megabytes: number;
+}
+
+/** Figures by their names, for each row of a table. */
+export type Rows = Record<string, Record<string, number>>;
+
+/** Code gets warm, and partitions begin. */
+export const WARM_MS = 8_000;
+
+/** Members as processes. */
+export class Members implements AsyncDisposable {
+  readonly all: Remote<typeof functions>[] = [];
+  readonly #command: readonly string[];
+  readonly #options: Omit<MemberStart, "port" | "seeds">;
+  #seeds: readonly number[] | undefined;
+
+  /** @param options `dir` holds the directories of all, and is removed at the end. */
+  constructor({ command }: Bench, options: Omit<MemberStart, "port" | "seeds"> = {}) {
+    this.#command = command;
+    this.#options = options;
+  }
+
+  /** Starts so many more, and waits until they have their shares. */
+  async add(count: number): Promise<void> {
+    await (await this.prepare(count))();
+  }
+
+  /** Only starts their processes. @returns Does the rest. */
+  async prepare(count: number): Promise<() => Promise<void>> {
+    const ports = await freePorts(count);
+    const seeds = this.#seeds ??= ports;
+    const { dir } = this.#options;
+    const program = new URL("./member.ts", import.meta.url);
+    const more = ports.map(() => new Remote<typeof functions>(this.#command, program));
+    this.all.push(...more);
+    return async () => {
+      await Promise.all(
+        ports.map((port, i) =>
+          more[i]!.call("join", {
+            ...this.#options,
+            port,
+            seeds,
+            ...(dir && { dir: `${dir}/${port}` }),
+          })
+        ),
+      );
+      await more[0]!.call("settled", this.all.length, 600_000);
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.all.map((one) => one.kill()));
+    if (this.#options.dir) await Deno.remove(this.#options.dir, { recursive: true });
+  }
+}
+
+/** The writes of several processes as one row. */
+export async function together(calls: readonly Promise<Done>[]): Promise<Rows[string]> {
+  const done = await Promise.all(calls);
+  return {
+    "a second": done.reduce((sum, { perSecond }) => sum + perSecond, 0),
+    "p50, ms": median(done.map(({ p50Ms }) => p50Ms)),
+    "p99, ms": Math.max(...done.map(({ p99Ms }) => p99Ms)),
+  };
+}
