@@ -66,16 +66,29 @@ async function giveAway(engine: Engine, forGood: boolean, wait: Wait): Promise<v
     ((partition.stored !== undefined && !disk) || (provide !== undefined && !durable)) &&
     partition.synced.length === 1 && holds(partition);
   // The planner moves a last copy only for who leaves for good.
-  const givesAll = forGood || engine.seen.state.partitions.some(wouldBeLost);
-  const hasPartitions = () =>
-    staying().some(({ weight }) => weight > 0) &&
-    engine.seen.state.partitions.some((one) =>
-      givesAll ? holds(one) : one.leader?.member === member &&
-        one.synced.some((other) => staying().some(({ id }) => id === other.member))
-    );
+  let givesAll = forGood || engine.seen.state.partitions.some(wouldBeLost);
   let isSaid = false;
-  engine.send({ type: "leave", member, returns: !givesAll }).then(() => isSaid = true, () => {});
-  await wait(() => staying().length > 0 && (!isSaid || strategy.hasVote || hasPartitions()));
+  const say = () =>
+    engine.send({ type: "leave", member, returns: !givesAll }).then(() => isSaid = true, () => {});
+  const isNeeded = () => {
+    const takers = new Set(staying().flatMap(({ id, weight }) => weight > 0 ? id : []));
+    const own = engine.seen.state.partitions.filter(holds);
+    const left = ({ synced }: PartitionRecord) =>
+      synced.filter((one) => takers.has(one.member)).length;
+    // Many end at once, and enough stay: those must be able to go on writing.
+    const short = own.filter((one) => {
+      const { floor = 1 } = one;
+      return floor > 1 && floor <= takers.size && left(one) < floor;
+    });
+    if (!givesAll && short.some((one) => left(one) === 0)) {
+      givesAll = true;
+      void say();
+    }
+    if (givesAll) return takers.size > 0 && own.length > 0;
+    return short.length > 0 || own.some((one) => one.leader?.member === member && left(one) > 0);
+  };
+  void say();
+  await wait(() => staying().length > 0 && (!isSaid || isNeeded() || strategy.hasVote));
 }
 
 /** What nobody could take over ends all the same, and may save what it has. */

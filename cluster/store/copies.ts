@@ -34,7 +34,7 @@ const KEPT_BYTES = 64 * 1024 * 1024;
 /** And up to so many where members have disks, as long as they are less than the entries that would be sent in their place. */
 const KEPT_BYTES_WITH_DISK = 512 * 1024 * 1024;
 /** While nobody is behind, only so many: what a copy may not know to be confirmed when it stops. */
-const KEPT_CHANGES = 8_192;
+const KEPT_CHANGES = 2_048;
 const PORTION_BYTES = 64 * 1024;
 
 /** All copies of one member. */
@@ -111,7 +111,7 @@ export class Copies implements JournalContent<CopiesRecord> {
     const more = isMissed && this.journal !== undefined
       ? Math.min(KEPT_BYTES_WITH_DISK / size, copy.entries.bytes)
       : 0;
-    const changes = isMissed ? Infinity : Math.max(64, KEPT_CHANGES / size);
+    const changes = isMissed ? Infinity : Math.max(32, KEPT_CHANGES / size);
     copy.forget({ bytes: Math.max(KEPT_BYTES / size, more), changes }, from);
   }
 

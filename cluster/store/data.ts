@@ -102,14 +102,15 @@ export class Data {
     return leading.ready ? leading : undefined;
   }
 
-  /** Takes a new state, or another belief in the own session. */
+  /** Takes a new state; or the same again, when the belief in the own session is another one. */
   update(state: State): void {
     if (this.#closed) return;
     const before = this.#known.state;
     this.#known.update(state);
     state.partitions.forEach((record, partition) => {
-      if (record.stored === undefined && !this.#options.copies.get(partition)) return;
       const isNew = record !== before.partitions[partition] || state.members !== before.members;
+      if (!isNew && state !== before) return;
+      if (record.stored === undefined && !this.#options.copies.get(partition)) return;
       if (isNew) this.#following.keep(partition);
       this.#lead(partition, record, isNew);
       if (this.#cancelBeat === undefined) this.#beat();

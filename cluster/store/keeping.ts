@@ -84,7 +84,7 @@ export class Keeping {
     if (root === before) return;
     this.copies.apply(["cluster", root]);
     if (journal === undefined || size === 0) return;
-    journal.setAside("former-");
+    journal.setAside(`former-${before.replace(/\W/g, "")}-`);
     this.#options.logger.error(
       "the data on the disk is another cluster's, and is not used: its files are kept as data/former-*",
       { cluster: before },

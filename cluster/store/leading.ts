@@ -15,7 +15,8 @@ import { Replication, type ReplicationOptions } from "./replication.ts";
 
 /** Bytes of changes that are not confirmed, at most. */
 const MOST_WAITING_BYTES = 32 * 1024 * 1024;
-const MOST_CHANGE_BYTES = 16 * 1024 * 1024;
+/** 16 MiB of bytes fit, in Base64. */
+const MOST_CHANGE_BYTES = 24 * 1024 * 1024;
 
 const ELSEWHERE: Result = Object.freeze({ type: "elsewhere" });
 const HEARD: Result = Object.freeze({ type: "elsewhere", heard: true });

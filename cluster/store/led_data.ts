@@ -13,7 +13,7 @@ export type Refusal =
   | "elsewhere"
   /** 32 MiB of the partition wait to be confirmed. */
   | "overloaded"
-  /** The change has more than 16 MiB. */
+  /** The change has more than 24 MiB as text. */
   | "tooLarge"
   /** A holder has 1 GiB, and the change would add to that; or the own disk takes no writes. */
   | "full";

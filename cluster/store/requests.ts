@@ -107,11 +107,6 @@ export class Requests {
     }
   }
 
-  /** Runs a request of another part under a name that no other has. */
-  during<T>(_: undefined, run: (by: RequestId) => Promise<T>): Promise<T> {
-    return run([this.#options.writer, ++this.#last, this.#oldest]);
-  }
-
   /** A name that nothing else in the cluster has. */
   uniqueName(): string {
     return `${this.#options.writer} ${++this.#last}`;

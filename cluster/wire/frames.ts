@@ -5,8 +5,8 @@
  */
 import { Buffer } from "node:buffer";
 
-/** The longest value that is taken: a change of 16 Mi characters fits, however JSON writes them. */
-export const MOST_BYTES: number = 128 * 1024 * 1024;
+/** The longest value that is taken: the longest change fits, however JSON writes it. */
+export const MOST_BYTES: number = 160 * 1024 * 1024;
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 

@@ -11,6 +11,8 @@ export function bytesOf(sets: Change["sets"]): number {
 /** The latest changes of a partition, without a gap. */
 export class ChangeLog {
   readonly #changes = new Queue<Change>();
+  /** Of each change: by the time that it is forgotten, its texts have left the processor's cache. */
+  readonly #sizes = new Queue<number>();
   #forgotten: number;
   #forgottenReign: number;
   #bytes = 0;
@@ -39,28 +41,33 @@ export class ChangeLog {
     if (position < this.#forgotten) return undefined;
     const changes: Change[] = [];
     for (let at = position + 1, bytes = 0; at <= this.last && bytes < mostBytes; at++) {
-      const change = this.at(at)!;
-      changes.push(change);
-      bytes += bytesOf(change.sets);
+      changes.push(this.at(at)!);
+      bytes += this.#sizes.at(at - this.#forgotten - 1)!;
     }
     return changes;
   }
 
   /** Adds a change. What lay at its position, and behind, was another leader's and never confirmed. */
   put(change: Change): void {
-    while (this.last >= change.position) this.#bytes -= bytesOf(this.#changes.pop().sets);
+    while (this.last >= change.position) {
+      this.#changes.pop();
+      this.#bytes -= this.#sizes.pop();
+    }
+    const bytes = bytesOf(change.sets);
     this.#changes.push(change);
-    this.#bytes += bytesOf(change.sets);
+    this.#sizes.push(bytes);
+    this.#bytes += bytes;
   }
 
   /** Forgets the oldest until the rest fits; never those behind `upTo`. */
   forget({ bytes, changes }: Budget, upTo: number): void {
+    let last: Change | undefined;
     while (this.#forgotten < upTo && (this.#bytes > bytes || upTo - this.#forgotten > changes)) {
-      const { sets, reign } = this.#changes.shift();
-      this.#bytes -= bytesOf(sets);
+      last = this.#changes.shift();
+      this.#bytes -= this.#sizes.shift();
       this.#forgotten++;
-      this.#forgottenReign = reign;
     }
+    if (last !== undefined) this.#forgottenReign = last.reign;
   }
 }
 

@@ -16,7 +16,7 @@ export function bytesOfEntry(key: string, text: string | null | undefined): numb
 
 /** The confirmed values of one partition. */
 export class Entries {
-  readonly #all = new Map<string, Entry>();
+  readonly #all = new Map<string, { text: string; position: number }>();
   readonly #groups = new Map<string, Set<string>>();
   #bytes = 0;
 
@@ -28,6 +28,7 @@ export class Entries {
     return this.#bytes;
   }
 
+  /** To be read at once: the next write changes it. */
   get(key: string): Entry | undefined {
     return this.#all.get(key);
   }
@@ -41,10 +42,14 @@ export class Entries {
   set(key: string, text: string | null, position: number): void {
     const before = this.#all.get(key);
     this.#bytes += bytesOfEntry(key, text) - bytesOfEntry(key, before?.text);
+    if (before !== undefined && text !== null) {
+      before.text = text;
+      before.position = position;
+      return;
+    }
     if (text === null) this.#all.delete(key);
     else this.#all.set(key, { text, position });
-    const comesOrGoes = (before === undefined) !== (text === null);
-    if (!comesOrGoes || key.charCodeAt(0) !== 0) return;
+    if (key.charCodeAt(0) !== 0) return;
     const group = key.slice(0, key.indexOf("\0", 1) + 1);
     const keys = this.#groups.get(group) ?? new Set();
     if (text === null) keys.delete(key);

@@ -16,6 +16,12 @@ export class Queue<T> {
     this.#items.push(item);
   }
 
+  /** Costs as much as there are newer ones. */
+  insert(index: number, item: T): void {
+    if (index === this.size) this.#items.push(item);
+    else this.#items.splice(this.#head + index, 0, item);
+  }
+
   /** Takes the newest; there must be one. */
   pop(): T {
     return this.#items.pop()!;

@@ -8,9 +8,8 @@ const SWEEP_MS = 10_000;
 interface Memory {
   oldest: number;
   timeMs: number;
-  readonly done: Map<number, string | null>;
-  /** The keys of `done`: a Map is slow to be emptied from its front. */
-  readonly order: Queue<number>;
+  /** Sorted by number. They come nearly so, and a Map is slow to be emptied from its front. */
+  readonly done: Queue<WriterMemory["done"][number]>;
 }
 
 /** Which requests were carried out: so none is twice. */
@@ -23,8 +22,8 @@ export class Writers {
     const memory = this.#writers.get(writer);
     if (memory === undefined) return undefined;
     if (number < memory.oldest) return "over";
-    const text = memory.done.get(number);
-    return text === undefined ? undefined : { text };
+    const found = memory.done.at(placeOf(memory.done, number));
+    return found?.[0] === number ? { text: found[1] } : undefined;
   }
 
   /** A request was carried out. */
@@ -46,7 +45,11 @@ export class Writers {
   /** All of it. */
   *[Symbol.iterator](): IterableIterator<[string, WriterMemory]> {
     for (const [writer, { oldest, timeMs, done }] of this.#writers) {
-      yield [writer, { oldest, timeMs, done: [...done] }];
+      yield [writer, {
+        oldest,
+        timeMs,
+        done: Array.from({ length: done.size }, (_, at) => done.at(at)!),
+      }];
     }
   }
 
@@ -57,13 +60,23 @@ export class Writers {
   #remember([writer, number, oldest]: RequestId, text: string | null, timeMs: number): void {
     let memory = this.#writers.get(writer);
     if (memory === undefined) {
-      this.#writers.set(writer, memory = { oldest, timeMs, done: new Map(), order: new Queue() });
+      this.#writers.set(writer, memory = { oldest, timeMs, done: new Queue() });
     }
     memory.timeMs = Math.max(memory.timeMs, timeMs);
     memory.oldest = Math.max(memory.oldest, oldest);
-    const { done, order } = memory;
-    while (order.size > 0 && order.at(0)! < memory.oldest) done.delete(order.shift());
-    order.push(number);
-    done.set(number, text);
+    const { done } = memory;
+    while (done.size > 0 && done.at(0)![0] < memory.oldest) done.shift();
+    done.insert(placeOf(done, number), [number, text]);
   }
+}
+
+/** How many have a lower number. */
+function placeOf(done: Memory["done"], number: number): number {
+  let low = 0;
+  let high = done.size;
+  for (let at = high - 1; low < high; at = (low + high) >> 1) {
+    if (done.at(at)![0] < number) low = at + 1;
+    else high = at;
+  }
+  return low;
 }

@@ -48,6 +48,7 @@ export class Journal<R> {
   readonly #options: JournalOptions<R>;
   readonly #log: LogFile;
   readonly #closing = new AbortController();
+  readonly #failed = Promise.withResolvers<void>();
   readonly #batches: Batch[] = [];
   /** The last of them, while it takes more. */
   #open: Batch | undefined;
@@ -98,6 +99,10 @@ export class Journal<R> {
 
   /** Writes what is left, if the disk takes it. */
   async close(): Promise<void> {
+    // Else the next process would take the old files for its own, and delete them one day.
+    if (this.#asidePrefix !== undefined) {
+      await Promise.race([this.#compacting, this.#failed.promise]);
+    }
     this.#closing.abort();
     this.#cancelTick?.();
     await this.#compacting;
@@ -153,6 +158,7 @@ export class Journal<R> {
       if (hadFailed) logger.info("the disk takes writes again", { directory });
     } catch (error) {
       this.fails = true;
+      this.#failed.resolve();
       if (!hadFailed) {
         logger.error(
           "the disk takes no writes, so this member confirms none: make room on it, and it goes on by itself",
