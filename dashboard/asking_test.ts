@@ -39,7 +39,7 @@ describe("Feed", () => {
     for (let i = 0; i < 3; i++) await time.during(Promise.all(readers.map((one) => one.read())));
     await time.advance(60_000);
     assertEquals(reads, [0, 1_000, 2_000]);
-    assert(feed.isFull);
+    assert(feed.isFull && (await open().read()).done);
     await readers[0]!.cancel();
     assert(!feed.isFull);
   });

@@ -56,6 +56,7 @@ export class Feed {
     let own: ReadableStreamDefaultController | undefined;
     return new ReadableStream({
       pull: async (stream) => {
+        if (own === undefined && this.isFull) return stream.close(); // many came at once
         const coming = own === undefined ? this.next() : this.#nextTick();
         this.#streams.add(own = stream);
         try {
