@@ -5,23 +5,15 @@
  */
 import { Hono as App } from "hono";
 import type { CallOptions } from "../kit/calls.ts";
-import { systemClock } from "../kit/clock.ts";
-import { StoppedError } from "../kit/stopped_error.ts";
 import { TypedEventTarget } from "../kit/typed_event_target.ts";
 import { watch } from "../kit/watch.ts";
 import { partitionAt, type Partitioner, partitioner, type PartitionId } from "../partition/mod.ts";
-import { type Hono, http2, type Http2Transport } from "../transport/http2.ts";
-import { handOn } from "./hand_on.ts";
-import { reachableAt } from "./surroundings.ts";
+import type { Hono } from "../transport/http2.ts";
 import { drain, plannedMoves, rebalance, remove, served, transfer } from "./operations.ts";
 import type { ApiOptions } from "./http/limits.ts";
-import { MemberHttp } from "./http/member_http.ts";
-import { assertAgrees, insideOf, type Place } from "./coordination.ts";
-import type { Engine } from "./engine.ts";
-import { engineOf } from "./engine_of.ts";
+import { insideOf } from "./coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./seen/events.ts";
 import type { ClusterHealth } from "./seen/health.ts";
-import { defineInternals } from "./internals.ts";
 import { joinBy, type JoinOptions } from "./join.ts";
 import type { Held } from "./leaderships.ts";
 import {
@@ -30,15 +22,13 @@ import {
   type MemberOptions,
   memberOptions,
   profileOf,
-  type ResolvedOptions,
   resolveOptions,
   restingMember,
-  seedsOf,
 } from "./options.ts";
 import { type Setting, settingOf } from "./setting.ts";
-import { monitorOf } from "./status/monitor.ts";
 import { type Store, storeOf } from "./store/store.ts";
 import type { ClusterView, Member, Partition } from "./seen/view.ts";
+import { Lifecycle } from "./lifecycle.ts";
 
 /**
  * One member of a cluster that shares out keys: each key lies in a partition, each partition has one leader and some replicas.
@@ -56,18 +46,8 @@ import type { ClusterView, Member, Partition } from "./seen/view.ts";
  * ```
  */
 export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncDisposable {
-  #options: ResolvedOptions;
-  readonly #place: Place | undefined;
-  readonly #transport: Http2Transport | undefined;
-  #addr: string;
-  #engine: Engine | undefined;
-  readonly #attaching: ((engine: Engine) => void)[] = [];
-  #started: Promise<void> | undefined;
-  #closing: Promise<void> | undefined;
+  readonly #life: Lifecycle;
   #partitioner: Partitioner | undefined;
-  readonly #http: MemberHttp;
-  /** What was opened for this member, and closes with it. */
-  #after: () => Promise<void> = () => Promise.resolve();
 
   /**
    * A member at rest, for your own server: mount `routes()`, listen, then `start()`.
@@ -77,27 +57,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   constructor(options: ClusterOptions) {
     super();
-    this.#options = resolveOptions(options);
-    const { coordination, tls, name } = this.#options;
-    this.#place = insideOf(coordination)!.place?.(name);
-    this.#transport = this.#place === undefined
-      ? http2(tls === undefined ? {} : { tls })
-      : undefined;
-    this.#addr = this.#place?.addr ?? this.#options.advertiseAddr;
-    defineInternals(this, {
-      withEngine: (attach) =>
-        this.#engine ? attach(this.#engine) : void this.#attaching.push(attach),
-      running: (action) => this.#running(action),
-      waiting: (promise) => this.#waiting(promise),
-      assertAgrees: (action) => this.#assertAgrees(action),
-      addMetrics: (metrics) => {
-        const forget = metrics.registerIn(this.#http.registry, "metrics");
-        const { registry } = this.#options;
-        return registry === undefined ? forget : metrics.registerIn(registry, "metrics");
-      },
-    });
-    this.#http = new MemberHttp(this, this.#options);
-    this.#options = { ...this.#options, hooks: this.#http.counts.timed(this.#options.hooks) };
+    this.#life = new Lifecycle(this, resolveOptions(options));
   }
 
   /**
@@ -108,17 +68,17 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   static join(options: JoinOptions = {}): Promise<Cluster> {
     return joinBy(options, (own, after) => {
       const cluster = new Cluster(own);
-      cluster.#after = after;
+      cluster.#life.after = after;
       return cluster;
     });
   }
 
   /** This member. Before the start its `addr` is as you gave it. */
   get self(): Member {
-    const { name = this.#addr } = this.#options;
+    const { name = this.#life.addr } = this.#life.options;
     const known = this.members.find(({ self }) => self);
     if (known !== undefined) return known;
-    return restingMember(this.#options, this.#place?.name ?? name, this.#addr);
+    return restingMember(this.#life.options, this.#life.place?.name ?? name, this.#life.addr);
   }
 
   /** All members, sorted by name, this one included. */
@@ -139,13 +99,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /** Every option as it holds here, defaults included and secrets left out: for a log line. */
   get config(): Readonly<Record<string, unknown>> {
     const { self: { name, addr }, partitions } = this;
-    const hash = this.#engine?.seen.state.hash || undefined;
-    return configOf(this.#options, { name, addr, partitions: partitions.length, hash });
+    const hash = this.#life.engine?.seen.state.hash || undefined;
+    return configOf(this.#life.options, { name, addr, partitions: partitions.length, hash });
   }
 
   /** How the cluster is, as this member sees it: plain data, for a probe or a status page. */
   get health(): ClusterHealth {
-    return this.#engine?.health ??
+    return this.#life.engine?.health ??
       Object.freeze({ status: "critical", ready: false, reasons: ["was not started yet"] });
   }
 
@@ -176,12 +136,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The own leadership, for work that takes long or reaches other systems; `undefined` when this member does not lead. */
   leadership(of: string | PartitionId): Held | undefined {
-    return this.#engine?.leaderships.of(this.#numberOf(of));
+    return this.#life.engine?.leaderships.of(this.#numberOf(of));
   }
 
   /** Members and partitions as they are now, then the latest after each change. Who is slow skips what was in between. */
   watch(options: CallOptions = {}): AsyncIterableIterator<ClusterView> {
-    const { watchers } = this.#running("watch");
+    const { watchers } = this.#life.running("watch");
     return watch({
       current: () => this.#view,
       subscribe: (change, end) => watchers.subscribe(change, end),
@@ -190,7 +150,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** What members say to each other: `app.route("/", cluster.routes())`, before all middleware, on a server that speaks HTTP/2. */
   routes(): Hono {
-    return this.#transport?.routes() ?? new App();
+    return this.#life.transport?.routes() ?? new App();
   }
 
   /**
@@ -198,12 +158,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * change something need `authorization: Bearer` with the cluster's `secret`; without a secret all are refused.
    */
   api(options: ApiOptions = {}): Hono {
-    return this.#http.api(options);
+    return this.#life.http.api(options);
   }
 
   /** `GET /metrics` for Prometheus. */
   metricsRoutes(): Hono {
-    return this.#http.metricsRoutes();
+    return this.#life.http.metricsRoutes();
   }
 
   /**
@@ -211,32 +171,32 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * to 10 s, then answers 503. A request is passed on once, so it cannot run in circles. 502: it may have been carried out.
    */
   forward(of: string | PartitionId, request: Request): Promise<Response> {
-    return this.#http.forward(of, request);
+    return this.#life.http.forward(of, request);
   }
 
   /** Entries of one kind, shared out over the members. The same name gives the same entries on every member. Not with `gossip()`. */
   store<V>(name: string): Store<V> {
-    this.#assertAgrees("use a store");
+    this.#life.assertAgrees("use a store");
     return storeOf<V>(name, {
-      engine: (action) => this.#running(action),
+      engine: (action) => this.#life.running(action),
       partition: (key) => this.partition(key),
-      waiting: (promise) => this.#waiting(promise),
+      waiting: (promise) => this.#life.waiting(promise),
     });
   }
 
   /** One small value that every member has at hand: flags, settings. Not with `gossip()`. */
   setting<V>(name: string): Setting<V> {
-    this.#assertAgrees("use a setting");
+    this.#life.assertAgrees("use a setting");
     return settingOf<V>(
       name,
-      (action) => this.#running(action),
-      (promise) => this.#waiting(promise),
+      (action) => this.#life.running(action),
+      (promise) => this.#life.waiting(promise),
     );
   }
 
   /** The names of all settings that have a value, sorted. */
   get settings(): readonly string[] {
-    return Object.freeze((this.#engine?.seen.state.settings ?? []).map(({ name }) => name));
+    return Object.freeze((this.#life.engine?.seen.state.settings ?? []).map(({ name }) => name));
   }
 
   /**
@@ -247,8 +207,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {TypeError} When a seed is no address.
    */
   start(seeds?: readonly string[], options: CallOptions = {}): Promise<void> {
-    if (this.#closing !== undefined) return Promise.reject(new StoppedError("start"));
-    return this.#started ??= this.#waiting(this.#start(seedsOf(seeds), options.signal));
+    return this.#life.start(seeds, options);
   }
 
   /**
@@ -256,12 +215,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * Idempotent.
    */
   close(options: CallOptions = {}): Promise<void> {
-    return this.#end(!insideOf(this.#options.coordination)!.durable, options);
+    return this.#life.end(!insideOf(this.#life.options.coordination)!.durable, options);
   }
 
   /** Moves all that this member holds to others, leaves for good, and closes. */
   leave(options: CallOptions = {}): Promise<void> {
-    return this.#end(true, options);
+    return this.#life.end(true, options);
   }
 
   /** The same as `close()`. */
@@ -271,15 +230,15 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Changes what this member says of itself; what is not named stays. @throws {TypeError | RangeError} As the constructor does. */
   async updateSelf(changes: MemberOptions, { signal }: CallOptions = {}): Promise<void> {
-    const engine = this.#running("change this member");
-    const member = memberOptions({ ...this.#options.member, ...changes });
+    const engine = this.#life.running("change this member");
+    const member = memberOptions({ ...this.#life.options.member, ...changes });
     const { weight, zone, services, metadata } = profileOf(
-      { ...this.#options, member },
-      this.#addr,
+      { ...this.#life.options, member },
+      this.#life.addr,
       false,
     );
-    this.#options = { ...this.#options, member };
-    await this.#waiting(engine.send({
+    this.#life.options = { ...this.#life.options, member };
+    await this.#life.waiting(engine.send({
       type: "update",
       name: this.self.name,
       // A weight that is not named may be that of a drain.
@@ -294,14 +253,14 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Sets a member's `weight` to 0, and resolves when it holds nothing and can be stopped. Its next start sets the weight again. */
   async drain(member: string, { signal }: CallOptions = {}): Promise<void> {
-    if (member !== this.self.name) this.#assertAgrees("drain another member");
-    await this.#waiting(drain(this.#running("drain a member"), member, signal));
+    if (member !== this.self.name) this.#life.assertAgrees("drain another member");
+    await this.#life.waiting(drain(this.#life.running("drain a member"), member, signal));
   }
 
   /** Takes out a member that is dead for good, without waiting for `evictAfterMs`. @throws {ClusterError} `alive`, `gone` */
   async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
-    this.#assertAgrees("remove a member");
-    await this.#waiting(remove(this.#running("remove a member"), member, signal));
+    this.#life.assertAgrees("remove a member");
+    await this.#life.waiting(remove(this.#life.running("remove a member"), member, signal));
   }
 
   /** Has another replica lead. @throws {ClusterError} `notReplica` */
@@ -310,20 +269,20 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     to: string,
     { signal }: CallOptions = {},
   ): Promise<void> {
-    this.#assertAgrees("choose a leader");
-    const engine = this.#running("hand on a leadership");
-    await this.#waiting(transfer(engine, { partition: this.#numberOf(of), to }, signal));
+    this.#life.assertAgrees("choose a leader");
+    const engine = this.#life.running("hand on a leadership");
+    await this.#life.waiting(transfer(engine, { partition: this.#numberOf(of), to }, signal));
   }
 
   /** Spreads partitions evenly now; happens by itself. `dryRun`: only tells what would move. */
   async rebalance(
     { dryRun = false, signal }: CallOptions & { readonly dryRun?: boolean } = {},
   ): Promise<Rebalance> {
-    const engine = this.#running("rebalance");
+    const engine = this.#life.running("rebalance");
     // Who decides alone moves everything at once: nothing waits.
-    if (!this.#agrees) return Object.freeze({ moves: Object.freeze([]), durationMs: 0 });
+    if (!this.#life.agrees) return Object.freeze({ moves: Object.freeze([]), durationMs: 0 });
     if (dryRun) return Object.freeze({ moves: plannedMoves(engine), durationMs: 0 });
-    return await this.#waiting(rebalance(engine, signal));
+    return await this.#life.waiting(rebalance(engine, signal));
   }
 
   /** Moves nothing for so long, except to repair. 0 ends a pause. 0 to 86,400,000 ms. */
@@ -333,8 +292,10 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
         `Cannot pause as 'forMs' must be from 0 to 86,400,000: current value is ${forMs}`,
       );
     }
-    this.#assertAgrees("pause rebalancing");
-    await this.#waiting(this.#running("pause").send({ type: "pause", forMs, atMs: 0 }, signal));
+    this.#life.assertAgrees("pause rebalancing");
+    await this.#life.waiting(
+      this.#life.running("pause").send({ type: "pause", forMs, atMs: 0 }, signal),
+    );
   }
 
   /**
@@ -342,107 +303,32 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * member, that with the newest state, while `start()` waits or after a majority was lost; never while the others may come back by themselves.
    */
   async recover({ signal }: CallOptions = {}): Promise<void> {
-    const engine = this.#running("recover");
-    await this.#waiting(engine.strategy.recover());
-    await this.#waiting(served(engine, signal));
-  }
-
-  get #agrees(): boolean {
-    return insideOf(this.#options.coordination)!.agrees !== false;
-  }
-
-  #assertAgrees(action: string): void {
-    assertAgrees(this.#options.coordination, action);
+    const engine = this.#life.running("recover");
+    await this.#life.waiting(engine.strategy.recover());
+    await this.#life.waiting(served(engine, signal));
   }
 
   get #view(): ClusterView {
-    return this.#engine?.seen.view ?? EMPTY;
-  }
-
-  /** In a simulated world, time passes while somebody waits. */
-  #waiting<T>(promise: Promise<T>): Promise<T> {
-    return this.#place === undefined ? promise : this.#place.during(promise);
-  }
-
-  #running(action: string): Engine {
-    if (this.#closing !== undefined) throw new StoppedError(action);
-    if (this.#engine !== undefined) return this.#engine;
-    throw new Error(`Cannot ${action} as the member must be started first`);
+    return this.#life.engine?.seen.view ?? EMPTY;
   }
 
   #numberOf(of: string | PartitionId): number {
     if (typeof of === "string") return this.partition(of);
-    return partitionAt(of, this.partitions.length || (this.#options.partitions ?? 4_096));
+    return partitionAt(of, this.partitions.length || (this.#life.options.partitions ?? 4_096));
   }
 
   #findPartitioner(): Partitioner {
-    const { state } = this.#engine?.seen ?? {};
-    const count = state?.partitions.length || this.#options.partitions;
+    const { state } = this.#life.engine?.seen ?? {};
+    const count = state?.partitions.length || this.#life.options.partitions;
     if (count === undefined) {
       throw new Error(
         "Cannot find a partition as the member must be started first, or 'partitions' be given",
       );
     }
-    const hash = state?.hash || this.#options.hash || "xxh64";
+    const hash = state?.hash || this.#life.options.hash || "xxh64";
     const found = partitioner(count, hash as "xxh64");
     if (state?.hash) this.#partitioner = found; // for good only what the cluster has
     return found;
-  }
-
-  async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
-    const { advertiseAddr, coordination } = this.#options;
-    const place = this.#place;
-    const others = [...seeds, ...insideOf(coordination)!.servers ?? []];
-    if (place === undefined) this.#addr = await reachableAt(advertiseAddr, others, signal);
-    const create = await insideOf(coordination)!.load();
-    if (this.#closing !== undefined) throw new StoppedError("start");
-    const monitor = monitorOf(this);
-    const engine = this.#engine = engineOf(this, {
-      options: () => this.#options,
-      addr: this.#addr,
-      place,
-      transport: this.#transport,
-      seeds,
-      create,
-      tell: (event) => {
-        this.#http.counts.add(event);
-        monitor.reporter?.heard(event);
-        this.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
-      },
-    });
-    monitor.attach(engine, this.#agrees, () => this.self.name);
-    try {
-      for (const attach of this.#attaching.splice(0)) attach(engine);
-      await engine.start(signal);
-      await served(engine, signal);
-    } catch (error) {
-      this.#closing ??= engine.close(false).finally(() => this.#closed());
-      await this.#closing;
-      throw error;
-    }
-  }
-
-  #end(forGood: boolean, { signal }: CallOptions): Promise<void> {
-    this.#closing ??= this.#waiting(this.#handOn(forGood, signal)).finally(() => this.#closed());
-    return this.#closing;
-  }
-
-  #closed(): Promise<void> {
-    monitorOf(this).close();
-    return this.#after();
-  }
-
-  async #handOn(forGood: boolean, signal: AbortSignal | undefined): Promise<void> {
-    const engine = this.#engine;
-    if (engine === undefined) {
-      this.#http.forget();
-      await this.#transport?.close();
-      await this.#place?.transport.close();
-      return;
-    }
-    const clock = this.#place?.clock ?? systemClock();
-    await handOn(engine, { ...this.#options, forGood, clock, signal });
-    await engine.close(!forGood);
   }
 }
 

@@ -161,6 +161,20 @@ describe("rebalancing", () => {
     assertEquals(events.filter((event) => event === "partitionLost").length, 4);
   });
 
+  it("M91 M98 the return of a member is told before it is given anything", async () => {
+    const machines = await Machines.with("abc", { hooks: new Copies().hooks });
+    const { events } = machines.of("b");
+    machines.kill("c");
+    await machines.advance(4_000);
+    assertEquals(events.splice(0).slice(0, 2), ["down c", "partitionChange"]);
+    machines.start("c");
+    await machines.advance(3_000);
+    assertEquals(events.filter((event) => /^(up|rebalance)/.test(event)).slice(0, 2), [
+      "up c",
+      "rebalanceStart",
+    ]);
+  });
+
   it("M73 a leader that was chosen stays until rebalance()", async () => {
     const machines = await Machines.with("abc", { partitions: 3 });
     const b = machines.of("b");

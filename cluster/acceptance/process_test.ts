@@ -10,6 +10,7 @@ import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/listen.ts";
 import { Cluster } from "../cluster.ts";
 import { raft } from "../coordination.ts";
+import { testTls } from "../http/_harness.ts";
 
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -66,6 +67,60 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
       );
     } finally {
       await Promise.all(workers.map((one) => one.close()));
+    }
+  });
+
+  it("M166 members with certificates are one cluster, and one without stays out", async () => {
+    const options = { listen: "127.0.0.1:0", logger, tls: testTls() };
+    await using a = await Cluster.join(options);
+    const seeds = [a.self.addr];
+    await using b = await Cluster.join({ ...options, seeds });
+    const abort = new AbortController();
+    const warn = (line: string) => line.startsWith("waits") && abort.abort(new Error(line));
+    const plain = {
+      listen: options.listen,
+      seeds,
+      logger: { ...logger, warn },
+      signal: abort.signal,
+    };
+    await assertRejects(() => Cluster.join(plain), Error, `waits for ${a.self.addr}`);
+    assertEquals(b.members.length, 2);
+  });
+
+  it("recover() goes on from real files, also after the next start", async () => {
+    const dir = await mkdtemp(`${tmpdir()}/member-`);
+    const options = (name: string) => ({
+      name,
+      logger,
+      partitions: 2,
+      coordination: raft({ dir: `${dir}/${name}`, leaseMs: 500 }),
+    });
+    try {
+      {
+        await using a = await Cluster.join({ ...options("a"), listen: ":0" });
+        await using b = await Cluster.join({ ...options("b"), listen: ":0", seeds: [a.self.addr] });
+        await b.setting("kept").set(1);
+      } // b ends first, so a has the only vote
+      const app = new Hono();
+      {
+        await using server = await listen({
+          hostname: "127.0.0.1",
+          port: 0,
+          fetch: (request, env) => app.fetch(request, env as object),
+        });
+        const waits = Promise.withResolvers<unknown>();
+        await using b = new Cluster({
+          ...options("b"),
+          advertiseAddr: server.addr,
+          logger: { ...logger, warn: (line) => line.startsWith("waits") && waits.resolve(line) },
+        });
+        app.route("/", b.routes());
+        await Promise.all([b.start([]), waits.promise.then(() => b.recover())]);
+      }
+      await using again = await Cluster.join({ ...options("b"), listen: ":0" });
+      assertEquals(again.setting("kept").value, 1);
+    } finally {
+      await rm(dir, { recursive: true });
     }
   });
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Transport } from "../../transport/transport.ts";
-import { type ClusterKnowledge, NOWHERE } from "../core/hello.ts";
+import { type ClusterKnowledge, nextId, NOWHERE } from "../core/hello.ts";
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { AskMember } from "./doubt.ts";
@@ -106,8 +106,10 @@ export class Belonging {
       const { cluster } = before;
       await before.close();
       const id = this.#raftId;
-      const next = await survive({ cluster, id, addr: profile().addr }, stores.again(), logger);
+      const next = nextId(cluster);
+      // The name first: who dies between must not vote alone under the old one.
       await stores.remember({ ...this.#memory, cluster: next, raftId: id });
+      await survive({ cluster, id, addr: profile().addr }, stores.again(), logger);
       await this.#open(next, { id });
     }
     const group = this.#group!;

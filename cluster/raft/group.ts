@@ -6,7 +6,7 @@
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
-import { type Hello, nextId, NOWHERE, type Position } from "../core/hello.ts";
+import { type Hello, NOWHERE, type Position } from "../core/hello.ts";
 import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Controller } from "./controller.ts";
@@ -81,6 +81,7 @@ export class Group {
     const node = await RaftNode.open<Outcome>({
       id,
       clusterName: cluster,
+      formerClusterName: stores.log.owner?.cluster,
       address: addr,
       transport,
       ...stores,
@@ -194,12 +195,12 @@ export function electionTimeoutOf(leaseMs: number): number {
   return Math.min(1_000, Math.max(100, leaseMs / 5));
 }
 
-/** Makes a survivor the only voter, and names the cluster that it begins. */
+/** Makes a survivor the only voter. */
 export async function survive(
   before: { readonly cluster: string; readonly id: string; readonly addr: string },
   stores: StorePair,
   logger: StrategyOptions["logger"],
-): Promise<string> {
+): Promise<void> {
   await recoverCluster({
     id: before.id,
     address: before.addr,
@@ -210,5 +211,4 @@ export async function survive(
   logger.warn("goes on without the lost majority: what only those members had is gone", {
     cluster: before.cluster,
   });
-  return nextId(before.cluster);
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abortable } from "../../kit/abortable.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { Asking, NoAnswerError } from "../wire/asking.ts";
@@ -186,7 +187,10 @@ export class RaftStrategy implements Strategy {
     return this.#session.open(async () => {
       const { clock, newTransport, profile } = this.#options;
       const { start } = this.#session;
-      if (newTransport) await assertOwnAddress(profile().addr, { start, clock, newTransport });
+      if (newTransport) {
+        const checked = assertOwnAddress(profile().addr, { start, clock, newTransport });
+        await (signal ? abortable(checked, signal) : checked);
+      }
       if (!this.#closed) await this.#belonging.wake();
       this.#awake.resolve();
       if (!this.#closed) this.#search.start();

@@ -13,7 +13,7 @@ export interface OwnAddressOptions {
 
 /** Workers that share a port get its connections by turns, or by chance. */
 const CONNECTIONS = 8;
-const TIMEOUT_MS = 500;
+const TIMEOUT_MS = 3_000;
 
 /**
  * Asks who answers at the own address. Silence proves nothing: not every machine reaches its own public address.

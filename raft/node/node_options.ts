@@ -125,6 +125,8 @@ export interface RaftNodeOptions<Result = unknown> {
   readonly trailingEntries?: number;
   /** Snapshots kept. At least 1; 2 leaves one to fall back on, if the log still reaches back to it. @default {2} */
   readonly retainedSnapshots?: number;
+  /** The `clusterName` that `log` was made for, if the group has another one now: after a recovery that keeps lost members out. */
+  readonly formerClusterName?: string | undefined;
   /** Tunes the streams between members. */
   readonly transportLimits?: RaftTransportLimits;
   /** Monotonic time. @default {systemClock()} */
@@ -210,6 +212,7 @@ const MAY_BE_ZERO = ["trailingEntries", "lingerMs", "learnerHeartbeatIntervalMs"
 const OTHERS = [
   "id",
   "clusterName",
+  "formerClusterName",
   "address",
   "transport",
   "log",
@@ -271,7 +274,9 @@ export function resolveRaftNodeOptions<Result>(
   }
   const { owner } = options.log;
   if (
-    owner !== undefined && !(owner.nodeId === options.id && owner.cluster === options.clusterName)
+    owner !== undefined &&
+    !(owner.nodeId === options.id &&
+      [options.clusterName, options.formerClusterName].includes(owner.cluster))
   ) {
     throw new RangeError(
       `Cannot open a node as 'log' must be that of ${options.id} in ${options.clusterName}: current value is of ${owner.nodeId} in ${owner.cluster}`,

@@ -14,7 +14,7 @@ async function logged(seed: number) {
 }
 
 describe("playCluster()", () => {
-  it("is a function of the seed", { timeout: 300_000 }, async () => {
+  it("M158 is a function of the seed", { timeout: 300_000 }, async () => {
     assertEquals(await logged(7), await logged(7));
   });
 });

@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { freePorts } from "../tests/_harness_members.ts";
-import { needs } from "../tests/_needs.ts";
-import { Cluster } from "./cluster.ts";
-import { GOSSIP, gossip } from "./coordination.ts";
-import { ClusterError } from "./errors.ts";
-import type { JoinOptions } from "./join.ts";
-import { inMemory } from "./memory.ts";
+import { freePorts } from "../../tests/_harness_members.ts";
+import { needs } from "../../tests/_needs.ts";
+import { Cluster } from "../cluster.ts";
+import { GOSSIP, gossip } from "../coordination.ts";
+import { ClusterError } from "../errors.ts";
+import type { JoinOptions } from "../join.ts";
+import { inMemory } from "../memory.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;
@@ -20,7 +20,7 @@ async function three() {
 }
 
 describe("gossip()", () => {
-  it("both sides of a cut go on, and are one again with equal tables", async () => {
+  it("M161 both sides of a cut go on, and are one again with equal tables", async () => {
     const { coordination, members: [a, b, c] } = await three();
     coordination.split(["a"], ["b", "c"]);
     await coordination.advance(30_000);
@@ -35,7 +35,7 @@ describe("gossip()", () => {
     assertEquals([a.health.status, c.health.status], ["healthy", "healthy"]);
   });
 
-  it("what members must agree on is refused at the first call, with what helps", async () => {
+  it("M74 what members must agree on is refused at the first call, with what helps", async () => {
     const { members: [a] } = await three();
     const key = "user:42";
     const calls: Readonly<Record<string, () => Promise<unknown>>> = {

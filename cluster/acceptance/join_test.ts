@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "../tests/_harness_members.ts";
-import { needs } from "../tests/_needs.ts";
-import { Cluster } from "./cluster.ts";
-import { raft } from "./coordination.ts";
-import type { JoinOptions } from "./join.ts";
+import { freePorts } from "../../tests/_harness_members.ts";
+import { needs } from "../../tests/_needs.ts";
+import { Cluster } from "../cluster.ts";
+import { raft } from "../coordination.ts";
+import type { JoinOptions } from "../join.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const join = (options: JoinOptions = {}) =>
@@ -63,7 +63,7 @@ describe("Cluster.join()", needs("net", "read", "write", "env", "sys"), () => {
   });
 
   it("nothing keeps the process alive after close()", needs("run"), async () => {
-    const file = fileURLToPath(new URL("../tests/testdata/ends_main.ts", import.meta.url));
+    const file = fileURLToPath(new URL("../../tests/testdata/ends_main.ts", import.meta.url));
     const flags = "Deno" in globalThis ? ["run", "-A", "--no-check"] : [];
     const child = spawn(process.execPath, [...flags, file], {
       stdio: ["ignore", "pipe", "inherit"],
