@@ -81,8 +81,10 @@ export class Votes {
     if (status.role !== "leader") return;
     const seats = this.#seats();
     const own = seats.find(({ id }) => id === status.id);
-    const others = seats.some(({ id, votes, stays }) => id !== status.id && votes && stays);
-    if (own?.leaving && others) return await node.transferLeadership();
+    const others = seats.filter(({ id, votes, stays }) => id !== status.id && votes && stays);
+    // Not to just anybody: several who end together would pass it around for ever.
+    const heir = others.find(({ ready }) => ready) ?? others[0];
+    if (own?.leaving && heir !== undefined) return await node.transferLeadership(heir.id);
     const moved = this.#moved();
     if (moved.length > 0) return void await node.changeMembership(moved);
     const change = nextSeats(seats, status.id);
