@@ -49,6 +49,8 @@ export class Leaderships {
   readonly #work = new Set<LeaderWork>();
   readonly #counts: number[] = [];
   #state: State | undefined;
+  /** The own session at the last update. */
+  #session: number | undefined;
   #cancel: () => void = () => {};
   /** Whether everything was given up, as the member ends. */
   isEnding: boolean = false;
@@ -95,7 +97,11 @@ export class Leaderships {
     const former = this.#state?.partitions;
     this.#state = state;
     const session = this.#options.session();
-    state.partitions.forEach(({ leader, next }, partition) => {
+    const isSameBelief = session === this.#session;
+    this.#session = session;
+    state.partitions.forEach((record, partition) => {
+      if (isSameBelief && record === former?.[partition]) return;
+      const { leader, next } = record;
       if (leader !== undefined && leader.token !== former?.[partition]?.leader?.token) {
         this.#counts[partition] = this.countOf(partition) + 1;
       }

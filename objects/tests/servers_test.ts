@@ -51,7 +51,7 @@ describe(
       slow,
       () =>
         eachPair(async (base, _, name) => {
-          const url = `${base}&q=%2F%20%C3%A9`;
+          const url = `${base}&q=%2F%20%c3%a9`;
           const headers = {
             "x-forwarded-for": "forged",
             forwarded: "for=forged",
