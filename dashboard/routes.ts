@@ -26,7 +26,7 @@ export function pageRoutes(load: () => Promise<Dashboard>): Hono {
     c.header("vary", "accept", { append: true });
   };
   app.get("/", root);
-  // People type `/cluster/`, too, which no other pattern of a mounted app matches.
+  // People type `/cluster/`, too, which no other pattern matches. Hono 5 has no `routePath`: there it stays a 404.
   app.get("/*", (c, next) => {
     const { path, routePath } = c.req;
     return path !== "/" && routePath === `${path}*` ? root(c, next) : next();
