@@ -1,6 +1,19 @@
 /**
- * Partitions in and out of a member over gRPC.
+ * Partitions in and out of a member over gRPC: see {@link serveMigration}.
  *
  * @module
  */
-export {};
+export {
+  type MigrationHandler,
+  migrationHandler,
+  type MigrationHandlerOptions,
+} from "./handler.ts";
+export type { MigrationOptions } from "./site.ts";
+export { serveMigration, type ServeMigrationOptions } from "./server.ts";
+export {
+  type KeyValue,
+  type MigrationResponse,
+  MigrationService,
+  type ProgressRequest,
+  type StreamRequest,
+} from "./migration_pb.ts";

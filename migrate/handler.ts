@@ -1,0 +1,168 @@
+/**
+ * The calls of `MigrationService`, for a server of `node:http2`.
+ *
+ * @module
+ */
+import {
+  Code,
+  ConnectError,
+  createConnectRouter,
+  createContextKey,
+  createContextValues,
+  type HandlerContext,
+  type ServiceImpl,
+} from "@connectrpc/connect";
+import type { UniversalHandler } from "@connectrpc/connect/protocol";
+import { compressionGzip, universalRequestFromNodeRequest } from "@connectrpc/connect-node";
+import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from "node:http2";
+import type { Cluster } from "../cluster/cluster.ts";
+import { bearsSecret } from "../cluster/http/bearer.ts";
+import { internalsOf } from "../cluster/internals.ts";
+import { shown } from "../kit/pure/words.ts";
+import { MOST_ENTRY_BYTES } from "./entries.ts";
+import type { Incoming } from "./incoming.ts";
+import { MigrationService } from "./migration_pb.ts";
+import { respond } from "./respond.ts";
+import { checkOptions, type MigrationOptions, Site } from "./site.ts";
+import { Transfers } from "./transfers.ts";
+
+/** Answers requests of a `node:http2` server. */
+export type MigrationHandler = (request: Http2ServerRequest, response: Http2ServerResponse) => void;
+
+/** Options of {@link migrationHandler}. */
+export interface MigrationHandlerOptions extends MigrationOptions {
+  /** Answers all other requests. @default {undefined} 404 */
+  readonly fallback?: MigrationHandler;
+  /** Ends all transfers, and refuses more; the end of the member does so, too. */
+  readonly signal?: AbortSignal;
+}
+
+const PROTOCOL = {
+  connect: false,
+  grpcWeb: false,
+  readMaxBytes: MOST_ENTRY_BYTES + 1_024,
+  acceptCompression: [compressionGzip],
+  compressMinBytes: Infinity, // clients offer gzip unasked, and it costs more than all the rest
+};
+const STREAM = createContextKey<ServerHttp2Stream | undefined>(undefined);
+
+/**
+ * Serves `MigrationService` on the port of your own `node:http2` server, to callers with the cluster's secret. Until the member has joined,
+ * calls get `UNAVAILABLE`. With any other server use {@link serveMigration}.
+ *
+ * @example Usage
+ * ```ts
+ * import type { Cluster } from "@ck/cluster";
+ * import { migrationHandler } from "@ck/cluster/migrate";
+ * import { getRequestListener } from "@hono/node-server";
+ * import { createServer } from "node:http2";
+ *
+ * const serverOf = (cluster: Cluster) =>
+ *   createServer(migrationHandler(cluster, { fallback: getRequestListener(cluster.routes().fetch) }));
+ * ```
+ *
+ * @throws {TypeError | RangeError} When the member has no `secret`, there is no `provide`, or an option is wrong.
+ */
+export function migrationHandler(
+  cluster: Cluster,
+  options: MigrationHandlerOptions = {},
+): MigrationHandler {
+  const internals = internalsOf(cluster, "serve migration");
+  checkOptions(options, cluster.config, ["fallback", "signal"]);
+  const { fallback = (_, response) => void response.writeHead(404).end(), signal } = options;
+  let transfers: Transfers | undefined;
+  internals.withEngine((engine) => transfers = new Transfers(new Site(engine, internals, options)));
+  signal?.addEventListener("abort", () => transfers?.close());
+  const admit = ({ requestHeader }: HandlerContext): Transfers => {
+    if (transfers === undefined || signal?.aborted) {
+      throw new ConnectError("this member does not serve now", Code.Unavailable);
+    }
+    const { site } = transfers;
+    if (bearsSecret(requestHeader.get("authorization"), site.engine.options.secret!)) {
+      return transfers;
+    }
+    site.warn("refused a migration without the cluster's secret");
+    throw new ConnectError(
+      "give the cluster's secret as the metadata 'authorization: Bearer …'",
+      Code.Unauthenticated,
+    );
+  };
+  const { handlers } = createConnectRouter(PROTOCOL).service(MigrationService, service(admit));
+  return (request, response) => {
+    const handler = handlers.find(({ requestPath }) => requestPath === request.url);
+    if (handler === undefined || request.httpVersionMajor !== 2) return fallback(request, response);
+    answer(handler, request, response).catch(() => request.stream.destroy());
+  };
+}
+
+async function answer(
+  handler: UniversalHandler,
+  request: Http2ServerRequest,
+  response: Http2ServerResponse,
+): Promise<void> {
+  const values = createContextValues().set(STREAM, request.stream);
+  const call = universalRequestFromNodeRequest(request, response, undefined, values);
+  await respond(await handler(call), response, call.signal);
+}
+
+function service(
+  admit: (context: HandlerContext) => Transfers,
+): ServiceImpl<typeof MigrationService> {
+  const progress = ({ success, taken: { count, checksum } }: Incoming) => ({
+    success,
+    count,
+    checksum,
+  });
+  return {
+    streamPartition({ partition, transfer, after: count, checksum }, context) {
+      const transfers = admit(context);
+      const after = { count, checksum };
+      return transfers.outgoing(transfers.held(String(partition)), transfer, after).send(
+        after,
+        context.signal,
+      );
+    },
+    async receivePartition(messages, context) {
+      const transfers = admit(context);
+      const { requestHeader: metadata, signal: hungUp, values } = context;
+      const partition = transfers.held(metadata.get("partition"));
+      const name = metadata.get("transfer") ?? "";
+      const [after, count] = [numberIn(metadata, "after"), numberIn(metadata, "count")];
+      const incoming = after === undefined
+        ? await transfers.incoming(partition, {
+          name,
+          count,
+          replace: metadata.get("replace") === "true",
+        }, hungUp)
+        : transfers.begun(name, partition);
+      await incoming.receive({
+        messages,
+        after: after ?? 0,
+        hungUp,
+        isWhole: () => stillWaits(values.get(STREAM)),
+      });
+      return progress(incoming);
+    },
+    progress: ({ transfer }, context) => progress(admit(context).begun(transfer)),
+  };
+}
+
+function numberIn(metadata: Headers, name: string): number | undefined {
+  const text = metadata.get(name);
+  if (text === null) return undefined;
+  if (/^\d{1,10}$/.test(text)) return Number(text);
+  throw new ConnectError(
+    `'${name}' must be a whole number: current value is ${shown(text)}`,
+    Code.InvalidArgument,
+  );
+}
+
+/**
+ * Whether a caller whose messages have ended waits for the answer. `node:http2` ends a body that broke off like a whole one, and as a client it
+ * ends the body before it cancels; such a reset comes before the answer to a ping.
+ */
+async function stillWaits(stream: ServerHttp2Stream | undefined): Promise<boolean> {
+  const isOpen = () => stream !== undefined && !stream.closed && !stream.destroyed;
+  if (isOpen()) await new Promise((resolve) => stream!.session!.ping(resolve));
+  return isOpen();
+}

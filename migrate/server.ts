@@ -1,0 +1,130 @@
+/**
+ * The service on a port of its own: `Deno.serve` and `Bun.serve` send no trailers, and gRPC ends each call with some.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { createServer as createHttp2Server } from "node:http2";
+import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { createServer as createTlsServer } from "node:tls";
+import type { Cluster } from "../cluster/cluster.ts";
+import { internalsOf } from "../cluster/internals.ts";
+import { hostPort, splitHostPort } from "../kit/ip.ts";
+import { misuse } from "../kit/pure/options.ts";
+import { ServerCertificates } from "../transport/http2/credentials.ts";
+import { clientsAsked, credentialsOf, hold, isAdmitted } from "../transport/http2/node_server.ts";
+import type { ClientTlsOptions } from "../transport/http2/options.ts";
+import type { Listener, ServerTlsOptions } from "../transport/listen.ts";
+import { type MigrationHandler, migrationHandler } from "./handler.ts";
+import { ACTION, checkOptions, type MigrationOptions } from "./site.ts";
+
+/** Options of {@link serveMigration}. */
+export interface ServeMigrationOptions extends MigrationOptions {
+  /** `host:port` or `:port`; 0 takes a free port. Without a host: that of the member's `addr`. @default {":9000"} */
+  readonly listen?: string;
+  /** Without TLS the secret and the data travel readably. @default {undefined} the member's `tls`, if any: callers then show a certificate */
+  readonly tls?: ServerTlsOptions;
+  /** Gives up, and closes the port. */
+  readonly signal?: AbortSignal;
+}
+
+/** Of HTTP/2, for what comes in. The default of 64 KiB allows 6 MB a second over 10 ms. */
+const WINDOW_BYTES = 1024 * 1024;
+
+/**
+ * Opens a port where gRPC programs with the cluster's secret stream partitions in and out, and tells the cluster of it as the service
+ * `migration`, unless the member's options name one. It closes with the member.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, type DataProvider } from "@ck/cluster";
+ * import { serveMigration } from "@ck/cluster/migrate";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const tables = new Map();
+ * const provide: DataProvider = {
+ *   durable: false,
+ *   export: (partition) => tables.get(partition) ?? [],
+ *   import: async (partition, entries) => tables.set(partition, await Array.fromAsync(entries)),
+ *   remove: (partition) => tables.delete(partition),
+ * };
+ * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret: "change me", replicas: 1, provide });
+ * await using server = await serveMigration(cluster, { listen: ":0" });
+ *
+ * assertEquals(cluster.self.services.migration, server.addr);
+ * ```
+ *
+ * @throws {TypeError | RangeError} When the member has no `secret`, there is no `provide`, or an option is wrong.
+ * @throws {Error} When the member does not run, or the port is taken. Nothing is left open.
+ */
+export async function serveMigration(
+  cluster: Cluster,
+  options: ServeMigrationOptions = {},
+): Promise<Listener> {
+  const engine = internalsOf(cluster, ACTION).running(ACTION);
+  checkOptions(options, cluster.config, ["listen", "tls", "signal"]);
+  const { listen = ":9000", tls = mutual(engine.options.tls), signal, ...rest } = options;
+  const [, host, port] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(listen) ?? [];
+  if (port === undefined) {
+    throw new TypeError(misuse(ACTION, "'listen' must be host:port or :port", listen));
+  }
+  signal?.throwIfAborted();
+  const closed = new AbortController();
+  const server = http2Server(migrationHandler(cluster, { ...rest, signal: closed.signal }), tls);
+  const sockets = new Set<Socket>();
+  server.on("connection", (socket) => hold(socket.setNoDelay(true), sockets));
+  let closing: Promise<void> | undefined;
+  const close = () =>
+    closing ??= new Promise((resolve) => {
+      closed.abort();
+      server.close(() => resolve());
+      for (const socket of sockets) socket.destroy();
+    });
+  try {
+    await once(
+      server.listen(Number(port), host || splitHostPort(cluster.self.addr)!.host),
+      "listening",
+    );
+    engine.watchers.subscribe(() => {}, close);
+    signal?.addEventListener("abort", close);
+    const bound = server.address() as AddressInfo;
+    const addr = hostPort(bound.address, bound.port);
+    if (engine.options.member.services?.migration === undefined) {
+      const migration = ["0.0.0.0", "::"].includes(bound.address) ? `:${bound.port}` : addr;
+      await cluster.updateSelf(
+        { services: { ...cluster.self.services, migration } },
+        signal && { signal },
+      );
+    }
+    signal?.throwIfAborted();
+    return Object.freeze({ addr, port: bound.port, close, [Symbol.asyncDispose]: close });
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+function mutual(tls: ClientTlsOptions | undefined): ServerTlsOptions | undefined {
+  if (tls === undefined) return undefined;
+  const { serverName: _, rejectUnauthorized: __, ...credentials } = tls;
+  return { ...credentials, requestClientCert: true };
+}
+
+function http2Server(handler: MigrationHandler, tls: ServerTlsOptions | undefined): Server {
+  const settings = { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: 100 };
+  const http2 = createHttp2Server({ settings, maxSessionMemory: 256 }, handler);
+  http2.on("sessionError", () => {});
+  http2.on("session", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
+  const serve = (socket: Socket) => http2.emit("connection", socket);
+  if (tls === undefined) return createServer(serve);
+  const certificates = new ServerCertificates(tls);
+  const server = createTlsServer(
+    { ALPNProtocols: ["h2"], ...credentialsOf(certificates.current), ...clientsAsked(tls) },
+    (socket) => isAdmitted(socket, tls) && serve(socket),
+  );
+  server.on("tlsClientError", (error) => tls.onHandshakeFailed?.(error));
+  return server.prependListener(
+    "connection",
+    () => certificates.renew((next) => server.setSecureContext(credentialsOf(next))),
+  );
+}

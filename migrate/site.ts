@@ -1,0 +1,110 @@
+/**
+ * What the service is made with, and what it uses of its member.
+ *
+ * @module
+ */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { setImmediate } from "node:timers/promises";
+import type { Engine } from "../cluster/engine.ts";
+import type { Internals } from "../cluster/internals.ts";
+import { Pace } from "../cluster/provide/pace.ts";
+import type { DataLimits, DataProvider } from "../cluster/provide/provider.ts";
+import { abortable } from "../kit/abortable.ts";
+import { LogThrottle } from "../kit/logger.ts";
+import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
+import { wordOf } from "../kit/pure/words.ts";
+
+/** Options of the service, wherever it is served. */
+export interface MigrationOptions {
+  /** Where the data is, for a member that moves it by hooks. @default {undefined} the member's `provide` */
+  readonly provide?: DataProvider;
+  /** For each direction, over all calls. @default {undefined} those of `provide`; what goes out shares them with the cluster's own moves */
+  readonly limits?: DataLimits;
+  /** Transfers at once; a named one that goes out keeps up to 32 MiB. 1 to 1,000. @default {8} */
+  readonly maxTransfers?: number;
+}
+
+/** For errors of misuse. */
+export const ACTION = "serve migration";
+/** Entries that are to wait for less go together; and nobody keeps the event loop for longer. */
+const SLICE_MS = 10;
+
+/** @param config That of the member. @throws {TypeError | RangeError} When the service cannot work so. */
+export function checkOptions(
+  options: MigrationOptions,
+  config: Readonly<Record<string, unknown>>,
+  more: readonly string[],
+): void {
+  assertKnown(ACTION, options, ["provide", "limits", "maxTransfers", ...more]);
+  const { provide, limits = provide?.limits ?? {}, maxTransfers = 8 } = options;
+  if (!config.secret) {
+    throw new TypeError(
+      `Cannot ${ACTION} as the member must have a 'secret', which guards the data`,
+    );
+  }
+  const methods = [provide?.export, provide?.import, provide?.remove];
+  if (provide === undefined ? !config.provide : methods.some((one) => typeof one !== "function")) {
+    throw new TypeError(
+      `Cannot ${ACTION} as 'provide' must be given, with export, import and remove`,
+    );
+  }
+  assertInteger(ACTION, "maxTransfers", maxTransfers, 1_000);
+  assertKnown(ACTION, limits, ["entriesPerSecond", "bytesPerSecond"]);
+  for (const [name, value = 1] of Object.entries(limits)) {
+    if (typeof value === "number" && value > 0) continue;
+    throw new RangeError(misuse(ACTION, `'limits.${name}' must be more than 0`, value));
+  }
+}
+
+/** A member that serves migration. */
+export class Site {
+  readonly engine: Engine;
+  readonly provider: DataProvider;
+  readonly maxTransfers: number;
+  readonly #waiting: Internals["waiting"];
+  readonly #paces: Readonly<Record<"in" | "out", Pace>>;
+  readonly #throttle = new LogThrottle(60_000);
+  #yieldedMs = 0;
+
+  constructor(
+    engine: Engine,
+    { waiting }: Internals,
+    { provide, limits, maxTransfers = 8 }: MigrationOptions,
+  ) {
+    this.engine = engine;
+    this.provider = provide ?? engine.options.provide!;
+    this.maxTransfers = maxTransfers;
+    this.#waiting = waiting;
+    const own = () => new Pace(limits ?? this.provider.limits);
+    this.#paces = { in: own(), out: provide || limits ? own() : engine.giving.pace };
+  }
+
+  /** Waits until an entry may pass. */
+  pace(direction: "in" | "out", bytes: number, signal: AbortSignal): Promise<void> | undefined {
+    const { clock } = this.engine;
+    const nowMs = clock.now();
+    const waitMs = this.#paces[direction].take(bytes, nowMs) - nowMs;
+    if (waitMs <= SLICE_MS) return this.yieldNowAndThen();
+    const due = Promise.withResolvers<void>();
+    const cancel = clock.setTimer(waitMs, due.resolve);
+    return this.#waiting(abortable(due.promise, signal)).finally(cancel);
+  }
+
+  /** A provider that never waits would keep the member from renewing its lease. */
+  yieldNowAndThen(): Promise<void> | undefined {
+    if (performance.now() - this.#yieldedMs < SLICE_MS) return;
+    return setImmediate().then(() => void (this.#yieldedMs = performance.now()));
+  }
+
+  /** Logs a line, at most once a minute. */
+  warn(message: string, fields: Readonly<Record<string, unknown>> = {}): void {
+    const heldBack = this.#throttle.pass(message, this.engine.clock.now());
+    if (heldBack !== undefined) this.engine.options.logger.warn(message, { ...fields, heldBack });
+  }
+
+  /** What the caller hears when the provider has failed. */
+  failure(method: string, partition: number, error: unknown): ConnectError {
+    this.warn(`${method}() failed in a migration`, { partition, error });
+    return new ConnectError(`${method}() failed: ${wordOf(error)}`, Code.Internal);
+  }
+}
