@@ -10,7 +10,7 @@ import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
 import { type ClientOptions, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
-import { type Parts, Scope, type TimedOptions } from "./scope.ts";
+import { type Parts, Scope, Scopes, type TimedOptions } from "./scope.ts";
 
 /**
  * Makes a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
@@ -38,7 +38,7 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
   const source = settings.etcd === undefined
     ? new HttpSource(settings, cache, closed.signal)
     : etcdSource(settings, cache, closed.signal);
-  const parts = { settings, cache, source };
+  const parts = { settings, cache, source, scopes: new Scopes(cache) };
   let following: Promise<void> | undefined;
   const close = async () => {
     cache.watchers.end();

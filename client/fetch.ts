@@ -5,7 +5,6 @@ import type { Member } from "../cluster/seen/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { PartitionId } from "../partition/partition_id.ts";
 import { call, outcomeOfAnyCall, type RouteOptions } from "./call.ts";
-import { pageUrl } from "./options.ts";
 import type { MemberCall, Parts } from "./scope.ts";
 
 /** Options of `client.fetch()`: those of `fetch` and of `call()`. `timeoutMs` ends with the headers; `signal` holds for the body, too. */
@@ -21,17 +20,17 @@ export async function routedFetch(
   path: string,
   options: FetchOptions,
 ): Promise<Response> {
-  const { method = "GET", idempotent = isSafe(method), service, signal } = options;
+  const { method = "GET", idempotent = isSafe(method), service, signal, body } = options;
   if (typeof path !== "string" || !path.startsWith("/")) {
     throw new TypeError(misuse("fetch", "'path' must begin with a slash", path));
   }
-  if (options.body instanceof ReadableStream || Symbol.asyncIterator in Object(options.body)) {
+  if (body && (body instanceof ReadableStream || Symbol.asyncIterator in Object(body))) {
     throw new TypeError("Cannot fetch as a stream cannot be sent again: make it inside call()");
   }
   const send: MemberCall<Response> = (member, attempt) => {
     const addr = addressOf(member, service);
     const tls = addr === member.addr ? parts.settings.tls : undefined;
-    const scheme = tls || pageUrl()?.startsWith("https:") ? "https" : "http";
+    const scheme = tls || parts.settings.isSecurePage ? "https" : "http";
     return (tls ? tlsFetch(tls) : idempotent ? fetch : fetchOnce)(`${scheme}://${addr}${path}`, {
       // After a redirect, a refused connection would not prove that nothing was done.
       redirect: idempotent ? "follow" : "manual",

@@ -35,6 +35,7 @@ export interface ClientOptions {
 /** With defaults in place, and `endpoints` as URLs without a last slash. */
 export type Settings =
   & ClientOptions
+  & { readonly isSecurePage: boolean }
   & Required<Pick<ClientOptions, "endpoints" | "discover" | "timeoutMs" | "connectTimeoutMs">>;
 
 /** The longest time that can be set. */
@@ -44,7 +45,7 @@ const COMMON = ["clusterName", "timeoutMs", "tls", "signal"];
 const OVER_HTTP = ["endpoints", "discover", "cacheTtlMs", "connectTimeoutMs", "headers"];
 
 /** The address of the page, in a browser. */
-export function pageUrl(): string | undefined {
+function pageUrl(): string | undefined {
   return "Deno" in globalThis
     ? undefined
     : (globalThis as { location?: { href: string } }).location?.href;
@@ -77,7 +78,16 @@ export function settingsOf(options: ClientOptions): Settings {
     fail("'endpoints' or 'etcd' must be given", options.endpoints);
   }
   const headers = Object.fromEntries(new Headers(options.headers));
-  return { ...options, endpoints: urls, headers, discover, timeoutMs, connectTimeoutMs };
+  const isSecurePage = pageUrl()?.startsWith("https:") === true;
+  return {
+    ...options,
+    isSecurePage,
+    endpoints: urls,
+    headers,
+    discover,
+    timeoutMs,
+    connectTimeoutMs,
+  };
 }
 
 function urlOf(text: string, isSecure: boolean): string {

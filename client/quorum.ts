@@ -88,7 +88,7 @@ export async function quorum<R>(
     const why = failures.map(({ member, error }) => `${member.name}: ${wordsOf(error)}`);
     throw new QuorumError(`${cannot}: ${why.join("; ")}`, [...answers, ...failures]);
   } finally {
-    void Promise.all(calls).then(scope.dispose);
+    void Promise.all(calls).then(() => scope.dispose());
   }
 }
 

@@ -7,8 +7,12 @@ import { ClusterError } from "../cluster/errors.ts";
 import type { Member } from "../cluster/seen/view.ts";
 import { assertInteger } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
+import { timeout } from "../kit/timeout.ts";
 import type { Cache, Source } from "./cache.ts";
 import { MOST_MS, type Settings } from "./options.ts";
+
+/** Calls are looked through at most so often. */
+const LOOK_MS = 5;
 
 /** What one try is told. */
 export interface Attempt {
@@ -32,6 +36,7 @@ export interface Parts {
   readonly settings: Settings;
   readonly cache: Cache;
   readonly source: Source;
+  readonly scopes: Scopes;
 }
 
 /** A signal costs more than the rest of a call, so it is made when asked for. */
@@ -57,37 +62,37 @@ class Step implements Attempt {
 export class Scope {
   /** With the name of the member whose end ends each. */
   readonly #steps = new Map<Step, string | undefined>();
+  readonly #scopes: Scopes;
+  readonly #signal: AbortSignal | undefined;
   #reason: unknown;
   /** Why it has ended. */
   ended: "late" | "stopped" | undefined;
-  /** Must be called when the call is over. */
-  readonly dispose: () => void;
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
 
   constructor(
-    { settings, cache }: Parts,
+    { settings, scopes }: Parts,
     { timeoutMs = settings.timeoutMs, signal }: TimedOptions,
   ) {
     assertInteger("call", "timeoutMs", timeoutMs, MOST_MS);
     signal?.throwIfAborted();
-    const timer = setTimeout(
-      () =>
-        this.#end(
-          "late",
-          new ClusterError("timeout", `no answer within ${timeoutMs} ms`, { outcome: "unknown" }),
-        ),
-      timeoutMs,
-    );
-    const abort = () => this.#end("stopped", signal!.reason);
-    signal?.addEventListener("abort", abort);
-    const unsubscribe = cache.watchers.subscribe(
-      () => this.#leaveTheDead(cache.view.members),
-      () => this.#end("stopped", new StoppedError("finish the call")),
-    );
-    this.dispose = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", abort);
-      unsubscribe();
-    };
+    signal?.addEventListener("abort", this);
+    this.#signal = signal;
+    this.#scopes = scopes;
+    this.timeoutMs = timeoutMs;
+    this.deadlineMs = performance.now() + timeoutMs;
+    scopes.add(this);
+  }
+
+  /** The caller's signal has aborted. */
+  handleEvent(): void {
+    this.end("stopped", this.#signal!.reason);
+  }
+
+  /** Must be called when the call is over. */
+  dispose(): void {
+    this.#signal?.removeEventListener("abort", this);
+    this.#scopes.delete(this);
   }
 
   /** @param whileLives The step is given up when this member is down. */
@@ -106,7 +111,8 @@ export class Scope {
     });
   }
 
-  #leaveTheDead(members: readonly Member[]): void {
+  /** Gives up steps whose member is down. */
+  leaveTheDead(members: readonly Member[]): void {
     for (const [step, name] of this.#steps) {
       if (name === undefined || members.some((one) => one.live && one.name === name)) continue;
       this.#steps.delete(step);
@@ -114,10 +120,60 @@ export class Scope {
     }
   }
 
-  #end(why: "late" | "stopped", reason: unknown): void {
+  /** Gives up all steps. */
+  end(why: "late" | "stopped", reason: unknown): void {
     if (this.ended !== undefined) return;
     this.ended = why;
     this.#reason = reason;
     for (const step of this.#steps.keys()) step.fail(reason);
+  }
+}
+
+/** The calls under way of one client. They share one timer, which calls that end in time never touch. */
+export class Scopes {
+  readonly #open = new Set<Scope>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #dueMs = Infinity;
+  #closed = false;
+
+  constructor(cache: Cache) {
+    cache.watchers.subscribe(() => {
+      for (const scope of this.#open) scope.leaveTheDead(cache.view.members);
+    }, () => {
+      this.#closed = true;
+      clearTimeout(this.#timer);
+      for (const scope of this.#open) scope.end("stopped", new StoppedError("finish the call"));
+    });
+  }
+
+  add(scope: Scope): void {
+    if (this.#closed) return scope.end("stopped", new StoppedError("call"));
+    this.#open.add(scope);
+    this.#lookAt(scope.deadlineMs);
+  }
+
+  delete(scope: Scope): void {
+    this.#open.delete(scope);
+  }
+
+  #lookAt(dueMs: number): void {
+    if (dueMs >= this.#dueMs || this.#closed) return;
+    clearTimeout(this.#timer);
+    this.#dueMs = dueMs;
+    this.#timer = timeout(Math.max(LOOK_MS, dueMs - performance.now()), () => this.#endTheLate());
+  }
+
+  #endTheLate(): void {
+    const nowMs = performance.now();
+    this.#dueMs = Infinity;
+    for (const scope of this.#open) {
+      if (scope.deadlineMs > nowMs) this.#lookAt(scope.deadlineMs);
+      else {scope.end(
+          "late",
+          new ClusterError("timeout", `no answer within ${scope.timeoutMs} ms`, {
+            outcome: "unknown",
+          }),
+        );}
+    }
   }
 }

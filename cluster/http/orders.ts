@@ -84,7 +84,9 @@ export async function obey(
     if (order !== ORDERS["/recover"] && body.dryRun !== true && !engine()?.strategy.works) {
       throw new ClusterError("noMajority", `Cannot obey: ${cluster.health.reasons.join("; ")}`);
     }
-    const result = await order.run(cluster, body, c.req.raw.signal) ?? null;
+    // Deno warns on the console of whoever reads a request's signal, which would only end the waiting.
+    const { signal } = "Deno" in globalThis ? new AbortController() : c.req.raw;
+    const result = await order.run(cluster, body, signal) ?? null;
     return c.json({ success: true, result, epoch: cluster.version });
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
