@@ -93,6 +93,8 @@ describe("M115 client.call() and fetch()", needs("net", "read", "run", "env", "s
       "enough",
     );
     await assertRejects(() => client.call(key, () => JSON.parse("{"), { to: "any" }), SyntaxError);
+    const relayed = new RangeError("the server's database: connect ECONNREFUSED 127.0.0.1:5432");
+    await assertRejects(() => client.call(key, () => Promise.reject(relayed)), RangeError);
     await assertRejects(() => client.fetch(key, "who"), TypeError, "slash");
     await assertRejects(
       () => client.fetch(key, "/", { service: "toString" }),

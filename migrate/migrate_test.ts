@@ -7,7 +7,8 @@ import type { DataEntry } from "../cluster/mod.ts";
 import { eventually } from "../etcd/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { dial, metadata, rig, secret, statusOf, Tables } from "./_harness.ts";
-import { type KeyValue, migrationHandler, serveMigration } from "./mod.ts";
+import type { KeyValue } from "./migration_pb.ts";
+import { migrationHandler, serveMigration } from "./mod.ts";
 
 const entries = (count: number, bytes = 4): DataEntry[] =>
   Array.from({ length: count }, (_, i) => [`k${i}`, `${i}`.padEnd(bytes)]);

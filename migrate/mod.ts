@@ -10,10 +10,4 @@ export {
 } from "./handler.ts";
 export type { MigrationOptions } from "./site.ts";
 export { serveMigration, type ServeMigrationOptions } from "./server.ts";
-export {
-  type KeyValue,
-  type MigrationResponse,
-  MigrationService,
-  type ProgressRequest,
-  type StreamRequest,
-} from "./migration_pb.ts";
+export { MigrationService } from "./service.ts";

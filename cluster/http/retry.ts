@@ -11,7 +11,7 @@ export const EPOCH_HEADER = "x-cluster-epoch";
 /** Codes of Node and Bun, and words of Deno, for a connection that never was. */
 const UNREACHED =
   /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused|FailedToOpenSocket)$/;
-const UNREACHED_WORDS = /client error \(Connect\)|tcp connect error|\bconnect E[A-Z]+ /;
+const UNREACHED_WORDS = /^error sending request for url \S+ client error \(Connect\)/;
 /** The same for one that broke. 14 is `UNAVAILABLE` of gRPC; browsers do not tell the two apart. */
 const BROKEN =
   /^(ECONNRESET|EPIPE|ETIMEDOUT|E(HOST|NET)UNREACH|UND_ERR_SOCKET|ConnectionClosed|14)$/;
@@ -23,8 +23,10 @@ export function outcomeOf(error: unknown): "not-done" | "unknown" | undefined {
   if (error instanceof ClusterError) return error.outcome;
   let outcome: "unknown" | undefined;
   for (const one of causesOf(error)) {
-    const code = String((one as { code?: unknown }).code);
-    if (UNREACHED.test(code) || UNREACHED_WORDS.test(one.message)) return "not-done";
+    const { code = "", syscall } = one as { code?: string; syscall?: string };
+    if (syscall === "connect" || UNREACHED.test(code) || UNREACHED_WORDS.test(one.message)) {
+      return "not-done";
+    }
     if (BROKEN.test(code) || BROKEN_WORDS.test(one.message)) outcome = "unknown";
   }
   return outcome;
