@@ -90,7 +90,7 @@ describe("cluster.api()", () => {
   it("M117 M133 M134 M135 tells where keys are, who decides, and members page by page", async () => {
     const { a, b } = await two();
     const get = async (path: string) => (await ask(b.api(), path)).body;
-    const where = await get("/where?key=%D0%BA%D0%BB%D1%8E%D1%87");
+    const where = await get("/where?key=ключ");
     assertEquals([where.partition, where.leader.ip], [6, a.leader("ключ")!.addr]);
     assertEquals((await get("/partitions/stats")).partitions_per_node, { "<b>": 4, a: 4 });
     const { leader_id, leader_ip, term } = await get("/consensus/leader");
