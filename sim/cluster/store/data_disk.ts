@@ -30,7 +30,7 @@ export class DataDisk {
         ...options,
         files,
         directory: "data",
-        slackBytes: 4_096,
+        slackBytes: 1_024,
         aheadBytes: 1_024,
       });
     };
