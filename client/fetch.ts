@@ -31,20 +31,18 @@ export async function routedFetch(
     const addr = addressOf(member, service);
     const tls = addr === member.addr ? parts.settings.tls : undefined;
     const scheme = tls || parts.settings.isSecurePage ? "https" : "http";
-    return (tls ? tlsFetch(tls) : idempotent ? fetch : fetchOnce)(`${scheme}://${addr}${path}`, {
-      // After a redirect, a refused connection would not prove that nothing was done.
-      redirect: idempotent ? "follow" : "manual",
-      ...options,
-      signal: signal ? AbortSignal.any([signal, attempt.signal]) : attempt.signal,
-    });
+    const init: RequestInit = Object.assign({}, options);
+    init.signal = signal ? AbortSignal.any([signal, attempt.signal]) : attempt.signal;
+    // After a redirect, a refused connection would not prove that nothing was done.
+    if (!idempotent) init.redirect ??= "manual";
+    return (tls ? tlsFetch(tls) : idempotent ? fetch : fetchOnce)(
+      `${scheme}://${addr}${path}`,
+      init,
+    );
   };
-  return await call(
-    parts,
-    of,
-    send,
-    { ...options, idempotent },
-    idempotent ? outcomeOfAnyCall : outcomeOf,
-  );
+  const { to, retries, timeoutMs } = options;
+  const route = { to, idempotent, retries, timeoutMs, signal } as RouteOptions;
+  return await call(parts, of, send, route, idempotent ? outcomeOfAnyCall : outcomeOf);
 }
 
 function addressOf({ name, addr, services }: Member, service: string | undefined): string {

@@ -53,7 +53,7 @@ export function refusedAt(response: Response): number | undefined {
 
 /** Whether a method changes nothing (RFC 9110, 9.2.1). A PUT that is repeated late can undo another's. */
 export function isSafe(method: string): boolean {
-  return /^(GET|HEAD|OPTIONS)$/i.test(method);
+  return method === "GET" || /^(GET|HEAD|OPTIONS)$/i.test(method);
 }
 
 /** From 20 ms to a second, and different for callers that failed together. */
