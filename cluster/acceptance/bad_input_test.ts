@@ -131,7 +131,7 @@ describe("bad input", () => {
   });
 
   it("M120 M123 M125 a controller whose disk is full steps down, is critical, and loses nothing", async () => {
-    const machines = new Machines({ disk: true });
+    const machines = new Machines({ disk: true, seeds: [addrOf("a")] });
     const disk = new SimDisk(new Streams(1).named("disk"));
     const start = () =>
       machines.start("a", {
@@ -144,7 +144,9 @@ describe("bad input", () => {
           }),
         },
       });
-    const [a, b] = [start(), machines.start("b"), machines.start("c")];
+    const a = start();
+    await machines.time.during(a.started); // alone, as locking the directory takes real time
+    const [b] = [machines.start("b"), machines.start("c")];
     await machines.advance(5_000);
     const shown = disk.read(disk.names.find((name) => name.endsWith("state.json"))!);
     assertEquals(JSON.parse(new TextDecoder().decode(shown)).version, a.cluster.version);

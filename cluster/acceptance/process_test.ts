@@ -21,11 +21,11 @@ async function signalled(mode: string, signals: NodeJS.Signals[]): Promise<strin
   const child = spawn(process.execPath, [...flags, file, mode], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  const killer = setTimeout(() => child.kill("SIGKILL"), 50_000);
+  const killer = setTimeout(() => process.kill(child.pid!, "SIGKILL"), 50_000);
   let printed = "";
   child.stdout.on("data", (chunk) => {
     printed += chunk;
-    if (signals.length > 0) child.kill(signals.shift()!);
+    if (signals.length > 0) process.kill(child.pid!, signals.shift()!); // Deno's child.kill() works once
   });
   const end = await new Promise((resolve) =>
     child.on("close", (code, signal) => resolve(signal ?? code))

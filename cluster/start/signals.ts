@@ -24,12 +24,17 @@ const RESTART_MS = 60_000;
 export function closeOnSignals(cluster: Cluster): () => void {
   const { process } = globalThis;
   const hurry = new AbortController();
+  // What the program added with `once` is gone by the time that the signal is heard here.
+  const heardOnce = SIGNALS.filter((signal) =>
+    process.rawListeners(signal).some((one) => "listener" in one)
+  );
   let closing = false;
   const stop = () => {
     for (const signal of SIGNALS) process.removeListener(signal, heard);
   };
   const heard = Object.assign((signal: NodeJS.Signals) => {
-    const isProgramListening = process.listeners(signal).some((listener) => !(OURS in listener));
+    const isProgramListening = heardOnce.some((one) => one === signal) ||
+      process.listeners(signal).some((listener) => !(OURS in listener));
     const end = () => {
       stop();
       // Of several members the last one ends the process.
@@ -44,8 +49,7 @@ export function closeOnSignals(cluster: Cluster): () => void {
     }
     closing = true;
   }, { [OURS]: true });
-  // First, so that a listener that the program added with `once` is still there to be counted.
-  for (const signal of SIGNALS) process.prependListener(signal, heard);
+  for (const signal of SIGNALS) process.on(signal, heard);
   return stop;
 }
 
