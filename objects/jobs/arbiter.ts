@@ -112,6 +112,7 @@ export class Arbiter {
     if (signal.aborted) return;
     for (const effect of effects) {
       if (effect.type === "save") ledger.save(effect.key, effect.value);
+      else if (effect.type === "forget") ledger.forget(effect.key);
       else if (effect.type === "warn") warn(effect.message, { name: effect.name });
       else void this.#offer(effect.turn, effect.after);
     }

@@ -3,6 +3,8 @@ import { groupOf, type LedData } from "../../cluster/store/led_data.ts";
 import type { Saved } from "./core/turn.ts";
 
 const GROUP = groupOf("jobs");
+/** So long a deletion waits for a change to travel with. */
+const FORGET_MS = 250;
 
 /** Options of {@link Ledger}. */
 export interface LedgerOptions {
@@ -20,6 +22,8 @@ export class Ledger {
   #data: LedData | undefined;
   #batch: Map<string, unknown> | undefined;
   #latest: Promise<boolean> = Promise.resolve(true);
+  readonly #forgotten: string[] = [];
+  #cancel: (() => void) | undefined;
   #isClosed = false;
 
   constructor(options: LedgerOptions) {
@@ -43,8 +47,18 @@ export class Ledger {
   /** `undefined` deletes. */
   save(key: string, value: unknown): void {
     if (this.#batch === undefined) this.#latest = this.#write(this.#batch = new Map());
+    for (const one of this.#forgotten.splice(0)) this.#batch.set(one, undefined);
     this.#batch.set(key, value);
     this.#unconfirmed.set(key, this.#latest);
+  }
+
+  /** Deletes with the next change: so a lock costs one change, not two. */
+  forget(key: string): void {
+    this.#forgotten.push(key);
+    this.#cancel ??= this.#options.engine.clock.setTimer(FORGET_MS, () => {
+      this.#cancel = undefined;
+      if (this.#forgotten.length > 0) this.save(this.#forgotten.pop()!, undefined);
+    });
   }
 
   /** Whether all holders got the latest save of a key, or without a key all saves. */
@@ -55,6 +69,7 @@ export class Ledger {
   /** Writes nothing more. */
   close(): void {
     this.#isClosed = true;
+    this.#cancel?.();
   }
 
   async #write(batch: ReadonlyMap<string, unknown>): Promise<boolean> {

@@ -77,6 +77,6 @@ export class Locks {
     this.#turns.delete(key);
     queue.delete(turn);
     if (queue.size === 0) this.#queues.delete(turn.name);
-    return [{ type: "save", key, value: undefined }, ...wasFirst ? this.#offer(turn.name) : []];
+    return [{ type: "forget", key }, ...wasFirst ? this.#offer(turn.name) : []];
   }
 }

@@ -60,6 +60,8 @@ export interface Replied<T extends Turn> extends Reply {
 export type Effect =
   /** `undefined` deletes. */
   | { readonly type: "save"; readonly key: string; readonly value: unknown }
+  /** Deletes with a later change. A leader that still finds the turn hears the same answer. */
+  | { readonly type: "forget"; readonly key: string }
   /** Offers a turn, once the latest save of the key `after` is confirmed. */
   | { readonly type: "offer"; readonly turn: AnyTurn; readonly after: string }
   | { readonly type: "warn"; readonly name: string; readonly message: string };
