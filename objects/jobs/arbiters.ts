@@ -11,6 +11,8 @@ import { backoffMs, type LeaderQuestion, pause, type Wishes, within } from "./qu
 export interface ArbitersOptions extends Pick<ArbiterOptions, "engine" | "line" | "warn"> {
   /** Aborts the duties of a partition that run here, at once, and resolves when they have ended. */
   readonly endDuties: (partition: number) => Promise<unknown>;
+  /** The member closes: resolves when its work has ended, and leaders were told. */
+  readonly finish: () => Promise<void>;
 }
 
 /** One leadership. It outlasts its arbiters, as members declare only once for each. */
@@ -103,7 +105,7 @@ export class Arbiters {
   }
 
   async #arbitrate(partition: number, held: Held): Promise<void> {
-    const { engine, warn, endDuties } = this.#options;
+    const { engine, warn, endDuties, finish } = this.#options;
     const reign = this.#reignOf(partition, held.token);
     const abort = new AbortController();
     const { signal } = abort;
@@ -111,12 +113,19 @@ export class Arbiters {
     const ended = Promise.withResolvers<unknown>();
     const end = () => {
       if (signal.aborted) return;
-      held.signal.removeEventListener("abort", end);
+      held.signal.removeEventListener("abort", givenUp);
       reign.arbiter = undefined;
       abort.abort();
       ended.resolve(endDuties(partition));
     };
-    held.signal.addEventListener("abort", end);
+    const givenUp = () => {
+      // Where nobody takes over, nobody else could store the end of a run.
+      const isLast = engine.leaderships.tokenOf(partition) === held.token &&
+        engine.seen.state.partitions[partition]!.next === undefined;
+      if (isLast) void finish().then(end);
+      else end();
+    };
+    held.signal.addEventListener("abort", givenUp);
     const failed = (why: string) => {
       if (why !== "elsewhere") {
         warn(`jobs and locks wait, as a write was refused: ${why}`, { name: `${partition}` });

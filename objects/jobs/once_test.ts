@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { internalsOf } from "../../cluster/internals.ts";
 import { Cluster, ClusterError, gossip, raft } from "../../cluster/mod.ts";
 import { freePorts } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
@@ -160,6 +161,19 @@ describe("once()", () => {
     await members.world.advance(5_000);
     assertEquals(seen, [leader.self.name, "aborted: false"]);
     assertEquals((await members.finish(job!.stats())).done, 1);
+  });
+
+  it("the last member stores the end of its run before it closes", SLOW, async () => {
+    const members = await Members.of("a", 1);
+    const [cluster] = members.around("x");
+    await members.finish(
+      new Promise<void>((begun) =>
+        once(cluster, "x", "30 * * * * *", () => (begun(), elapse(cluster, 8_000)))
+      ),
+    );
+    const copy = internalsOf(cluster, "look").running("look").data.copy(0)!;
+    await members.finish(cluster.close());
+    assertEquals(copy.keys().map((key) => JSON.parse(copy.text(key)!).counts.done), [1]);
   });
 
   it("a job that throws is logged and goes on, until it is disposed of", SLOW, async () => {

@@ -51,6 +51,7 @@ export class Participant {
   readonly #closed = new AbortController();
   readonly #throttle = new LogThrottle(WARN_EVERY_MS);
   #skewWatch: Promise<void> | undefined;
+  #finishing: Promise<void> | undefined;
   #lastId = 0;
   #waiters = 0;
   #isRetired = false;
@@ -66,10 +67,11 @@ export class Participant {
       line: this.#line,
       warn: this.#warn,
       endDuties: (partition) => this.#runner.endDuties(partition),
+      finish: () => this.#finish(),
     });
     engine.topics.serve(TOPIC, (question) => this.answer(question));
     engine.watchers.subscribe(() => this.#update(), () => {});
-    engine.drains.add((signal) => this.#drain(signal));
+    engine.drains.add(() => this.#finish());
     // Calls are stopped before the session is given up; watchers hear of the end only after that.
     engine.calls.run("work", {}, (scope) => {
       scope.addEventListener("abort", () => this.#close());
@@ -198,6 +200,10 @@ export class Participant {
     for (const withdraw of this.#withdrawals) withdraw();
     const stopped = new StoppedError("take a lock");
     for (const courier of this.#couriers.values()) courier.cancelAll(stopped);
+  }
+
+  #finish(): Promise<void> {
+    return this.#finishing ??= this.#drain(this.#closed.signal);
   }
 
   /** Lets runs and locks come to their end, and the leaders hear of it. */
