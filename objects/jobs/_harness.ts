@@ -2,6 +2,7 @@ import { assert } from "@std/assert";
 import { coordination, insideOf } from "../../cluster/coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { Cluster, memory, type MemoryCoordination } from "../../cluster/mod.ts";
+import { participantOf } from "./participant.ts";
 
 /** For tests of whole members on a slow machine. */
 export const SLOW = { timeout: 300_000 };
@@ -43,6 +44,7 @@ export class Members {
     const cluster = await this.finish(
       Cluster.join({ name, partitions, coordination: own, logger }),
     );
+    internalsOf(cluster, "join").withEngine(participantOf); // so would loading it when asked
     this.living.set(name, cluster);
     return cluster;
   }

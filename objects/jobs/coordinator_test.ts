@@ -17,6 +17,8 @@ describe("coordinator()", () => {
     await using a = await join("a");
     await using b = await join("b", a.self.addr);
     await using c = await join("c", a.self.addr);
+    // The leader has made no call of its own yet.
+    assertEquals(await coordinator(b.isLeader("x") ? c : b).shouldRun("x", 30_000), true);
     const heard = new Map<number, string[]>();
     const twice = Promise.withResolvers<string[][]>();
     const note = (date: Date, what: string) => {

@@ -173,7 +173,9 @@ describe("once()", () => {
     );
     const copy = internalsOf(cluster, "look").running("look").data.copy(0)!;
     await members.finish(cluster.close());
-    assertEquals(copy.keys().map((key) => JSON.parse(copy.text(key)!).counts.done), [1]);
+    assertEquals(copy.keys().map((key) => JSON.parse(copy.entries.get(key)!.text).counts.done), [
+      1,
+    ]);
   });
 
   it("a job that throws is logged and goes on, until it is disposed of", SLOW, async () => {
