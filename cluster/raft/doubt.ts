@@ -29,24 +29,25 @@ export async function settleDoubt(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, question) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly Held[] }[];
   return partitions.flatMap((partition): PartitionChange | [] => {
+    const { number: on, synced, behind } = state.partitions[partition]!;
+    const isKnown = ({ copy }: Held) =>
+      synced.some(({ member, added }) => copy === `${member}#${added}`);
     const copies = answers.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
-    ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1]);
-    const { number: on, synced, behind } = state.partitions[partition]!;
+    ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
     const [newest, ...others] = copies;
     if (newest === undefined) return { partition, on, chosen: true, empty: true, lost: true };
     if (!newest.isCarried) { // it gets what the application keeps itself, first
       const placed = behind.map(({ member }) => member);
       return placed.includes(newest.id) ? [] : { partition, on, behind: [...placed, newest.id] };
     }
-    const isKnown = synced.some(({ member, added }) => newest.copy === `${member}#${added}`);
     return {
       partition,
       on,
       chosen: true,
       synced: [newest.id],
       behind: others.map(({ id }) => id),
-      ...(!isKnown && { lost: true }),
+      ...(!isKnown(newest) && { lost: true }),
     };
   });
 }
