@@ -20,6 +20,9 @@ export class Judge {
   readonly #told = new Map<Process, Told>();
   /** The session that each process believed in at the last look; 0: none, or it did not run. */
   readonly #believed = new Map<Process, number>();
+  readonly #clusters = new Set<string>();
+  /** From this wall time on a new cluster has larger tokens than all before. */
+  #safeWallMs = 0;
   #changed = false;
   #failure: string | undefined;
 
@@ -48,6 +51,7 @@ export class Judge {
   /** A member was told of a state. */
   committed(process: Process, state: State, nowMs: number): void {
     this.fail(this.#states.committed(process, state));
+    if (!this.#clusters.has(state.cluster)) this.#founded(state, process.sim.wallMs());
     process.state = state;
     this.#changed = true;
     if (state.cluster !== "") this.fail(this.#foundings.heard(process, state.cluster, nowMs));
@@ -66,6 +70,13 @@ export class Judge {
     if (this.#changed || this.#foundings.overlap) this.#lookAtAll(nowMs);
     this.#changed = false;
     if (this.#failure !== undefined) throw new Error(this.#failure);
+  }
+
+  /** Where all memory was lost only the wall clock keeps tokens growing: not one that was set back. */
+  #founded({ cluster, anew }: State, wallMs: number): void {
+    this.#clusters.add(cluster);
+    if (!anew && wallMs < this.#safeWallMs) this.#latest.fill({ token: 0, holder: undefined });
+    this.#safeWallMs = Math.max(this.#safeWallMs, wallMs) + 1_000;
   }
 
   #lookAtAll(nowMs: number): void {
