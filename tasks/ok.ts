@@ -28,7 +28,7 @@ async function goPrograms(): Promise<boolean> {
     return true;
   }
   let passed = true;
-  for (const folder of ["bench/go", "interop/go"]) {
+  for (const folder of ["bench/go", "interop/go", "interop/grpc"]) {
     for (const verb of ["vet", "test"]) {
       const code = await exitCode(go, [verb, "./..."], `${rootFolder}${folder}`);
       passed = code === 0 && passed;

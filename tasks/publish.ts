@@ -33,7 +33,15 @@ export async function publish(options: { readonly dryRun: boolean }): Promise<bo
   const copy = await Deno.makeTempDir();
   try {
     await Deno.writeTextFile(`${copy}/deno.json`, JSON.stringify({ ...kept, links }, null, 2));
-    for (const path of ["LICENSE", "README.md", "CHANGELOG.md", ...await reached(kept.exports)]) {
+    for (
+      const path of [
+        "LICENSE",
+        "README.md",
+        "CHANGELOG.md",
+        "migrate/migration.proto",
+        ...await reached(kept.exports),
+      ]
+    ) {
       await Deno.mkdir(dirname(`${copy}/${path}`), { recursive: true });
       await Deno.copyFile(rootFolder + path, `${copy}/${path}`);
     }

@@ -81,6 +81,7 @@ const kept = [
   "package.json",
   "README.md",
   "CHANGELOG.md",
+  "migrate/migration.proto",
   "LICENSE",
   "dist",
   ...Object.values(bin),
