@@ -61,7 +61,7 @@ export class User implements Site {
     let account = this.#pick(this.#stage.accounts)!;
     while (!this.#stage.isCalm && !this.#process.closing) {
       const draw = random();
-      if (draw < 0.08) this.#trouble(account);
+      if (draw < 0.08) await this.#trouble(account);
       else if (draw < 0.45) this.#write(account);
       else this.#visit(account);
       const rests = random() < 0.25;
@@ -124,7 +124,8 @@ export class User implements Site {
   }
 
   /** What the world's own faults bring too seldom: a move, a broken link, a refused change. */
-  #trouble({ key }: Account): void {
+  async #trouble(account: Account): Promise<void> {
+    const { key } = account;
     const { world } = this.#stage;
     const { cluster, name } = this.#process;
     const { owner, gate } = internalsOf(cluster, "simulate").part(objectsPart).host!;
@@ -134,14 +135,23 @@ export class User implements Site {
       world.say(`unlinks ${name} from the owner of ${key}`);
       gate.routes.get(cluster.partition(key))?.owner?.link.end();
     } else if (draw < 0.6 && data !== undefined) {
+      this.#write(account); // under way when the next one is refused
+      await this.sleep(0.01);
       data.append = () => {
         world.say(`refuses a change on ${name}`);
         Reflect.deleteProperty(data, "append");
         return "overloaded";
       };
+      this.#write(account);
+      await this.sleep(0.01);
+      this.#write(account);
     } else {
       const to = this.#pick(cluster.replicas(key).slice(1))?.name ?? name;
       world.say(`moves ${key} to ${to}`);
+      if (to !== name && this.#random() < 0.15) {
+        world.say(`cuts ${name} ${to}`); // so that this gate comes late
+        world.cut(this.#process.addr, world.slots.find((slot) => slot.name === to)!.addr);
+      }
       const giveUp = new AbortController(); // two who want different leaders would never end
       void this.sleep(200).then(() => giveUp.abort());
       cluster.transferLeadership(key, to, { signal: giveUp.signal }).catch(() => {});
