@@ -104,30 +104,24 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
     return handlers.fetch(this.#request, { address });
   }
 
-  returned(value: unknown): Response {
+  /** The body is read from now on, so that a short one waits for the same change as its head, and leaves with it. */
+  returned(value: unknown, life: Life): Message<"head"> {
     // Not by `instanceof`: servers on Node exchange the global class.
     const response = value as Response | undefined;
-    if (response?.headers instanceof Headers && response.status >= 200 && !response.bodyUsed) {
-      return response;
+    if (!(response?.headers instanceof Headers && response.status >= 200 && !response.bodyUsed)) {
+      throw new TypeError(misuse("answer", "'fetch' must return an unread Response", value));
     }
-    throw new TypeError(misuse("answer", "'fetch' must return an unread Response", value));
-  }
-
-  /** Headers are read first: Bun forgets the type of a body that was asked for. */
-  answer({ status, statusText, headers, body }: Response, life: Life): void {
+    const { status, statusText, headers, body } = response;
     const { id, method } = this.asked;
     const hasBody = body !== null && method !== "HEAD" && !this.#hangUp.signal.aborted;
-    this.gate.link.send({
-      type: "head",
-      id,
-      status,
-      statusText,
-      headers: listOf(headers),
-      hasBody,
-    });
-    if (hasBody) return this.#stream(body, life);
-    body?.cancel().catch(() => {});
-    this.#finish(true);
+    if (hasBody) this.#stream(body, life);
+    else body?.cancel().catch(() => {});
+    return { type: "head", id, status, statusText, headers: listOf(headers), hasBody };
+  }
+
+  answer(head: Message<"head">): void {
+    this.gate.link.send(head);
+    if (!head.hasBody) this.#finish(true);
   }
 
   protected override fail(message: Message): void {

@@ -110,6 +110,20 @@ describe("objects: sockets", () => {
     });
   }
 
+  it("a gate that is too late for a move closes the sockets that have missed something", async () => {
+    const { team } = await room(0);
+    const client = await new Client().connect(team.third.get("k"));
+    const { gate } = team.third.host;
+    const route = gate.route(team.gate.cluster.partition("k"));
+    route.look = () => {};
+    await team.move(team.gate);
+    await team.k.flood(1);
+    Reflect.deleteProperty(route, "look");
+    route.look(true);
+    await team.pass(100);
+    assertEquals([client.heard, client.closedWith?.[0]], [[], 1012]);
+  });
+
   it("a gate that closes sends its clients away with 1012, and their object hears of it", async () => {
     const { team, seen } = await room(0);
     const client = await new Client().connect(team.third.get("k"));

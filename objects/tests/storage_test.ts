@@ -2,7 +2,7 @@ import { assert, assertEquals, assertLessOrEqual, assertRejects } from "@std/ass
 import { describe, it } from "node:test";
 import { ClusterError } from "../../cluster/mod.ts";
 import { objects, type Self } from "../mod.ts";
-import { assertFails, range, type Site, Team } from "./_harness.ts";
+import { assertFails, never, range, type Site, Team } from "./_harness.ts";
 import { Client } from "../../sim/objects/client.ts";
 
 function keeper({ storage, sockets }: Self, { sleep }: Site) {
@@ -54,6 +54,19 @@ describe("objects: storage", () => {
     assertEquals(client.heard, []);
     await Promise.all(calls);
     assertEquals(client.heard, ["a"]);
+  });
+
+  it("a short body leaves with its head, and waits for no later write", async () => {
+    const team = await new Team(keeper).start();
+    await team.k.values();
+    team.world.pause(team.third.name, 100);
+    const first = team.k.set("a", 1);
+    const response = team.k.fetch(new Request("http://localhost/"));
+    await team.pass(50);
+    const data = team.owner.engine.data.leading(team.owner.cluster.partition("k"))!;
+    data.append = never;
+    await Promise.all([first, assertFails(team.k.set("b", 1), "notSaved", "unknown")]);
+    assertEquals(await (await response).json(), 1);
   });
 
   it("O25 the writes of one turn are all there or none, wherever the crash falls", async () => {
