@@ -172,6 +172,17 @@ describe("members", () => {
     );
   });
 
+  it("a leadership that ended while the machine slept does not come back when the clock is set back", async () => {
+    const machines = await Machines.with("abc");
+    const c = machines.of("c");
+    machines.split("c");
+    c.sim.pause(4_000, { suspended: true });
+    await machines.advance(4_001);
+    assertEquals(ledBy(c), 0);
+    c.sim.setWall(-10_000);
+    assertEquals(ledBy(c), 0);
+  });
+
   it("after a signal the last member waits for the one that has just left, but not for ever", async () => {
     const machines = await Machines.with("ab", { drainTimeoutMs: 8_000 });
     const { time } = machines;

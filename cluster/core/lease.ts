@@ -51,6 +51,11 @@ export class Lease {
     this.#wallMs = -Infinity;
   }
 
+  /** The belief was seen to be over. Only a later renewal brings it back, not a wall clock that is set back. */
+  lapsed(): void {
+    this.#wallMs = -Infinity;
+  }
+
   /** Whether the session lives for certain. */
   holds({ monotonicMs, wallMs }: Instant): boolean {
     return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;

@@ -66,9 +66,10 @@ export class Session {
 
   /** Whether it lives for certain. */
   get holds(): boolean {
-    const holds = this.#lease.holds(this.#now());
-    if (!holds) this.#lapsed = true;
-    return holds;
+    if (this.#lease.holds(this.#now())) return true;
+    this.#lease.lapsed();
+    this.#lapsed = true;
+    return false;
   }
 
   /** Until when it does, on the monotonic clock. */

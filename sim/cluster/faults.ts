@@ -48,7 +48,8 @@ const FAULTS: readonly WeightedFault[] = [
         isAlone ? ", and isolates it" : ""
       }`,
     );
-    process.sim.setWall(byMs);
+    // Set back while its machine sleeps, both clocks would stand still: no member can see that.
+    if (process.sim.awake) process.sim.setWall(byMs);
     if (isAlone) world.isolate(process);
   }],
   [5, (world, process, { name }) => {

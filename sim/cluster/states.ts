@@ -69,6 +69,8 @@ export class States {
       );
       if (believer !== undefined) return `it is free while ${believer.name} believes that it leads`;
     }
+    // After a founding anew the table may be older than the copies, which decide.
+    if (before.doubt && after.chosen !== before.chosen && after.synced.length > 0) return undefined;
     if (after.lost !== before.lost && before.synced.length > 0) {
       return `it is given up though ${before.synced.map(({ member }) => member)} has everything`;
     }
