@@ -57,7 +57,7 @@ export class Members implements AsyncDisposable {
           })
         ),
       );
-      await more[0]!.call("settled", this.all.length, 600_000);
+      for (const one of more) await one.call("settled", this.all.length, 600_000);
     };
   }
 

@@ -24,6 +24,7 @@ export async function move(bench: Bench): Promise<Rows> {
   const meanwhile = await during(join);
   const after = await during(() => setTimeout(3 * bench.ms));
   const megabytes = Math.floor(await members.all[2]!.call("heldBytes") / 1e6);
+  if (megabytes < bench.megabytes) throw new Error(`Only ${megabytes} MB have arrived`);
   return { "before": before, [`while ${megabytes} MB move`]: meanwhile, "after": after };
 }
 

@@ -2,6 +2,7 @@ import { Application } from "../application.ts";
 import { Clients } from "../clients.ts";
 import type { Scenario } from "../scenario.ts";
 import { storeBugs } from "../store/bugs.ts";
+import { bursts } from "../store/bursts.ts";
 import { Confirmed } from "../store/confirmed.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 
@@ -15,6 +16,7 @@ export const scenario: Scenario = {
     return [
       ...withHooks ? [new Application(world)] : [],
       faults,
+      bursts(world),
       {
         run: (process, random) => clients.run(process, random),
         committed: (state) => clients.committed(state),

@@ -1,0 +1,24 @@
+import type { Cluster } from "../../../cluster/mod.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+
+/** Writes without a pause while a copy is filled and promoted, which clients alone would hardly ever hit. */
+export function bursts(world: ClusterWorld): Workload {
+  let left = 3;
+  const write = async (cluster: Cluster, partition: number) => {
+    let key = 0;
+    while (cluster.partition(`${key}`) !== partition) key++;
+    for (let i = 0; i < 40 && cluster.partitions[partition]!.adding?.live; i++) {
+      await cluster.store("bursts").set(`${key}`, i);
+    }
+  };
+  return {
+    run(process) {
+      process.cluster.addEventListener("partitionChange", ({ detail: { after } }) => {
+        if (!after.leader?.self || !after.adding?.live || left === 0 || !world.chance(0.3)) return;
+        left--;
+        queueMicrotask(() => write(process.cluster, after.id).catch(() => {})); // it may end
+      });
+    },
+  };
+}
