@@ -46,8 +46,8 @@ function member(port: number, options: object) {
     fileURLToPath(new URL("./etcd/member.ts", import.meta.url)),
     String(port),
     JSON.stringify(options),
-  ], { stdio: ["pipe", "pipe", "ignore"] });
-  const reports: Report[] = [{ atMs: 0, leads: 0, decides: false, healthy: false }];
+  ], { stdio: ["pipe", "pipe", "inherit"] });
+  const reports: Report[] = [{ atMs: 0, leads: 0, decides: false, healthy: false, reasons: [] }];
   createInterface(child.stdout!).on("line", (line) => reports.push(JSON.parse(line)));
   return { child, reports, now: () => reports.at(-1)!, ended: once(child, "exit") };
 }
@@ -56,7 +56,10 @@ type Member = ReturnType<typeof member>;
 
 /** Then anywhere between two renewals. */
 async function calm(members: readonly Member[]): Promise<void> {
-  await eventually(() => assert(members.every(({ now }) => now().healthy && now().leads >= 21)));
+  await eventually(() => {
+    const all = members.map(({ now }) => now());
+    assert(all.every(({ healthy, leads }) => healthy && leads >= 21), JSON.stringify(all));
+  }, 120_000);
   await lasting(1_000 + 1_250 * Math.random());
   for (const { reports } of members) reports.splice(0, reports.length - 1);
 }
@@ -78,8 +81,13 @@ async function failovers(name: string, settings: object) {
       const at = members.findIndex(({ now }) => now().decides === decides);
       const others = members.toSpliced(at, 1);
       const fromMs = Date.now();
-      members[at]!.child.kill(signal);
-      await eventually(() => assert(others.reduce((sum, { now }) => sum + now().leads, 0) === 64));
+      process.kill(members[at]!.child.pid!, signal); // `child.kill()` of Deno closes its input, too
+      await eventually(() =>
+        assert(
+          others.reduce((sum, { now }) => sum + now().leads, 0) === 64,
+          JSON.stringify(others.map(({ reports }) => reports)),
+        )
+      );
       const ledMs = others.map(({ reports, now }) =>
         reports.find(({ leads }) => leads === now().leads)!.atMs
       );
@@ -123,8 +131,8 @@ for (const { child } of rafts.flatMap((one) => one.members)) child.kill("SIGKILL
 
 await calm(members);
 const before = await useOf(etcd);
-await lasting(60_000);
-const [requests, bytes] = (await useOf(etcd)).map((after, at) => (after - before[at]!) / 60);
+await lasting(40_000);
+const [requests, bytes] = (await useOf(etcd)).map((after, at) => (after - before[at]!) / 40);
 console.log(
   `idle: ${requests!.toFixed(1)} requests a second, ${(bytes! * 0.0864).toFixed(0)} MB a day`,
 );

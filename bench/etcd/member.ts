@@ -1,3 +1,4 @@
+// deno-lint-ignore-file no-console
 /**
  * One member for `deno task bench:etcd`: `PORT OPTIONS`. It tells its parent how it is, whenever that changes.
  *
@@ -14,11 +15,14 @@ export interface Report {
   readonly leads: number;
   readonly decides: boolean;
   readonly healthy: boolean;
+  readonly reasons: readonly string[];
 }
 
 const [port, json] = process.argv.slice(2) as [string, string];
 const { leaseMs, seeds, endpoints } = JSON.parse(json);
+const silent = () => {};
 const cluster = await Cluster.join({
+  logger: { debug: silent, info: silent, warn: silent, error: console.error },
   clusterName: "bench",
   listen: `127.0.0.1:${port}`,
   ...endpoints
@@ -33,6 +37,7 @@ setInterval(() => {
     leads: cluster.partitions.filter(({ id }) => cluster.isLeader(id)).length,
     decides: strategy.decider?.self === true,
     healthy: cluster.health.status === "healthy",
+    reasons: cluster.health.reasons,
   };
   if (last === (last = JSON.stringify(now))) return;
   process.stdout.write(`${JSON.stringify({ atMs: Date.now(), ...now })}\n`);

@@ -98,7 +98,8 @@ export class Election {
     if (!this.#isRead && problem === undefined) return;
     const own = memberOf(state, member);
     const step = this.#succession.look({
-      answers: problem === undefined && clock.now() - heardMs < 0.4 * leaseMs,
+      answers: problem === undefined,
+      slow: clock.now() - heardMs > 0.3 * leaseMs,
       holder: this.#holder?.id,
       beat: this.#holder?.beat ?? 0,
       lost: this.#obstacle !== undefined,

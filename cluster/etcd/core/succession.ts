@@ -9,6 +9,8 @@
 export interface Sight {
   /** Whether etcd answers. */
   readonly answers: boolean;
+  /** Whether an answer of etcd is overdue. That time is left out, and what was counted stays: else a slow etcd never gets a new controller. */
+  readonly slow: boolean;
   /** Who holds the key, in which term; `undefined`: nobody. */
   readonly holder: string | undefined;
   /** Another one with each write of the key. */
@@ -32,6 +34,7 @@ export class Succession {
   #last: Sight | undefined;
   #holderSinceMs = 0;
   #beatMs = 0;
+  #lookedMs = 0;
   #notBeforeMs = -Infinity;
   #polledMs = -Infinity;
   #wasAway = false;
@@ -46,15 +49,20 @@ export class Succession {
   }
 
   look(sight: Sight, nowMs: number): Step {
-    const { answers, holder, beat, lost, role, others, reachedMs } = sight;
+    const { answers, slow, holder, beat, lost, role, others, reachedMs } = sight;
     const last = this.#last;
     this.#last = sight;
     this.#wasAway ||= !answers;
     // Time in which etcd did not answer is nobody's silence.
+    if (slow) {
+      this.#beatMs += nowMs - this.#lookedMs;
+      this.#holderSinceMs += nowMs - this.#lookedMs;
+    }
+    this.#lookedMs = nowMs;
     if (!last?.answers || holder !== last.holder || lost !== last.lost) {
       this.#holderSinceMs = this.#beatMs = nowMs;
     } else if (beat !== last.beat) this.#beatMs = nowMs;
-    if (!answers || nowMs < this.#notBeforeMs) return "wait";
+    if (!answers || slow || nowMs < this.#notBeforeMs) return "wait";
     const halfMs = this.#leaseMs / 2;
     // A newcomer may have a wrong secret, or stand before an etcd that has forgotten the members.
     const yieldsMs = role === "new"
