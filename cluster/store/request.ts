@@ -5,6 +5,7 @@ import type { Operation, Result } from "./core/operation.ts";
 /** What a {@link Request} needs of its member. */
 export interface RequestOptions {
   readonly clock: Clock;
+  readonly wallMs: () => number;
   readonly leaseMs: number;
   /** Asks whoever leads a partition now, once. */
   readonly ask: (partition: number, operation: Operation) => Result | Promise<Result>;
@@ -15,6 +16,8 @@ export type Answered = Extract<Result, { readonly type: "value" | "done" | "writ
 
 /** So long it is tried before a call fails. */
 const PATIENCE_MS = 30_000;
+/** Leaders remember a write for five minutes: one that is older than this is not sent again. */
+const MOST_AGE_MS = 60_000;
 const MOST_PAUSE_MS = 250;
 
 /** One call to a store. */
@@ -24,6 +27,7 @@ export class Request {
   readonly partition: number;
   readonly #signal: AbortSignal | undefined;
   readonly #sinceMs: number;
+  readonly #sinceWallMs: number;
   #operation: Operation | undefined;
   #resolve: ((answer: Answered) => void) | undefined;
   #reject: ((error: unknown) => void) | undefined;
@@ -40,6 +44,7 @@ export class Request {
     this.partition = partition;
     this.#signal = signal;
     this.#sinceMs = options.clock.now();
+    this.#sinceWallMs = options.wallMs();
     signal?.addEventListener("abort", this);
   }
 
@@ -66,6 +71,7 @@ export class Request {
   again(): void {
     const operation = this.#operation;
     if (operation === undefined) return;
+    if (this.#heard > 0 && this.#ageMs > MOST_AGE_MS) return this.fail(this.#error());
     const attempt = ++this.#tries;
     this.#againMs = Infinity;
     if (operation.type === "write") this.#heard++;
@@ -98,6 +104,12 @@ export class Request {
 
   end(): void {
     this.#signal?.removeEventListener("abort", this);
+  }
+
+  /** The monotonic clock stands still while a machine sleeps. */
+  get #ageMs(): number {
+    const { clock, wallMs } = this.#options;
+    return Math.max(clock.now() - this.#sinceMs, wallMs() - this.#sinceWallMs);
   }
 
   #answered(operation: Operation, attempt: number, result: Result): void {

@@ -9,6 +9,7 @@ export function storesOf(
 ): { readonly data: Data; readonly requests: Requests } {
   const { clock, strategy, holdings, keeping, options: { hooks, provide, logger } } = engine;
   const { leaseMs } = strategy;
+  const { wallMs } = engine.surroundings;
   const carries = hooks.partitionAssigned !== undefined || provide !== undefined;
   const data = new Data({
     clock,
@@ -24,5 +25,5 @@ export function storesOf(
     isCarried: (partition, added) => !carries || holdings.isWhole(partition, added),
   });
   const ask: Data["ask"] = (partition, operation) => data.ask(partition, operation);
-  return { data, requests: new Requests({ writer, clock, leaseMs, ask }) };
+  return { data, requests: new Requests({ writer, clock, wallMs, leaseMs, ask }) };
 }
