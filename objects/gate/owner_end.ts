@@ -58,11 +58,14 @@ export class OwnerEnd implements Receiver {
         return this.#socket(message.socket)?.acknowledge(message.sequence);
       case "close":
         return this.#socket(message.socket)?.close(message.code, message.reason);
-      case "keep":
       case "lose": {
+        const socket = this.#gate.sockets.get(message.socket); // may come before `ready`
+        if (socket?.target.route.owner === this) this.#gate.lose(socket);
+        return;
+      }
+      case "keep": {
         const socket = this.#socket(message.socket);
         if (socket === undefined) return;
-        if (message.type === "lose") return this.#gate.lose(socket);
         socket.data = message.data;
         return;
       }

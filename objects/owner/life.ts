@@ -169,7 +169,8 @@ export class Life {
     this.population.live--;
     if (this.isBusy) this.slot.reign.rested();
     this.slot.life = undefined;
-    this.slot.reign.hasEndedObjects = true;
+    const { owner, partition, token } = this.slot.reign;
+    owner.endedUnder.set(partition, token);
     this.slot.pausing(() => {
       this.#saving?.abandon();
       // The latest first, as a message that is tried again goes to the front.

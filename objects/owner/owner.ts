@@ -26,6 +26,8 @@ export class Owner {
   readonly census: Census;
   readonly populations: Map<string, Population> = new Map();
   readonly reigns: Map<number, Reign> = new Map();
+  /** For each partition, the token under which an object last ended. It outlasts a reign, as the next may have the same token. */
+  readonly endedUnder: Map<number, number> = new Map();
   readonly gates: Set<GateEnd> = new Set();
   /** What has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();

@@ -26,7 +26,6 @@ export class Reign {
   busy: number = 0;
   /** When it began to leave. */
   leftMs: number = Infinity;
-  hasEndedObjects: boolean = false;
   readonly #slots = new Map<string, Slot>();
   #opensData = false;
   #look: (() => void) | undefined;

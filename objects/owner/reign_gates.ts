@@ -35,7 +35,8 @@ export class ReignGates {
       if (gate.adopt(told.socket)) continue;
       const slot = reign.slot(told);
       // A gate that comes late: the object may have sent to all its sockets without this one.
-      const hasMissed = slot.life !== undefined || reign.hasEndedObjects;
+      const hasMissed = slot.life !== undefined ||
+        reign.owner.endedUnder.get(partition) === reign.token;
       const socket = new OwnedSocket(slot, gate, told);
       if (hasMissed && !told.resends) socket.lose();
     }

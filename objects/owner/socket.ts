@@ -127,6 +127,7 @@ export class OwnedSocket {
     this.gate.sockets.delete(this.id);
     this.#hide();
     this.gate.link.send({ type: "lose", socket: this.id });
+    if (this.slot.reign.phase === "beginning") return this.forget();
     this.receive({ type: "closed", socket: this.id, sequence: 0, code, reason: "" });
   }
 
