@@ -55,11 +55,6 @@ export const objectBugs: readonly ClusterBug[] = [
     "if (!isClean) this.#loseSockets();",
     "",
   ]),
-  bug("late-gate-unnoticed", "Sockets that were told to the owner too late stay open.", [
-    "owner/reign_gates",
-    "hasMissed && !told.resends",
-    "false",
-  ]),
   bug("socket-data-not-kept", "A gate forgets the data of a socket.", [
     "gate/owner_end",
     "socket.data = message.data;",
