@@ -61,10 +61,21 @@ export async function forEachBelow(
 }
 
 /** Idle connections are closed here before a server would. */
-const agent = new Agent({ keepAlive: true, timeout: 2_000 });
+const pool = new Agent({ keepAlive: true, timeout: 2_000 });
 
-/** The body of the answer of a port of this machine. @throws {Error} Unless the status is 200. */
-export function http(method: string, port: number, path: string): Promise<string> {
+/**
+ * The body of the answer of a port of this machine. `isAlone`: on a connection of its own. Deno sends a request again, also a POST, when a
+ * connection that was used before breaks.
+ *
+ * @throws {Error} Unless the status is 200.
+ */
+export function http(
+  method: string,
+  port: number,
+  path: string,
+  { isAlone = false }: { readonly isAlone?: boolean } = {},
+): Promise<string> {
+  const agent = isAlone ? false : pool;
   return new Promise((resolve, reject) => {
     request({ host: "127.0.0.1", port, path, method, agent }, (response) => {
       const { statusCode } = response;

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, Program } from "../../bench/objects/program.ts";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { lastingPorts } from "../../bench/objects/ports.ts";
 
 /** One copy of an example. */
 export interface Copy {
@@ -20,7 +20,7 @@ export async function withCopies(
   test: (copies: readonly Copy[]) => Promise<void>,
 ): Promise<void> {
   const dir = await mkdtemp(join(tmpdir(), "example-"));
-  const ports = await freePorts(6);
+  const ports = await lastingPorts(6);
   const addrs = ports.slice(3).map((port) => `127.0.0.1:${port}`);
   const programs: Program[] = [];
   const copies = addrs.map((addr, i): Copy => {
@@ -39,7 +39,9 @@ export async function withCopies(
       await eventually("a copy leads its share", async () => {
         await (await fetch(copy.url)).text();
         const metrics = await (await fetch(`http://${copy.addr}/metrics`)).text();
-        return metrics.match(/^clusterkit_partitions_leader.* 2[12]$/gm)?.length === 3;
+        const shares = metrics.match(/^clusterkit_partitions_leader.*/gm) ?? [];
+        if (shares.filter((line) => / 2[12]$/.test(line)).length === 3) return true;
+        throw new Error(shares.join());
       });
     }
     await test(copies);

@@ -21,7 +21,9 @@ class Writer {
 
   async write(port: number): Promise<void> {
     const id = ++this.sent;
-    const answer = await http("POST", port, `${this.#path}?${id}`).catch(() => undefined);
+    const answer = await http("POST", port, `${this.#path}?${id}`, { isAlone: true }).catch(() =>
+      undefined
+    );
     if (answer === undefined) return;
     this.#told.push([Number(answer), id]);
     this.acknowledged++;
@@ -77,7 +79,7 @@ export async function kills(runtime: string, count: number, seed: number): Promi
       for (const at of victims) fleet.launch(at);
       await fleet.usages(); // all have started, and none has ended by itself
       await Promise.all(writers.map((writer) => writer.audit(fleet.ports[first]!)));
-      if (round % 25 === 0) console.log(summary());
+      if (round % 10 === 0) console.log(summary());
     }
     if (sum("acknowledged") === 0) throw new Error("no write was acknowledged");
     return summary();

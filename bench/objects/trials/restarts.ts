@@ -7,7 +7,7 @@ const KEYS = 200;
 
 /**
  * Restarts one member after the other under requests of which every second one writes. As behind a load balancer, a member gets SIGTERM once
- * its own requests are answered, and new ones when it is ready. No request is repeated.
+ * its own requests are answered, and new ones when it is ready.
  */
 export async function restarts(
   runtime: string,
