@@ -28,8 +28,8 @@ export const scenario: Scenario = {
       what: "Work is not aborted when the lease ends.",
       patches: [{
         file: "../objects/jobs/holds.ts",
-        search: "if (!this.lives(hold.session)) {",
-        replace: "if (false) {",
+        search: "Math.min(LOOK_MS, leftMs)",
+        replace: "10_000",
       }],
     },
     {
