@@ -7,6 +7,8 @@ export class SimProcess {
   /** How fast its clock goes. */
   readonly #rate: number;
   #pausedUntilMs = 0;
+  /** What came while it was paused. */
+  readonly #held: (() => void)[] = [];
   /** How long its monotonic clock stood still. */
   #stoodMs = 0;
   /** How far its wall clock was set. */
@@ -62,8 +64,14 @@ export class SimProcess {
 
   /** Does something in the process as soon as it runs; never, once it was killed. */
   run(act: () => void): void {
-    if (this.awake) act();
-    else if (!this.dead) this.#time.at(this.#pausedUntilMs, () => this.run(act));
+    if (this.awake && this.#held.length === 0) act();
+    else if (!this.dead && this.#held.push(act) === 1) this.#wake();
+  }
+
+  /** Keeps the order also when a pause is made longer: bytes of one connection must not overtake each other. */
+  #wake(): void {
+    while (this.awake && this.#held.length > 0) this.#held.shift()!();
+    if (!this.dead && this.#held.length > 0) this.#time.at(this.#pausedUntilMs, () => this.#wake());
   }
 
   /** Does something in the process at an instant of all, or as soon as it runs then. */
