@@ -139,10 +139,11 @@ export class Founding {
     );
     const { hello, memberAddrs, calls } = this.#own;
     const works = hello.cluster?.works === true;
+    const voters = [...hello.cluster?.voters ?? [], ...hello.cluster?.outgoing ?? []];
     const addrs = works ? calls ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : [] : [
       ...new Set([
         ...this.#circle(nowMs),
-        ...hello.cluster?.voters.map(([, addr]) => addr) ?? [],
+        ...voters.map(([, addr]) => addr),
       ]),
     ];
     this.#rounds.set(++this.#round, nowMs);

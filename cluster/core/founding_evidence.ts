@@ -59,6 +59,8 @@ export function isLost(
     (lives.get(nameOf(member)) ?? 0) > lifeOf(member) ||
     (!here.includes(member) &&
       (isVacant(addr) || hellos.some((one) => one.addr === addr && one.life > lifeOf(member))));
+  const outgoing = known.outgoing ?? [];
+  if (outgoing.length > 0 && outgoing.filter(isGone).length >= outgoing.length / 2) return true;
   return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
 }
 

@@ -14,6 +14,8 @@ export interface ClusterKnowledge {
   readonly id: string;
   /** Who votes, and where they were reached last. */
   readonly voters: readonly (readonly [member: MemberId, addr: string])[];
+  /** During a change of votes: those of before, whose majority is needed as well. */
+  readonly outgoing?: ClusterKnowledge["voters"];
   readonly position: Position;
   /** Whether a leader is heard. */
   readonly works: boolean;
@@ -103,5 +105,6 @@ function isKnowledge(value: unknown): boolean {
   const it = value as Partial<Record<keyof ClusterKnowledge, unknown>> | null;
   return typeof it === "object" && it !== null && typeof it.id === "string" &&
     typeof it.works === "boolean" && isList(it.voters, isPair) &&
+    isList(it.outgoing ?? [], isPair) &&
     isList(it.position, Number.isSafeInteger) && (it.position as unknown[]).length === 3;
 }

@@ -71,7 +71,14 @@ export class Belonging {
   /** What others are told of the own cluster. */
   knowledge(works: boolean): ClusterKnowledge | undefined {
     const group = this.#group;
-    return group && { id: group.cluster, voters: group.voters, position: group.position, works };
+    return group &&
+      {
+        id: group.cluster,
+        voters: group.voters,
+        outgoing: group.outgoing,
+        position: group.position,
+        works,
+      };
   }
 
   /** Goes on where the process before ended. */

@@ -135,10 +135,19 @@ export class Group {
 
   /** Who votes, and where they are reached. */
   get voters(): readonly (readonly [MemberId, string])[] {
+    return this.#placed(this.node.status.config.voters);
+  }
+
+  /** Who voted before a change that is under way. */
+  get outgoing(): Group["voters"] {
+    return this.#placed(this.node.status.config.votersOutgoing);
+  }
+
+  #placed(ids: readonly string[]): Group["voters"] {
     const { config } = this.node.status;
     const addrs = new Map(config.addresses);
     const latest = new Map(this.state.members.map(({ id, addr }) => [id, addr]));
-    return config.voters.map((id) => {
+    return ids.map((id) => {
       const member = memberOfRaftId(id);
       return [member, latest.get(member) ?? addrs.get(id) ?? ""];
     });
