@@ -49,7 +49,8 @@ export function closeOnSignals(cluster: Cluster): () => void {
     }
     closing = true;
   }, { [OURS]: true });
-  for (const signal of SIGNALS) process.on(signal, heard);
+  // First, as Bun does not tell which were added with `once`; Deno does, but ignores the order.
+  for (const signal of SIGNALS) process.prependListener(signal, heard);
   return stop;
 }
 
