@@ -1,5 +1,5 @@
 /**
- * What clients of objects wait for during moves, after a sleep, beside a slow client and in a storm of connections. Three processes with
+ * `deno task bench:object-delays`: what clients of objects wait for during moves, after a sleep, beside a slow client and in a storm of connections. Three processes with
  * directories, on the runtime that runs this; one of them is the gate of all clients. Takes about 45 s, and needs 11,000 open files.
  */
 import { once } from "node:events";
@@ -9,7 +9,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { range } from "../../objects/tests/_harness.ts";
 import { Line, rawRequest } from "../../objects/tests/_harness_servers.ts";
 import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
+import { help } from "../../tasks/usage.ts";
 
+help(import.meta.url);
 const root = await mkdtemp(`${tmpdir()}/object-delays-`);
 const ports = await freePorts(3);
 const program = new URL("./member.ts", import.meta.url);
