@@ -4,7 +4,7 @@
  * @module
  */
 import type { Transport } from "../../transport/transport.ts";
-import { type ClusterKnowledge, nextId, NOWHERE } from "../core/hello.ts";
+import { type ClusterKnowledge, isAfter, nextId, NOWHERE, type Position } from "../core/hello.ts";
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { AskMember } from "./doubt.ts";
@@ -39,6 +39,8 @@ export class Belonging {
   #group: Group | undefined;
   /** The Raft name under which the own stores were written. */
   #raftId = "";
+  /** The log of a lost cluster, until the one that follows it has told its state: its founder may die first. */
+  #former: { readonly id: string; readonly position: Position; restore(): void } | undefined;
   #cancelShow: (() => void) | undefined;
   #closed = false;
 
@@ -76,7 +78,7 @@ export class Belonging {
         id: group.cluster,
         voters: group.voters,
         outgoing: group.outgoing,
-        position: group.position,
+        position: this.#former?.position ?? group.position,
         works,
       };
   }
@@ -105,14 +107,16 @@ export class Belonging {
   async found(): Promise<void> {
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
-    if (before === undefined || before.position === NOWHERE) { // nobody ever told it anything
+    const former = this.#former;
+    if (before === undefined || (former ?? before).position === NOWHERE) { // nobody ever told it anything
       await before?.close();
       const cluster = `${Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0")}.1`;
       await this.#open(cluster, { founds: true });
     } else {
       const { cluster } = before;
       await before.close();
-      const id = this.#raftId;
+      former?.restore();
+      const id = former?.id ?? this.#raftId;
       const next = nextId(cluster);
       // The name first: who dies between must not vote alone under the old one.
       await stores.remember({ ...this.#memory, cluster: next, raftId: id });
@@ -127,7 +131,12 @@ export class Belonging {
   /** Takes part in a cluster that let it in. */
   async enter(cluster: string): Promise<void> {
     if (this.#group?.cluster === cluster) return; // Raft refuses a second log under one name
-    await this.#group?.close();
+    const before = this.#group;
+    const restore = this.#options.stores.setAside?.();
+    this.#former = before && restore && isAfter(cluster, before.cluster)
+      ? this.#former ?? { id: this.#raftId, position: before.position, restore }
+      : undefined;
+    await before?.close();
     this.#only = undefined;
     await this.#open(cluster, {});
     this.#options.logger.info("joined a cluster", { cluster });
@@ -195,6 +204,7 @@ export class Belonging {
       around: {
         ...this.#options,
         changed: (state) => {
+          if (state.cluster === cluster) this.#former = undefined;
           this.#options.changed(state);
           this.#show();
         },

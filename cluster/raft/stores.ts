@@ -28,6 +28,8 @@ export interface Stores {
   show(state: State): Promise<void>;
   /** What the last pair held, once that was closed. */
   again(): StorePair;
+  /** Keeps what the last pair held beyond `fresh()`. Not on disks, whose members wait for each other. @returns Makes it the last pair again. */
+  setAside?(): () => void;
   /** Gives it back. */
   close(): Promise<void>;
 }
@@ -66,6 +68,11 @@ export class MemoryStores implements Stores {
     this.#log = new MemoryLogStore(this.#log);
     this.#snapshots = new MemorySnapshotStore(this.#snapshots);
     return { log: this.#log, snapshots: this.#snapshots };
+  }
+
+  setAside(): () => void {
+    const [log, snapshots] = [this.#log, this.#snapshots];
+    return () => [this.#log, this.#snapshots] = [log, snapshots];
   }
 
   close(): Promise<void> {
