@@ -126,6 +126,8 @@ class FetchLink implements Link {
   readonly #open = new Set<AbortController>();
   /** The request that connects. Others wait for it, and hear nothing but that they were cancelled if it fails. */
   #first: { readonly stream: AbortController; readonly answer: Promise<Answer> } | undefined;
+  /** Why it could not connect. The link is destroyed for that, with requests that have not heard it yet. */
+  #unconnected: Answer["unconnected"];
   #events: LinkEvents | undefined;
   #ended = false;
   #closed = false;
@@ -266,6 +268,7 @@ class FetchLink implements Link {
       duplex: "half",
       ...init,
     } as RequestInit);
+    this.#unconnected = undefined;
     this.#events?.onHeard();
     return response;
   }
@@ -288,13 +291,15 @@ class FetchLink implements Link {
       lost: !cancelled && !reason.includes("stream error"),
       cause,
     };
+    if (cancelled && this.#unconnected) return { ...answer, unconnected: this.#unconnected };
     if (!reason.includes("client error (Connect)")) return answer;
     const { address, through } = this.#options;
     if (reason.includes(GIVEN_UP) && this.#first !== undefined && this.#first.stream !== stream) {
       const { unconnected } = await this.#first.answer;
       return unconnected === undefined ? { ...answer, unsent: true } : { ...answer, unconnected };
     }
-    return { ...answer, unconnected: await connectFailure(address, through?.failure ?? cause) };
+    this.#unconnected = await connectFailure(address, through?.failure ?? cause);
+    return { ...answer, unconnected: this.#unconnected };
   }
 }
 
