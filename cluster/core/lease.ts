@@ -58,6 +58,8 @@ export class Lease {
 
   /** Whether the session lives for certain. */
   holds({ monotonicMs, wallMs }: Instant): boolean {
+    // A wall clock that was set back must not hide the next sleep. It counts whole milliseconds.
+    this.#wallMs = Math.min(this.#wallMs, wallMs + 1 + this.#monotonicMs - monotonicMs);
     return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;
   }
 }

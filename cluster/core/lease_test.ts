@@ -14,6 +14,12 @@ describe("Lease", () => {
     assertEquals([lease.holds(at(999)), lease.holds(at(1_000))], [true, false]);
   });
 
+  it("ends during a sleep that follows a step back of the wall clock", () => {
+    const lease = new Lease(1_000);
+    lease.renewed(7, at(0));
+    assertEquals([lease.holds(at(10, -9_000)), lease.holds(at(10, -7_000))], [true, false]);
+  });
+
   it("an answer to an older question makes it no shorter, one about an older session counts for nothing", () => {
     const lease = new Lease(1_000);
     lease.renewed(7, at(500));
@@ -26,8 +32,8 @@ describe("Lease", () => {
     const lease = new Lease(1_000);
     lease.renewed(7, at(0, 50_000));
     assertEquals(lease.holds(at(10, 51_000)), false); // the machine slept
-    assertEquals(lease.holds(at(950, 40_000)), false); // the wall clock was set back
     assertEquals(lease.holds(at(10, 40_000)), true);
+    assertEquals(lease.holds(at(950, 40_000)), false); // the wall clock was set back
   });
 });
 

@@ -40,6 +40,10 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       file: "core/lease.ts",
       search: "return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;",
       replace: "return wallMs < this.#wallMs;",
+    }, {
+      file: "core/lease.ts",
+      search: "wallMs + 1 + this.#monotonicMs - monotonicMs",
+      replace: "Infinity",
     }],
   },
   {
