@@ -99,6 +99,8 @@ export class Holdings {
       // Of those who began with nothing at the same time the first counts.
       const isLate = whole?.begun === true && synced.length > 0;
       if (place?.added !== whole?.added || isLate) this.#whole.delete(partition);
+      // All who had everything are gone, and another member may begin anew before this copy counts.
+      else if (whole && synced.length === 0) this.#whole.set(partition, { ...whole, begun: true });
       if (place !== undefined) {
         this.#held.add(partition);
         if (this.#whole.has(partition)) return;

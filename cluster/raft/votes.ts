@@ -85,8 +85,8 @@ export class Votes {
     // Not to just anybody: several who end together would pass it around for ever.
     const heir = others.find(({ ready }) => ready) ?? others[0];
     if (own?.leaving && heir !== undefined) return await node.transferLeadership(heir.id);
-    const moved = this.#moved();
-    if (moved.length > 0) return void await node.changeMembership(moved);
+    const unreached = [...this.#moved(), ...this.#missing()];
+    if (unreached.length > 0) return void await node.changeMembership(unreached);
     const change = nextSeats(seats, status.id);
     if (change === undefined) {
       if (seats.every(({ ready }) => ready)) this.#settled = this.#options.state().members;
@@ -107,6 +107,16 @@ export class Votes {
       const type = config.voters.includes(id) ? "addVoter" : "addLearner";
       return [{ type, id, address: record.addr } as const];
     });
+  }
+
+  /** Members that came back while the group was letting them go. */
+  #missing(): Parameters<RaftNode["changeMembership"]>[0] {
+    const { cluster, members } = this.#options.state();
+    const known = new Set(
+      this.#options.node.status.config.addresses.map(([id]) => memberOfRaftId(id)),
+    );
+    return members.filter(({ id, session }) => session !== undefined && !known.has(id))
+      .map(({ id, addr }) => ({ type: "addLearner", id: raftId(id, cluster), address: addr }));
   }
 
   #seats(): readonly Seat[] {
