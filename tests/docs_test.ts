@@ -123,7 +123,8 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
     const shown = await program("embedding.md", "Hot reload", 7946, 7947);
     const folder = new URL("../.runtimes/hot/", import.meta.url);
     await mkdir(folder, { recursive: true });
-    await writeFile(new URL("cluster.ts", folder), shown);
+    // Where runtimes were installed, that folder is a package of its own.
+    await writeFile(new URL("cluster.ts", folder), shown.replace("@ck/cluster", "../../mod.ts"));
     const loads = [1, 2].map((load) => `await import("${folder}cluster.ts?${load}")`);
     await prints(
       `const [one, two] = [${loads}];
