@@ -65,7 +65,7 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
         connection: async (conn) => {
           const reader = new Reader(conn);
           const answer = await accepted(reader, key, nonce).catch((error) => {
-            refused(conn.remoteAddr); // who has another secret hangs up
+            if (key !== undefined) refused(conn.remoteAddr); // who has another secret hangs up
             throw error;
           });
           if (answer !== YES) {
