@@ -26,7 +26,7 @@ import { type SwimOptions, type SwimPreset, swimSettings } from "./options.ts";
  * const effects = core.step({ type: "changeState", operation: 1, state: "participant" }, 0);
  *
  * assertEquals(core.peers, [
- *   { name: "a", addr: "10.0.0.1:8080", self: true, state: "participant" },
+ *   { name: "a", addr: "10.0.0.1:8080", self: true, state: "participant", generation: 1 },
  * ]);
  * assertEquals(effects.filter(({ type }) => type === "done"), [
  *   { type: "done", operation: 1, count: 0 },
