@@ -65,14 +65,14 @@ export function objects<T extends object>(
   });
 }
 
-/** What a member has once for all its kinds. */
+/** What a member has once for all its kinds. @internal */
 export interface ObjectsPart {
   readonly kinds: Set<string>;
   /** From its start on. */
   host?: Host;
 }
 
-/** For `Internals.part`. */
+/** For `Internals.part`. @internal */
 export function objectsPart({ withEngine, addMetrics }: Internals): ObjectsPart {
   const part: ObjectsPart = { kinds: new Set() };
   withEngine((engine) => {

@@ -21,7 +21,9 @@ export async function declarations(entries) {
   const made = new Map();
   await reached(entries, async (path) => {
     // What leaves its type to be inferred becomes `unknown`: no public symbol does, or JSR's dry run refuses it.
-    const { code } = isolatedDeclarationSync(path, await readFile(root + path, "utf8"));
+    const { code } = isolatedDeclarationSync(path, await readFile(root + path, "utf8"), {
+      stripInternal: true,
+    });
     made.set(path, code);
     return code;
   });
@@ -39,5 +41,9 @@ function finished(path, code) {
     if (!name.startsWith(".")) continue;
     text = `${text.slice(0, start)}"${name.replace(/\.ts$/, ".js")}"${text.slice(end)}`;
   }
+  text = text.replaceAll(
+    /^import type .* from "node:/gm,
+    "// @ts-ignore: `any` without @types/node\n$&",
+  );
   return text.includes("Symbol.asyncDispose") ? disposable + text : text;
 }
