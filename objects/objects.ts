@@ -7,11 +7,10 @@ import { failureOf, labelOf, unavailable } from "./failures.ts";
 import { fetchFrom } from "./gate/fetch.ts";
 import { openAt } from "./gate/open.ts";
 import { PendingCall, type Target } from "./gate/pending.ts";
-import { Host } from "./host.ts";
 import { type Kind, kindOf } from "./kind.ts";
-import { metricsOf } from "./metrics.ts";
 import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "./types.ts";
 import { assertName } from "./values.ts";
+import { type ObjectsPart, objectsPart } from "./part.ts";
 
 /**
  * The live state of each key, on one member at a time. `make` runs there when the key is first asked for; the methods that it returns can be
@@ -63,23 +62,6 @@ export function objects<T extends object>(
       return new Proxy({ key }, remotes) as unknown as Remote<T>;
     },
   });
-}
-
-/** What a member has once for all its kinds. @internal */
-export interface ObjectsPart {
-  readonly kinds: Set<string>;
-  /** From its start on. */
-  host?: Host;
-}
-
-/** For `Internals.part`. @internal */
-export function objectsPart({ withEngine, addMetrics }: Internals): ObjectsPart {
-  const part: ObjectsPart = { kinds: new Set() };
-  withEngine((engine) => {
-    part.host = new Host(engine);
-    engine.watchers.subscribe(() => {}, addMetrics(metricsOf(part.host)));
-  });
-  return part;
 }
 
 /** Turns what is done with the result of `get()` into requests. */

@@ -4,7 +4,8 @@ import { internalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import { Cluster, ClusterError, memory } from "../../cluster/mod.ts";
 import type { Host } from "../host.ts";
-import { objects, objectsPart } from "../objects.ts";
+import { objects } from "../objects.ts";
+import { objectsPart } from "../part.ts";
 import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "../types.ts";
 
 /** One member of a {@link Team}, without its objects. */

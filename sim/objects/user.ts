@@ -1,6 +1,7 @@
 import { internalsOf } from "../../cluster/internals.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { objects, objectsPart } from "../../objects/objects.ts";
+import { objects } from "../../objects/objects.ts";
+import { objectsPart } from "../../objects/part.ts";
 import type { Objects, Remote } from "../../objects/types.ts";
 import type { Process } from "../cluster/process.ts";
 import type { ClusterWorld } from "../cluster/world.ts";

@@ -21,9 +21,7 @@ export async function declarations(entries) {
   const made = new Map();
   await reached(entries, async (path) => {
     // What leaves its type to be inferred becomes `unknown`: no public symbol does, or JSR's dry run refuses it.
-    const { code } = isolatedDeclarationSync(path, await readFile(root + path, "utf8"), {
-      stripInternal: true,
-    });
+    const { code } = isolatedDeclarationSync(path, await readFile(root + path, "utf8"));
     made.set(path, code);
     return code;
   });
