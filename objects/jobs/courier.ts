@@ -1,3 +1,4 @@
+import { memberOf } from "../../cluster/core/state.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { LockTurn } from "./core/turn.ts";
@@ -84,7 +85,7 @@ export class Courier {
   update(): void {
     const { engine, partition } = this.#options;
     const reign = engine.seen.state.partitions[partition]?.leader?.token;
-    const standing = `${engine.strategy.session} ${epochOf(engine, partition)}`;
+    const standing = `${this.#session} ${epochOf(engine, partition)}`;
     if (reign === this.#reign && standing === this.#standing) return;
     if (standing !== this.#standing) {
       this.#unplaced = new Map([...this.#waiters.keys()].map((id) => [id, engine.clock.now()]));
@@ -94,6 +95,12 @@ export class Courier {
     // Also for waiters alone: a leader that never used a lock looks at none until it is asked.
     this.#mustDeclare ||= this.#declarations.size + this.#waiters.size > 0;
     void this.#send();
+  }
+
+  /** As the state has it. The strategy may hear of a new one later, and nobody calls `update()` for that. */
+  get #session(): number | undefined {
+    const { seen, strategy } = this.#options.engine;
+    return memberOf(seen.state, strategy.member)?.session?.number;
   }
 
   get #hasNews(): boolean {
@@ -122,7 +129,7 @@ export class Courier {
     const leader = engine.seen.state.partitions[partition]?.leader;
     const cancels = [...this.#cancels];
     this.#cancels.clear(); // one try is enough: a place that is left over is given up at its turn
-    if (leader === undefined || session === 0) return false;
+    if (leader === undefined || session !== this.#session) return false;
     const unplaced = this.#unplaced;
     const waits = [...unplaced.keys()].map((id) => [id, this.#waiters.get(id)!.name] as const);
     const declares = this.#mustDeclare;

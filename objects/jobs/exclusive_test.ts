@@ -4,7 +4,7 @@ import { internalsOf } from "../../cluster/internals.ts";
 import { ClusterError, type Held } from "../../cluster/mod.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
-import { exclusive } from "./mod.ts";
+import { elect, exclusive } from "./mod.ts";
 
 const never = () => new Promise<never>(() => {});
 
@@ -75,6 +75,29 @@ describe("exclusive()", () => {
     assert(await members.finish(exclusive(c, "x", () => former.signal.aborted)));
     const error = await assertRejects(() => members.finish(exclusive(b, "x", never)), ClusterError);
     assertEquals([error.reason, error.outcome], ["noMajority", "not-done"]);
+  });
+
+  it("waiters and duties go on where the log tells of a new session first", SLOW, async () => {
+    const members = await Members.of("abc", 1);
+    const [a, b, c] = members.around("x");
+    const gate = Promise.withResolvers<void>();
+    let terms = 0;
+    elect(b, "x", () => void terms++);
+    void exclusive(a, "x", () => gate.promise);
+    await members.world.advance(500);
+    const waiter = exclusive(b, "x", () => {});
+    await members.world.advance(500);
+    // As if the answer to its renewal came after the last change of the state.
+    const { strategy } = internalsOf(b, "look").running("look");
+    Object.defineProperty(strategy, "session", { value: strategy.session, configurable: true });
+    members.world.split([a.self.name, c.self.name], [b.self.name]);
+    await members.world.advance(6_000);
+    members.world.split();
+    await members.world.advance(15_000);
+    Reflect.deleteProperty(strategy, "session");
+    gate.resolve();
+    await members.finish(waiter);
+    await members.until(() => terms === 2);
   });
 
   it("who throws or gives up frees the lock, and names leave nothing stored", SLOW, async () => {
