@@ -10,6 +10,7 @@ import {
 } from "./change.ts";
 import { type Budget, ChangeLog } from "./change_log.ts";
 import { Entries } from "./entries.ts";
+import type { Followers } from "./follower.ts";
 import { type CopyStep, packChange, unpackChange } from "./steps.ts";
 import { Writers } from "./writers.ts";
 
@@ -27,6 +28,8 @@ export class Copy {
   readonly entries: Entries = new Entries();
   /** Which requests were carried out. */
   readonly writers: Writers = new Writers();
+  /** The other copies, from when this one led last. Not for the disk: the next process leads under another token. */
+  followers: Followers | undefined;
   /** Told of every step, where there is a disk. */
   note: ((step: CopyStep) => void) | undefined;
   readonly #pieces = new Set<number>();

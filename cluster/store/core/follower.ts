@@ -1,4 +1,4 @@
-import type { Attempt, CopyId, Fill } from "./change.ts";
+import type { Attempt, CopyId, Fill, Table } from "./change.ts";
 
 /** What a leader wants. */
 export type ReignEffect =
@@ -28,4 +28,45 @@ export class Follower {
   feed: { readonly attempt: Attempt; readonly untilMs: number } | undefined;
   /** Whether it is waited for though the table does not say so yet. */
   counted: boolean = false;
+}
+
+/**
+ * What a leader knows of all other copies under one token. A lease may run out and be renewed under it: promotions and fillings from before
+ * may then still be under way.
+ */
+export class Followers {
+  readonly reign: number;
+  copies: readonly CopyId[] = [];
+  readonly #known = new Map<CopyId, Follower>();
+  #number = 0;
+  #tries = 0;
+
+  constructor(reign: number) {
+    this.reign = reign;
+  }
+
+  /** What was asked for under an older number will not come. */
+  update({ number, synced, behind, leader }: Table): void {
+    this.copies = [...synced, ...behind].filter((copy) => copy !== leader);
+    for (const [copy, follower] of this.#known) {
+      if (number !== this.#number) follower.counted = false;
+      if (!this.copies.includes(copy)) this.#known.delete(copy);
+    }
+    this.#number = number;
+  }
+
+  of(copy: CopyId): Follower {
+    let follower = this.#known.get(copy);
+    if (follower === undefined) this.#known.set(copy, follower = new Follower());
+    return follower;
+  }
+
+  values(): Iterable<Follower> {
+    return this.#known.values();
+  }
+
+  /** Names a filling: later than all before. */
+  nextAttempt(): Attempt {
+    return [this.reign, ++this.#tries];
+  }
 }

@@ -1,7 +1,6 @@
 import {
   type Answer,
   type Append,
-  type Attempt,
   type Change,
   compareAttempts,
   type CopyId,
@@ -10,7 +9,7 @@ import {
   type Table,
 } from "./change.ts";
 import type { Copy } from "./copy.ts";
-import { Follower, type ReignEffect } from "./follower.ts";
+import { type Follower, Followers, type ReignEffect } from "./follower.ts";
 
 /** Bytes of changes in one message, at most, but for one that is longer. */
 const MOST_MESSAGE_BYTES = 1024 * 1024;
@@ -23,20 +22,21 @@ export class Reign {
   saved: number;
   readonly #silentMs: number;
   #table: Table;
-  #others: readonly CopyId[];
-  #tries = 0;
   #lastMs: number;
   /** The first change of this reign: once it is confirmed, so is all before it. */
   readonly #from: number;
   /** What was confirmed when it began. */
   readonly #base: number;
-  readonly #followers = new Map<CopyId, Follower>();
+  readonly #followers: Followers;
 
   constructor(copy: Copy, table: Table, nowMs: number, silentMs: number) {
     this.number = table.reign;
     this.copy = copy;
     this.#table = table;
-    this.#others = othersOf(table);
+    if (copy.followers?.reign !== table.reign) copy.followers = new Followers(table.reign);
+    this.#followers = copy.followers;
+    this.#followers.update(table);
+    for (const follower of this.#followers.values()) follower.askedMs = undefined;
     this.#silentMs = silentMs;
     this.#lastMs = nowMs;
     this.#base = copy.done;
@@ -53,19 +53,13 @@ export class Reign {
 
   /** All other copies. */
   get others(): readonly CopyId[] {
-    return this.#others;
+    return this.#followers.copies;
   }
 
-  /** The table has changed. What was asked for under an older number will not come. @returns What is confirmed by that. */
+  /** The table has changed. @returns What is confirmed by that. */
   update(table: Table): readonly Change[] {
-    if (table.number !== this.#table.number) {
-      for (const follower of this.#followers.values()) follower.counted = false;
-    }
     this.#table = table;
-    this.#others = othersOf(table);
-    for (const copy of this.#followers.keys()) {
-      if (!this.#others.includes(copy)) this.#followers.delete(copy);
-    }
+    this.#followers.update(table);
     return this.settle();
   }
 
@@ -212,7 +206,7 @@ export class Reign {
     const follower = this.#of(to);
     const isUnderWay = follower.feed !== undefined && nowMs <= follower.feed.untilMs;
     if (!this.#table.behind.includes(to) || follower.counted || isUnderWay) return [];
-    const attempt: Attempt = [this.number, ++this.#tries];
+    const attempt = this.#followers.nextAttempt();
     follower.feed = { attempt, untilMs: nowMs + FILL_TIMEOUT_MS };
     follower.next = copy.done;
     follower.match = 0;
@@ -237,15 +231,9 @@ export class Reign {
   }
 
   #of(copy: CopyId): Follower {
-    let follower = this.#followers.get(copy);
-    if (follower === undefined) this.#followers.set(copy, follower = new Follower());
-    return follower;
+    return this.#followers.of(copy);
   }
 }
 
 /** Without progress for so long, a copy is filled from the beginning. */
 const FILL_TIMEOUT_MS = 10_000;
-
-function othersOf({ synced, behind, leader }: Table): readonly CopyId[] {
-  return [...synced, ...behind].filter((copy) => copy !== leader);
-}

@@ -98,6 +98,39 @@ describe("Reign", () => {
     assertEquals(reign.look(9_000), []);
   });
 
+  describe("that goes on under the same token after its lease ran out", () => {
+    const filling = table(1, "a#1", { synced: ["a#1"], behind: ["b#1"], floor: 1 });
+    const exchange = (reign: Reign, other: Copy, nowMs = 0) => {
+      const message = reign.messageFor("b#1", nowMs);
+      return reign.answered(message, other.receive(message), nowMs);
+    };
+
+    it("waits for a copy whose promotion may still be committed", () => {
+      const [own, other] = [new Copy(true), new Copy(true)];
+      const first = new Reign(own, filling, 0, 1_000);
+      assertEquals(exchange(first, other), [{ type: "promote", copy: "b#1", number: 1 }]);
+      first.messageFor("b#1", 0);
+      const second = new Reign(own, filling, 5_000, 1_000);
+      assertEquals(second.ready, false);
+      assertEquals(second.look(5_000), [], "the own pause is nobody's silence");
+      exchange(second, other);
+      assertEquals(second.settle().length, 1);
+      assert(new Reign(own, { ...filling, number: 2 }, 6_000, 1_000).ready);
+    });
+
+    it("does not mix the pieces of two fillings", () => {
+      const [own, other] = [new Copy(true), new Copy(false)];
+      for (const [nowMs, key] of [[0, "old"], [20_000, "new"]] as const) {
+        const [effect] = exchange(new Reign(own, filling, nowMs, 1_000), other, nowMs);
+        assert(effect?.type === "fill");
+        other.fill(effect.fill);
+        const piece = { ...effect.fill, index: 0, isLast: false, till: own.done, writers: [] };
+        other.piece({ ...piece, type: "piece", entries: [[key, "1", 1]] });
+      }
+      assertEquals(other.keys(), ["new"]);
+    });
+  });
+
   it("a later leader is followed, an earlier one refused", () => {
     const copy = new Copy(true);
     const message = (reign: number) =>
