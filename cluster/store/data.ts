@@ -98,7 +98,7 @@ export class Data {
     if (!this.isStored(partition)) await this.#begin(partition, token);
     const leading = this.#leading.get(partition);
     if (leading?.token !== token) return undefined;
-    if (!leading.ready) await leading.settled();
+    await leading.settled(); // also when it is ready: who worked under this token before may have left changes
     return leading.ready ? leading : undefined;
   }
 

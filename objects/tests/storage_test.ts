@@ -96,6 +96,18 @@ describe("objects: storage", () => {
     assertEquals(await team.owner.get("k").values(), ["new"]);
   });
 
+  it("an object that starts anew under the same token sees the writes that were under way", async () => {
+    const team = await new Team(keeper).start();
+    await team.k.values();
+    team.world.pause(team.third.name, 1_500);
+    const first = assertFails(team.k.append(1), "ownerLost", "unknown");
+    await team.pass(50);
+    team.owner.host.owner.reigns.get(team.owner.cluster.partition("k"))!.drop(); // as when a renewal is late
+    await first;
+    await team.k.append(2);
+    assertEquals(await team.k.values(), [1, 2]);
+  });
+
   it("O27 after a refused write callers hear unknown, and then see what is stored", async () => {
     const team = await new Team(keeper).start();
     await team.k.set("a", 1);
