@@ -1,4 +1,5 @@
 import type { PartitionRecord, State } from "../../cluster/core/state.ts";
+import { internalsOf } from "../../cluster/internals.ts";
 import type { Process } from "./process.ts";
 
 /** Ten times what a busy seed has. */
@@ -11,6 +12,8 @@ export class States {
   readonly #twins = new Map<Process, State>();
   /** The latest state of each cluster. */
   readonly #latest = new Map<string, State>();
+  /** Of which partitions members had a whole copy while the table was in doubt. */
+  readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
 
   constructor(living: () => readonly Process[]) {
@@ -19,6 +22,7 @@ export class States {
 
   /** A member was told of a state. @returns What is wrong, if anything is. */
   committed(process: Process, state: State): string | undefined {
+    this.#noteCopies(process, state);
     const key = `${state.cluster} ${state.version}`;
     const known = this.#first.get(key);
     const twin = this.#twins.get(process);
@@ -56,7 +60,18 @@ export class States {
       : `${name} believes in its session ${session}, which is over`;
   }
 
-  #change(partition: number, { members, partitions }: State, after: PartitionRecord) {
+  #noteCopies(process: Process, { cluster, partitions }: State): void {
+    partitions.forEach(({ doubt, stored }, partition) => {
+      if (doubt === undefined) return;
+      internalsOf(process.cluster, "look").withEngine(({ keeping, strategy }) => {
+        const held = keeping.copies.get(partition);
+        if (held?.copy.whole !== true || held.stored !== stored) return;
+        this.#copies.add(`${cluster} ${partition} ${stored} ${strategy.member}`);
+      });
+    });
+  }
+
+  #change(partition: number, { cluster, members, partitions }: State, after: PartitionRecord) {
     const before = partitions[partition];
     if (before === undefined || before === after) return undefined;
     const { leader } = before;
@@ -70,9 +85,13 @@ export class States {
       if (believer !== undefined) return `it is free while ${believer.name} believes that it leads`;
     }
     // After a founding anew the table may be older than the copies, which decide.
-    if (before.doubt && after.chosen !== before.chosen && after.synced.length > 0) return undefined;
-    if (after.lost !== before.lost && before.synced.length > 0) {
-      return `it is given up though ${before.synced.map(({ member }) => member)} has everything`;
+    if (before.doubt && after.chosen === after.number && after.synced.length > 0) return undefined;
+    // And it may name a holder that never heard of the store in the lost cluster, and so made no copy.
+    const holders = before.synced.map(({ member }) => member).filter((member) =>
+      !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
+    );
+    if (after.lost !== before.lost && holders.length > 0) {
+      return `it is given up though ${holders} has everything`;
     }
     const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
     const whole = before.synced.filter(({ member }) => live.has(member));
