@@ -11,6 +11,8 @@ export class SimProcess {
   readonly #held: (() => void)[] = [];
   /** How long its monotonic clock stood still. */
   #stoodMs = 0;
+  /** Its monotonic clock when it was last paused: promises of that instant still go on, and read it. */
+  #pausedAtMs = 0;
   /** How far its wall clock was set. */
   #setMs = 0;
   readonly #startedMs: number;
@@ -46,6 +48,7 @@ export class SimProcess {
   pause(ms: number, { suspended = false }: { readonly suspended?: boolean } = {}): void {
     const until = this.#time.nowMs + ms;
     if (until <= this.#pausedUntilMs) return;
+    this.#pausedAtMs = this.#monotonicMs();
     if (suspended) {
       this.#stoodMs += until - Math.max(this.#pausedUntilMs, this.#time.nowMs);
     }
@@ -81,8 +84,8 @@ export class SimProcess {
   }
 
   #monotonicMs(): number {
-    const stood = this.awake ? this.#stoodMs : 0;
-    return (this.#time.nowMs - this.#startedMs - stood) * this.#rate;
+    const ranMs = this.#time.nowMs - this.#startedMs - this.#stoodMs;
+    return Math.max(this.#pausedAtMs, ranMs * this.#rate);
   }
 
   #setTimer(afterMs: number, fire: () => void): () => void {
