@@ -1,12 +1,14 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task soak:data [--rounds N] [--members N] [--seed S] [--memory]`: members as processes on Deno, Bun and Node, under steady reads and
- * writes. In each round one joins, one is killed, one stands still, one closes, one leaves; then all are killed, and all close, unless
+ * `deno task soak:data [--rounds N] [--members N] [--seed S] [--memory] [--splits]`: members as processes on Deno, Bun and Node, under steady
+ * reads and writes. In each round one joins, one is killed, one stands still, one closes, one leaves; then all are killed, and all close, unless
  * `--memory` takes their directories away. Exits with 1 unless what the clients were told is linearizable.
+ * With `--splits` each member has a network namespace, and each round cuts some off: that needs Linux, root and `ip`.
  *
  * @module
  */
 import { parseArgs } from "node:util";
+import { SplitNetwork } from "../cluster/store/processes/_harness_network.ts";
 import { type Event, Soak } from "../cluster/store/processes/_harness_soak.ts";
 import { fromSource, packages, runtime } from "./runtimes.ts";
 import { help, understood, whole } from "./usage.ts";
@@ -20,12 +22,14 @@ const { values } = understood("soak", () =>
       members: { type: "string", default: "3" },
       seed: { type: "string", default: "1" },
       memory: { type: "boolean", default: false },
+      splits: { type: "boolean", default: false },
     },
   }));
 const rounds = whole("soak", "rounds", values.rounds, 1);
 const members = whole("soak", "members", values.members, 3);
 const seed = whole("soak", "seed", values.seed);
 const events: Event[] = ["join", "kill", "pause", "close", "leave"];
+if (values.splits) events.push("split");
 if (!values.memory) events.push("kill all", "close all");
 
 await packages();
@@ -36,7 +40,8 @@ const commands = [
 ];
 const directory = values.memory ? undefined : await Deno.makeTempDir();
 try {
-  await using soak = new Soak({ seed, commands, directory, members, leaseMs: 1_000 });
+  using network = values.splits ? new SplitNetwork() : undefined;
+  await using soak = new Soak({ seed, commands, directory, members, network, leaseMs: 1_000 });
   await soak.start();
   for (let round = 0; round < rounds; round++) {
     for (const event of events) {

@@ -6,6 +6,8 @@ import { Cluster, raft, type RaftCoordinationOptions } from "../../mod.ts";
 export interface MemberStart extends RaftCoordinationOptions {
   readonly port: number;
   readonly seeds: readonly number[];
+  /** By port. @default {"127.0.0.1" for each} */
+  readonly hosts?: Readonly<Record<number, string>>;
   readonly partitions?: number;
   readonly replicas?: number;
 }
@@ -16,11 +18,12 @@ const lost: number[] = [];
 export let cluster: Cluster;
 
 export const member = {
-  async join({ port, seeds, partitions = 64, replicas = 3, ...rest }: MemberStart) {
+  async join({ port, seeds, hosts, partitions = 64, replicas = 3, ...rest }: MemberStart) {
+    const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
     cluster = await Cluster.join({
       name: `m${port}`,
-      listen: `127.0.0.1:${port}`,
-      seeds: seeds.map((seed) => `127.0.0.1:${seed}`),
+      listen: addrOf(port),
+      seeds: seeds.map(addrOf),
       coordination: raft(rest),
       partitions,
       replicas,
@@ -40,6 +43,14 @@ export const member = {
       );
     for (const untilMs = performance.now() + withinMs; !isSettled(cluster); await setTimeout(50)) {
       if (performance.now() > untilMs) throw new Error(`not settled: ${cluster.health.reasons}`);
+    }
+  },
+  /** Waits until some members have no session. */
+  async down(ports: readonly number[]) {
+    const isUp = (port: number) =>
+      cluster.members.some(({ name, live }) => name === `m${port}` && live);
+    for (const untilMs = performance.now() + 30_000; ports.some(isUp); await setTimeout(50)) {
+      if (performance.now() > untilMs) throw new Error(`not down: ${ports.filter(isUp)}`);
     }
   },
   lost: () => lost,

@@ -13,10 +13,19 @@ import {
 } from "../../../sim/linearizability/mod.ts";
 import { freePorts } from "../../../tests/_harness_members.ts";
 import type { member } from "./_harness_member.ts";
+import type { SplitNetwork } from "./_harness_network.ts";
 import { Remote } from "./_harness_remote.ts";
 
 /** What may happen. Whoever is killed, closed or paused comes back. */
-export type Event = "join" | "leave" | "kill" | "close" | "pause" | "kill all" | "close all";
+export type Event =
+  | "join"
+  | "leave"
+  | "kill"
+  | "close"
+  | "pause"
+  | "split"
+  | "kill all"
+  | "close all";
 
 /** Options of {@link Soak}. */
 export interface SoakOptions {
@@ -27,6 +36,8 @@ export interface SoakOptions {
   readonly directory: string | undefined;
   readonly members: number;
   readonly leaseMs: number;
+  /** Where members run, for `split`. @default {on loopback} */
+  readonly network?: SplitNetwork | undefined;
 }
 
 type Member = Remote<typeof member>;
@@ -73,7 +84,8 @@ export class Soak implements AsyncDisposable {
       paused.signal("SIGSTOP");
       await setTimeout(3 * this.#options.leaseMs);
       paused.signal("SIGCONT");
-    } else {
+    } else if (event === "split") await this.#split(all);
+    else {
       const ports = event.endsWith("all") ? all : [this.#oneOf(all)];
       const how = event.startsWith("kill") ? "kill" : "close";
       await Promise.all(ports.map((port) => this.#end(port, how)));
@@ -101,13 +113,31 @@ export class Soak implements AsyncDisposable {
     await Promise.all(this.#clients);
   }
 
+  /** Cuts up to two off, until the others have taken them for down. Clients go on calling both sides. */
+  async #split(all: readonly number[]): Promise<void> {
+    const { network, leaseMs } = this.#options;
+    const few = [...new Set([this.#oneOf(all), ...all.length < 5 ? [] : [this.#oneOf(all)]])];
+    network!.move(few, "few");
+    const witness = this.#processes.get(all.find((port) => !few.includes(port))!)!;
+    await witness.call("down", few);
+    await setTimeout(4 * leaseMs * this.#random());
+    network!.move(few, "most");
+  }
+
   async #start(port: number): Promise<void> {
-    const { commands, directory, leaseMs, members } = this.#options;
-    const command = commands[this.#starts++ % commands.length]!;
+    const { commands, directory, leaseMs, members, network } = this.#options;
+    const command = [
+      ...network?.prefixOf(port) ?? [],
+      ...commands[this.#starts++ % commands.length]!,
+    ];
     const one: Member = new Remote(command, new URL("./_harness_main.ts", import.meta.url));
     this.#processes.set(port, one);
     const disk = directory === undefined ? {} : { dir: `${directory}/${port}` };
-    await one.call("join", { port, seeds: this.#seeds, partitions: 3 * members, leaseMs, ...disk });
+    const seeds = this.#seeds;
+    const hosts = network === undefined
+      ? {}
+      : Object.fromEntries([port, ...seeds].map((each) => [each, network.hostOf(each)]));
+    await one.call("join", { port, seeds, hosts, partitions: 3 * members, leaseMs, ...disk });
     this.#serving.set(port, one);
   }
 

@@ -1,0 +1,53 @@
+/**
+ * A network that can be split: a Linux network namespace for each member, and two bridges in one more. Needs root and `ip`.
+ *
+ * @module
+ */
+import { execFileSync } from "node:child_process";
+import process from "node:process";
+
+/** Members are known by their ports. */
+export class SplitNetwork implements Disposable {
+  readonly #hub: string = `ck-soak-${process.pid}`;
+  readonly #made: Set<string> = new Set();
+
+  constructor() {
+    this.#add(this.#hub);
+    for (const side of ["most", "few"]) ip(`-n ${this.#hub} link add name ${side} up type bridge`);
+  }
+
+  hostOf(port: number): string {
+    return `10.77.${port >> 8}.${port & 255}`;
+  }
+
+  /** What must stand before a command, for it to run on the machine of a member. */
+  prefixOf(port: number): readonly string[] {
+    const name = `${this.#hub}-${port}`;
+    if (!this.#made.has(name)) {
+      this.#add(name);
+      ip(`-n ${this.#hub} link add name m${port} up type veth peer name eth0 netns ${name}`);
+      ip(`-n ${name} address add ${this.hostOf(port)}/8 dev eth0`);
+      for (const device of ["lo", "eth0"]) ip(`-n ${name} link set ${device} up`);
+      this.move([port], "most");
+    }
+    return ["ip", "netns", "exec", name];
+  }
+
+  /** Packets between the sides are dropped without a word. */
+  move(ports: readonly number[], side: "most" | "few"): void {
+    for (const port of ports) ip(`-n ${this.#hub} link set m${port} master ${side}`);
+  }
+
+  [Symbol.dispose](): void {
+    for (const name of this.#made) ip(`netns delete ${name}`);
+  }
+
+  #add(name: string): void {
+    ip(`netns add ${name}`);
+    this.#made.add(name);
+  }
+}
+
+function ip(words: string): void {
+  execFileSync("ip", words.split(" "));
+}
