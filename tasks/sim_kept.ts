@@ -14,9 +14,11 @@ import { doAll, type DoAllOptions, type Timed } from "./sim_pool.ts";
 /** What a run depends on. */
 const SOURCES = [
   "cluster",
+  "etcd",
   "gossip",
   "kit",
   "membership",
+  "objects",
   "partition",
   "raft",
   "shard",
