@@ -36,7 +36,7 @@ export const idle: Scenario = {
   async run(lab) {
     const costs: Cost[] = [];
     for (const kind of [lab.go(0), ...lab.ours]) costs.push(await costOf(lab, kind));
-    return `${lab.idleNodes} nodes of each kind, measured for ${idleSeconds(lab)} s\n${
+    return `${idleNodes(lab)} nodes of each kind, measured for ${idleSeconds(lab)} s\n${
       table(costs)
     }`;
   },
@@ -93,9 +93,9 @@ async function populate(lab: Lab, cluster: Cluster, kind: PeerKind): Promise<Mem
   const members = [seed];
   // Few at a time, and told before the next come: a machine that forms it all at once thinks half of them dead.
   const batch = 4;
-  while (members.length < lab.idleNodes) {
+  while (members.length < idleNodes(lab)) {
     const names = Array.from(
-      { length: Math.min(batch, lab.idleNodes - members.length) },
+      { length: Math.min(batch, idleNodes(lab) - members.length) },
       (_, i) => `node-${members.length + i}`,
     );
     const added = names.map((name) => cluster.spawn(kind, name));
@@ -184,4 +184,8 @@ function table(costs: readonly Cost[]): string {
     ),
     row("crash known everywhere, s", (cost) => cost.crashSeconds.toFixed(1)),
   ].join("\n");
+}
+
+function idleNodes(lab: Lab): number {
+  return lab.nodes ?? 151;
 }

@@ -56,7 +56,7 @@ const help = `deno task interop [OPTION]...
   --peer [NAME=]COMMAND  stands where a scenario says "Go"; may be repeated, "go" is the one of this folder
   --runtime NAME         run ours only on deno, bun or node; may be repeated
   --seconds N            how long the churn or the soak goes on, or the idle cluster is measured (180, 60, 60)
-  --nodes N              how many nodes idle (151)
+  --nodes N              how many nodes idle, or take part in "many" (151, 150)
   --seed N               repeats a run's choices
   --record               write RESULTS.md`;
 
@@ -68,7 +68,7 @@ async function main(args: string[]): Promise<number> {
       peer: { type: "string", multiple: true },
       runtime: { type: "string", multiple: true },
       seconds: { type: "string" },
-      nodes: { type: "string", default: "151" },
+      nodes: { type: "string" },
       seed: { type: "string" },
       record: { type: "boolean", default: false },
       list: { type: "boolean", default: false },
@@ -95,7 +95,7 @@ async function main(args: string[]): Promise<number> {
     ? crypto.getRandomValues(new Uint32Array(1))[0]!
     : whole("seed", flags.seed);
   const seconds = flags.seconds === undefined ? undefined : whole("seconds", flags.seconds);
-  const idleNodes = whole("nodes", flags.nodes);
+  const nodes = flags.nodes === undefined ? undefined : whole("nodes", flags.nodes);
 
   const goKinds: PeerKind[] = [];
   for (const text of flags.peer ?? ["go"]) goKinds.push(text === "go" ? await go() : outside(text));
@@ -124,7 +124,7 @@ async function main(args: string[]): Promise<number> {
       ours: ourKinds,
       random: seeded(seed),
       seconds,
-      idleNodes,
+      nodes,
       tls: {
         cert: fixture("node.pem"),
         key: fixture("node-key.pem"),

@@ -32,8 +32,8 @@ export interface Lab {
   readonly random: Prng;
   /** How long scenarios of a chosen length go on; their own default when none was chosen. */
   readonly seconds: number | undefined;
-  /** How many nodes idle. */
-  readonly idleNodes: number;
+  /** How large the large clusters are; `undefined`: as each scenario likes. */
+  readonly nodes: number | undefined;
   /** Certificates for 127.0.0.1. */
   readonly tls: TlsFiles;
   /** Has something done when the scenario ends, or the run is interrupted: after all processes are gone. */

@@ -5,10 +5,9 @@ import { pick } from "../seeded.ts";
 const wave = 4;
 
 /** Of those that share processes. Each opens a connection to nearly every other, which costs `fetch` on Deno the most. */
-const crowdSize = 140;
-const denoShare = 24;
-
 function shareOf(lab: Lab, at: number): number {
+  const crowdSize = Math.max((lab.nodes ?? 150) - 10, 12);
+  const denoShare = Math.ceil(crowdSize / 6);
   const names = lab.ours.map((kind) => kind.name);
   const deno = names.length > 1 && names.includes("deno") ? denoShare : undefined;
   if (deno !== undefined && names[at] === "deno") return deno;
