@@ -72,6 +72,8 @@ export class Arbiter {
     switch (request.type) {
       case "stats":
         return this.#runs.stats(request.name);
+      case "reliesOn":
+        return this.#runs.reliesOn(request.session);
       case "claim":
         if (ledger.isFull) return "full";
         this.#perform(this.#claims.step(request, engine.clock.now()));

@@ -10,7 +10,7 @@ import { misuse } from "../../kit/pure/options.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Declaration } from "./core/declarations.ts";
 import { participantOf } from "./participant.ts";
-import { full, type LeaderRequest, PATIENCE_MS, unanswered, type Wishes } from "./questions.ts";
+import { full, type LeaderRequest, PATIENCE_MS, unanswered } from "./questions.ts";
 import { keyOf, type Work } from "./runner.ts";
 
 const MOST_NAME = 512;
@@ -79,7 +79,7 @@ export function declare(
 export async function askAbout<T>(
   cluster: Cluster,
   action: string,
-  request: Exclude<LeaderRequest, Wishes>,
+  request: Extract<LeaderRequest, { readonly name: string }>,
   { patienceMs = PATIENCE_MS, ...options }: CallOptions & { readonly patienceMs?: number },
 ): Promise<T> {
   const { running, waiting } = enter(cluster, action);

@@ -30,6 +30,7 @@ export class Courier {
   #unplaced = new Map<number, number>();
   readonly #cancels = new Set<number>();
   #mustDeclare = false;
+  #hadJobs = false;
   #isSending = false;
   #number = 0;
   #reign: number | undefined;
@@ -47,6 +48,7 @@ export class Courier {
       this.#mustDeclare = true;
       void this.#send();
     };
+    this.#hadJobs ||= declaration.kind === "job";
     this.#declarations.add(declaration);
     changed();
     return () => void (this.#declarations.delete(declaration) && changed());
@@ -79,6 +81,20 @@ export class Courier {
   /** Lets all waiters fail. */
   cancelAll(error: unknown): void {
     for (const id of this.#waiters.keys()) this.cancel(id, error);
+  }
+
+  /** Resolves when no run would be lost with this session, or no leader that stays can tell. A run is stored before its member hears of it. */
+  async released(): Promise<void> {
+    const { engine, ask, partition, signal } = this.#options;
+    for (let tries = 0; this.#hadJobs && engine.strategy.holds && !signal.aborted; tries++) {
+      const { seen: { state }, strategy: { session } } = engine;
+      const leader = state.partitions[partition]?.leader;
+      if (leader === undefined || leader.session === session) return;
+      if (memberOf(state, leader.member)?.leaving !== undefined) return;
+      const question = { type: "reliesOn", partition, reign: leader.token, session } as const;
+      if (await ask<boolean>(leader.session, question) === false) return;
+      await pause(engine, backoffMs(tries), signal);
+    }
   }
 
   /** The state of the cluster is another one. */

@@ -15,6 +15,7 @@ export class Hold {
   readonly partition: number;
   readonly epoch: string;
   readonly #engine: Engine;
+  readonly #begunMs: number;
   readonly #abort = new AbortController();
   readonly #asking = new Set<() => void>();
   #end: { readonly outcome: Ending; readonly atMs: number } | undefined;
@@ -23,6 +24,7 @@ export class Hold {
 
   constructor(engine: Engine, partition: number, { token, session }: Turn) {
     this.#engine = engine;
+    this.#begunMs = engine.clock.now();
     this.session = session;
     this.partition = partition;
     this.epoch = epochOf(engine, partition);
@@ -66,9 +68,10 @@ export class Hold {
   }
 
   #replyNow(): Reply {
-    if (this.#end === undefined) return { outcome: "busy" };
-    this.isTold = true;
-    return { outcome: this.#end.outcome, agoMs: this.#engine.clock.now() - this.#end.atMs };
+    const nowMs = this.#engine.clock.now();
+    const { outcome = "busy", atMs = nowMs } = this.#end ?? {};
+    this.isTold = this.hasEnded;
+    return { outcome, agoMs: Math.floor(nowMs - atMs), tookMs: Math.floor(atMs - this.#begunMs) };
   }
 }
 

@@ -20,7 +20,12 @@ export interface JobRun extends Held {
 export interface OnceOptions {
   /** Whose hours the expression means, such as `Europe/Berlin`. @default {"UTC"} */
   readonly timeZone?: string;
-  /** Of the runs that fell into an outage the latest is made up for. `skip`: only if it is at most two leases late. @default {"latest"} */
+  /**
+   * Runs that are held up for at most two leases all take place. After a longer outage the latest is made up for; with `skip` only if it is
+   * at most two leases late.
+   *
+   * @default {"latest"}
+   */
   readonly missed?: "latest" | "skip";
   /** Whether a run whose member died or was cut off is begun again. One that throws is not. @default {false} */
   readonly retry?: boolean;

@@ -35,7 +35,7 @@ describe("once()", () => {
     await members.until(() => dues.length > before + 2);
     const { done, lost, missed, skipped, running } = await members.finish(job.stats());
     assert(gapsOf(dues).every((ms) => ms > 0));
-    assert(done > 530 && lost > 0 && missed > 0, `${done} ${lost} ${missed}`);
+    assert(done > 530 && lost > 0 && missed === 0, `${done} ${lost} ${missed}`);
     assertEquals(done + lost + running, dues.length);
     assertEquals(missed + skipped, (dues.at(-1)! - dues[0]!) / 1_000 + 1 - dues.length);
   });

@@ -213,6 +213,8 @@ export class Participant {
     this.#retire();
     while (this.#holds.size > 0 && !signal.aborted) await pause(engine, DRAIN_LOOK_MS, signal);
     const untilMs = clock.now() + leaseMs;
+    const released = [...this.#couriers.values()].map((courier) => courier.released());
+    await within(engine, leaseMs, Promise.all(released));
     while (this.#runner.hasUntold && clock.now() < untilMs && !signal.aborted) {
       await pause(engine, DRAIN_LOOK_MS, signal);
     }

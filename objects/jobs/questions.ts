@@ -24,6 +24,7 @@ export interface Wishes {
 export type LeaderRequest =
   | Wishes
   | { readonly type: "claim"; readonly name: string } & Claim
+  | { readonly type: "reliesOn"; readonly session: number }
   | { readonly type: "stats"; readonly name: string };
 
 export type LeaderQuestion = LeaderRequest & { readonly partition: number; readonly reign: number };

@@ -77,6 +77,13 @@ export class Runs {
     return { ...counts, running: (turn ?? again) === undefined ? 0 : 1 };
   }
 
+  /** Whether a session has a run, or may be given one. */
+  reliesOn(session: number): boolean {
+    return [...this.#records].some(([name, { turn }]) =>
+      turn?.session === session || this.#assigned.get(name)?.session === session
+    );
+  }
+
   step(input: RunsInput, now: number): readonly Effect[] {
     this.#effects = [];
     switch (input.type) {
@@ -99,7 +106,7 @@ export class Runs {
   }
 
   #declare(name: string, plan: Plan, now: number): void {
-    const { graceMs } = this.#options;
+    const { graceMs, scheduleOf } = this.#options;
     const record = this.#records.get(name);
     if (record === undefined) {
       this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
@@ -107,7 +114,8 @@ export class Runs {
     } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
       // Another schedule has missed nothing.
       if (plan.cron !== record.plan.cron || plan.timeZone !== record.plan.timeZone) {
-        record.handledMs = Math.max(record.handledMs, now - graceMs);
+        const { latestMs } = duesBetween(scheduleOf(plan), now - graceMs, now);
+        record.handledMs = Math.max(record.handledMs, latestMs - 1);
       }
       record.plan = plan;
       this.#nextMs.delete(name);
@@ -122,7 +130,7 @@ export class Runs {
     const known = this.#nextMs.get(name);
     this.#nextMs.delete(name);
     if (record.turn !== undefined || !this.#assigned.has(name)) return;
-    if (record.again !== undefined) return this.#give(name, record.again, now);
+    if (record.again !== undefined) return this.#give(name, record.again);
     const { scheduleOf, graceMs } = this.#options;
     const next = scheduleOf(record.plan);
     const nextMs = known ?? next(record.handledMs);
@@ -131,29 +139,35 @@ export class Runs {
       this.#deadline = Math.min(this.#deadline, nextMs);
       return;
     }
+    if (now - nextMs <= graceMs) {
+      record.handledMs = nextMs;
+      return this.#give(name, { dueMs: nextMs, attempt: 1 });
+    }
     const { count, latestMs } = duesBetween(next, record.handledMs, now);
     const runs = record.plan.missed === "latest" || now - latestMs <= graceMs;
     record.handledMs = latestMs;
     this.#count(name, "missed", runs ? count - 1 : count);
-    if (runs) this.#give(name, { dueMs: latestMs, attempt: 1 }, now);
+    if (runs) this.#give(name, { dueMs: latestMs, attempt: 1 });
     else this.#look(name, now);
   }
 
-  #give(name: string, run: NonNullable<JobRecord["again"]>, givenMs: number): void {
+  #give(name: string, run: NonNullable<JobRecord["again"]>): void {
     const record = this.#records.get(name)!;
     const { reign } = this.#options;
     const { session } = this.#assigned.get(name)!;
     const token = record.token = Math.max(record.token + 1, reign);
     record.again = undefined;
-    record.turn = { kind: "job", name, session, reign, token, givenMs, ...run };
+    record.turn = { kind: "job", name, session, reign, token, ...run };
     this.#save(name);
     this.#offer(record.turn);
   }
 
-  #replied({ turn, outcome, agoMs = 0 }: Replied<RunTurn>, now: number): void {
+  #replied({ turn, outcome, agoMs = 0, tookMs = 0 }: Replied<RunTurn>, now: number): void {
     const { name, dueMs, attempt } = turn;
     const record = this.#records.get(name)!;
-    if (outcome !== "declined" && outcome !== "lost") this.#skip(turn, now - agoMs);
+    if (outcome !== "declined" && outcome !== "lost") {
+      this.#skip(turn, now - agoMs - tookMs, tookMs);
+    }
     if (outcome === "busy") return this.#offer(turn);
     record.turn = undefined;
     if (outcome === "declined") record.again = { dueMs, attempt };
@@ -164,12 +178,16 @@ export class Runs {
     this.#look(name, now);
   }
 
-  /** Counts what fell due while a run worked. What was due before it began belongs to an outage. */
-  #skip({ name, givenMs }: RunTurn, untilMs: number): void {
+  /**
+   * Counts what fell due while a run worked. One that was only held up is taken to have begun on time: so a quick job catches up, and a slow
+   * one falls no further behind. After an outage, what was due before the run began belongs to that.
+   */
+  #skip({ name, dueMs }: RunTurn, begunMs: number, tookMs: number): void {
     const record = this.#records.get(name)!;
     const next = this.#options.scheduleOf(record.plan);
-    if (next(record.handledMs) <= givenMs) return;
-    const { count, latestMs } = duesBetween(next, record.handledMs, untilMs);
+    const fromMs = begunMs - dueMs <= this.#options.graceMs ? dueMs : begunMs;
+    if (next(record.handledMs) <= fromMs) return;
+    const { count, latestMs } = duesBetween(next, record.handledMs, fromMs + tookMs);
     record.handledMs = latestMs;
     this.#count(name, "skipped", count);
   }

@@ -35,7 +35,6 @@ export interface RunTurn extends Turn {
   readonly reign: number;
   readonly dueMs: number;
   readonly attempt: number;
-  readonly givenMs: number;
 }
 
 export type AnyTurn = LockTurn | DutyTurn | RunTurn;
@@ -48,6 +47,8 @@ export interface Reply {
   readonly outcome: Ending | "busy";
   /** How long ago it ended. */
   readonly agoMs?: number;
+  /** How long it has worked. */
+  readonly tookMs?: number;
 }
 
 /** An input of each core that makes offers. */
