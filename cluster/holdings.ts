@@ -89,16 +89,19 @@ export class Holdings {
     const live = new Set(
       state.members.flatMap(({ id, session }) => session === undefined ? [] : id),
     );
-    const before = this.#state?.members === state.members ? this.#state.partitions : [];
+    const before = this.#state?.partitions ?? [];
+    const sameMembers = this.#state?.members === state.members;
     this.#state = state;
     state.partitions.forEach((record, partition) => {
-      if (record === before[partition] && !this.#sources.has(partition)) return;
+      if (sameMembers && record === before[partition] && !this.#sources.has(partition)) return;
       const { synced, behind, leader } = record;
       const place = behind.find(({ member }) => member === own);
       const whole = this.#whole.get(partition);
       // Of those who began with nothing at the same time the first counts.
       const isLate = whole?.begun === true && synced.length > 0;
-      if (place?.added !== whole?.added || isLate) this.#whole.delete(partition);
+      // The state in which nobody had everything may have been skipped.
+      const isOld = record.stored !== undefined && record.lost !== before[partition]?.lost;
+      if (place?.added !== whole?.added || isLate || isOld) this.#whole.delete(partition);
       // All who had everything are gone, and another member may begin anew before this copy counts.
       else if (whole && synced.length === 0) this.#whole.set(partition, { ...whole, begun: true });
       if (place !== undefined) {
@@ -108,7 +111,7 @@ export class Holdings {
           .sort((a, b) => Number(b === leader?.member) - Number(a === leader?.member));
         const { added } = place;
         const lost = this.#lookAtSources(partition, now, synced.length === 0);
-        const key = `assigned ${added} ${lost}`;
+        const key = `assigned ${added} ${lost} ${record.lost}`;
         this.#do(this.#queue.want(partition, { type: "assigned", key, added }));
       } else if (synced.some(({ member }) => member === own)) {
         this.#held.add(partition);

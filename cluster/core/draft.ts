@@ -115,8 +115,15 @@ export class Draft {
     changes: Changes,
   ): void {
     this.#partitions ??= [...this.#before.partitions];
-    const merged = { ...this.#partitions[partition]!, ...changes, number: this.#number };
-    const { synced, behind, leader, next, data, lost, stored, floor, doubt, chosen } = merged;
+    const before = this.#partitions[partition]!;
+    const merged = { ...before, ...changes, number: this.#number };
+    const { synced, leader, next, data, lost, stored, floor, doubt, chosen } = merged;
+    // When a partition begins, the others copy again: in new places, so that no report counts that is still on its way.
+    const begins = stored === undefined && synced.length > 0 &&
+      (before.synced.length === 0 || before.stored !== undefined);
+    const behind = begins
+      ? merged.behind.map(({ member }) => Object.freeze({ member, added: this.#number }))
+      : merged.behind;
     this.#partitions[partition] = Object.freeze({
       number: this.#number,
       synced: Object.freeze(synced),

@@ -150,7 +150,8 @@ describe("reduce()", () => {
       false,
     );
     assertEquals(ids(log.state.partitions[0]!), ["a~1"]);
-    assert(log.do({ type: "copied", member: "b~1", copies: [[0, added]] }).done);
+    const anew = log.state.partitions[0]!.behind[0]!.added;
+    assert(log.do({ type: "copied", member: "b~1", copies: [[0, anew]] }).done);
   });
 
   it("where there is data, nobody holds it without having copied it, and the last one stays", () => {

@@ -203,6 +203,10 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "two-beginnings",
     what: "Of two members that begin a partition at the same time both count.",
     patches: [{
+      file: "core/draft.ts",
+      search: "const behind = begins",
+      replace: "const behind = begins === undefined",
+    }, {
       file: "core/reduce.ts",
       search: 'if (how === "begun" && record.synced.length > 0) continue;',
       replace: "void how;",
