@@ -70,6 +70,7 @@ export class Application implements Workload {
       partitionAssigned: ({ partition, from, signal }) =>
         alone(partition, async () => {
           world.log(`    ${of().name}: ${partition} from ${from.map(({ name }) => name)} begins`);
+          if (from.length === 0) world.fail(knownHolder(of(), partition));
           of().data.delete(partition);
           await wait(random() * 200);
           if (!this.#calm && random() < 0.05) throw new Error("the application failed");
@@ -104,7 +105,7 @@ export class Application implements Workload {
       if (signal.aborted) return;
       const other = [...world.living.values()].find((one) =>
         one !== process && one.sim.awake && !one.closing &&
-        one.cluster.isReplica(partition as never) &&
+        one.cluster.isReplica(partition as never) && !oneLags(one, process, partition) &&
         world.time.nowMs -
               Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= CALM_MS
       );
@@ -156,6 +157,21 @@ export class Application implements Workload {
     works.add(work);
     return work;
   }
+}
+
+/** No member is asked to begin a partition while its own table names somebody who has it. */
+function knownHolder({ name, cluster, state }: Process, partition: number): string | undefined {
+  const [holder] = state?.version === cluster.version ? state.partitions[partition]!.synced : [];
+  return holder && `${name} begins ${partition} anew, and knows that ${holder.member} has it`;
+}
+
+/**
+ * Whether one of two members has not heard of a change of a partition yet. Then a copy may have lost its place, or a beginning may come too
+ * late to count. `States` checks the change itself.
+ */
+function oneLags({ state: a }: Process, { state: b }: Process, partition: number): boolean {
+  return a?.cluster === b?.cluster &&
+    a?.partitions[partition]?.number !== b?.partitions[partition]?.number;
 }
 
 /** Data lies where the cluster says, and all copies are of one beginning. */
