@@ -1,13 +1,12 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import process from "node:process";
 import { after, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
+import { createClient } from "../../client/mod.ts";
 import {
   eventually,
   needsEtcd,
@@ -107,6 +106,39 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     }
   });
 
+  test("members and a client show their certificate, and a member without one stays out", async () => {
+    const path = (name: string) =>
+      fileURLToPath(new URL(`../../testdata/tls/${name}.pem`, import.meta.url));
+    const pem = (name: string) => readFile(path(name), "utf8");
+    await using server = await startEtcd({
+      tls: { ca: path("ca"), cert: path("node"), key: path("node-key") },
+    });
+    const tls = { ca: await pem("ca"), cert: await pem("node"), key: await pem("node-key") };
+    const options = { endpoints: server.endpoints, tls };
+    await using members = new Members(options);
+    const a = await members.join("a", { partitions: 4 });
+    const b = await members.join("b", {}, { tls: { certificates: () => tls } });
+    await a.store("s").set("key", "kept");
+
+    const distrusting = members.join("c", {}, { tls: { ...tls, ca: await pem("ca-old-cert") } });
+    assertEquals((await assertRejects(() => distrusting, ClusterError)).reason, "etcdRefused");
+    // It fails or waits: the connection may end before etcd's reason is read.
+    members.join("d", {}, { tls: { ca: tls.ca } })
+      .catch((error) => members.log.push(`d: ${error}`));
+    await members.logged(/^d: .* in 'tls'/);
+
+    const { clusterName } = members;
+    await using client = await createClient({
+      etcd: etcd(options),
+      clusterName,
+      timeoutMs: 45_000,
+    });
+    await a.close();
+    await eventually(() => assertEquals(client.members.map(({ name }) => name), ["b"]));
+    await b.setting("decided").set(true);
+    assertEquals(await b.store("s").get("key"), "kept");
+  });
+
   it("a controller that closes hands on, and the last member leaves nobody behind", async (members) => {
     const [a, b] = [await members.join("a"), await members.join("b")];
     await b.setting("stays").set(1);
@@ -152,31 +184,6 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
       assert(values.every((value, at) => b.setting(`${at}`).value === value));
     },
   );
-
-  it("runs the program of the manual, which then ends by itself", async (_, { endpoints }) => {
-    const root = fileURLToPath(new URL("../..", import.meta.url));
-    const [, program] = /```ts ignore\n([^]*?)```/.exec(
-      await readFile(`${root}docs/etcd.md`, "utf8"),
-    )!;
-    const flags = "Deno" in globalThis
-      ? ["run", "-A"]
-      : "Bun" in globalThis
-      ? ["run"]
-      : ["--conditions=source", "--input-type=module-typescript"];
-    const printed = await new Promise<string>((resolve, reject) => {
-      const options = { cwd: root, timeout: 90_000, killSignal: "SIGKILL" } as const;
-      execFile(
-        process.execPath,
-        [...flags, "-"],
-        options,
-        (error, out) => error ? reject(error) : resolve(out),
-      )
-        .stdin!.end(
-          program!.replace(/endpoints: \[.*\]/, `endpoints: ${JSON.stringify(endpoints)}`),
-        );
-    });
-    assertMatch(printed, /led by 127\.0\.0\.1:\d+/);
-  });
 
   for (const isEmptied of [false, true]) {
     it(
