@@ -60,6 +60,8 @@ export function silenceOf(endpoint: string, error: unknown): EtcdError {
   }
   const remedy = /ECONNRESET|EPROTO|EPIPE|HPE_|SSL|hang up/.test(said)
     ? "it may have stopped, or want another scheme (http, https) or a certificate in 'tls'"
+    : said.includes("silent for")
+    ? "it may be cut off, overloaded or on a slow disk, or 'endpoints' is wrong"
     : "start it, or correct 'endpoints'";
   return new EtcdError(
     "away",

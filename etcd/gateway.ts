@@ -16,6 +16,7 @@ import {
   type Swap,
   type Watch,
 } from "./key_value.ts";
+import { Patience } from "./patience.ts";
 import { post } from "./post.ts";
 
 /** Options of {@link Gateway}. */
@@ -61,8 +62,9 @@ export class Gateway implements KeyValue {
   /** Empty: none is needed. */
   #token: string | undefined;
   #raftTerm = 0;
-  /** Grows while no endpoint answers in time: an etcd that is slow is better than none. */
-  #patience = 1;
+  readonly #reads: Patience = new Patience(3);
+  /** With a slow disk only these are slow. */
+  readonly #writes: Patience = new Patience(8);
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -127,7 +129,6 @@ export class Gateway implements KeyValue {
           this.#endpoint = endpoint;
           notice?.(`goes on with ${endpoint}, as ${errors[0]!.message}`);
         }
-        this.#patience = Math.max(1, this.#patience - 0.25);
         return answer;
       } catch (error) {
         const isLocal = error instanceof EtcdError && /away|refused|login/.test(error.reason);
@@ -135,7 +136,7 @@ export class Gateway implements KeyValue {
         errors.push(error);
       }
     }
-    this.#patience = Math.min(3, this.#patience + 1);
+    this.#patienceOf(op).failed();
     throw together(errors);
   }
 
@@ -173,7 +174,7 @@ export class Gateway implements KeyValue {
     const op = path.split("/").at(-1)!;
     const isLogin = op === "authenticate";
     const body = JSON.stringify(request);
-    const moreMs = isLogin ? LOGIN_MS : body.length / BYTES_PER_MS;
+    const usualMs = timeoutMs + (isLogin ? LOGIN_MS : body.length / BYTES_PER_MS);
     const beganMs = performance.now();
     let answer: Answer | undefined;
     try {
@@ -181,7 +182,7 @@ export class Gateway implements KeyValue {
         body,
         token: isLogin ? "" : this.#token ?? "",
         tls,
-        timeoutMs: Math.floor((timeoutMs + moreMs) * this.#patience),
+        timeoutMs: Math.floor(usualMs * this.#patienceOf(op).factor),
         endless: each !== undefined,
         signal,
         line: (text, status) => {
@@ -193,12 +194,17 @@ export class Gateway implements KeyValue {
         },
       });
       if (answer === undefined) throw refusalOf(endpoint, status === 200 ? 503 : status, "");
+      if (!each) this.#patienceOf(op).answered((performance.now() - beganMs) / usualMs);
       return answer;
     } catch (error) {
       signal.throwIfAborted();
       if (answer === undefined) this.#count(op, beganMs);
       throw error instanceof EtcdError ? error : silenceOf(endpoint, error);
     }
+  }
+
+  #patienceOf(op: string): Patience {
+    return op === "txn" ? this.#writes : this.#reads;
   }
 
   #count(op: string, beganMs: number): void {

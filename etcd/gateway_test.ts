@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { SimProcess } from "../cluster/world/process.ts";
 import { VirtualTime } from "../cluster/world/virtual_time.ts";
 import { EtcdModel } from "../sim/cluster/etcd_model.ts";
-import { needsEtcd, sideBySide, startEtcd } from "./_harness.ts";
+import { eventually, needsEtcd, sideBySide, startEtcd } from "./_harness.ts";
 import { Gateway, type GatewayOptions } from "./gateway.ts";
 import { EtcdError, type KeyValue } from "./key_value.ts";
 
@@ -108,6 +108,18 @@ describe("Gateway", needsEtcd(), () => {
     for (const body of ["{}", "null", "", "<html>\n</html>"]) {
       using other = await impostor((_, response) => response.end(body));
       await failure(read(gateway([other.url])));
+    }
+  });
+
+  it("waits longer and longer for writes, though reads are fast", async () => {
+    using stuck = await impostor(({ url }, response) => {
+      if (url!.endsWith("range")) response.end('{"header":{}}');
+    });
+    const own = gateway([stuck.url], { timeoutMs: 50 });
+    const swap = { key: "/a", expected: undefined, value: Uint8Array.of(1), changes: [] };
+    for (const waited of [/for 5\d ms/, /for 10\d ms/, /for 20\d ms/, /for 40\d ms/]) {
+      assertMatch(await failure(own.swap(swap, never())), waited);
+      for (let reads = 0; reads < 4; reads++) await eventually(() => read(own));
     }
   });
 

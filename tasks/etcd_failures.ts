@@ -1,9 +1,9 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task etcd:failures [--only WORD]`: three members write to a store while a real etcd of three is killed, frozen, compacted, filled,
- * restored and emptied. Needs `etcd` and `etcdctl`, and about 90 s. Exit codes: 0 fine, 1 something failed, 2 usage.
+ * `deno task etcd:failures [--only WORD]`: three members write to a store while a real etcd of three is killed, frozen, slowed, compacted, filled,
+ * restored and emptied. Needs `etcd` and `etcdctl`, and about two minutes. Exit codes: 0 fine, 1 something failed, 2 usage.
  */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import process from "node:process";
 import { setTimeout as lasting } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -11,6 +11,7 @@ import { Members, settled } from "../cluster/etcd/_harness.ts";
 import { Witness } from "../cluster/etcd/_harness_witness.ts";
 import type { Cluster } from "../cluster/mod.ts";
 import { eventually, needsEtcd, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
+import { slowWrites } from "../etcd/_harness_slow.ts";
 import { Gateway } from "../etcd/gateway.ts";
 import { help, understood, usage } from "./usage.ts";
 
@@ -58,6 +59,24 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   async "all of it is killed"(trial) {
     await trial.etcd.kill();
     return await outage(trial, /does not answer: start it/, () => trial.etcd.start());
+  },
+  async "its writes take 1.6 s, and the controller changes"({ etcd }) {
+    let delayMs = 0;
+    using slow = await slowWrites(etcd.endpoints[0]!, () => delayMs);
+    await using members = new Members({ endpoints: [slow.url] });
+    const first = await members.join("j", { partitions: 4 });
+    const second = await members.join("k");
+    await settled([first, second]);
+    delayMs = 1_600;
+    await first.close();
+    await eventually(() => assert(second.partitions.every(({ id }) => second.isLeader(id))));
+    await spreads([second]);
+    // No write runs into its timeout any more.
+    for (let looks = 0; looks < 60; looks++, await lasting(100)) {
+      assertNotMatch(second.health.reasons.join(), /does not answer/);
+    }
+    delayMs = 0;
+    return await members.logged(/k: is the controller now/);
   },
   async "its history is compacted while a watch is away"({ etcd, members, all }) {
     const only = (await etcd.leader() + 1) % 3;
