@@ -227,6 +227,8 @@ export class FoundingWorld {
       slot.only = undefined;
       cluster.members.add(this.#id(slot));
       this.#learn(slot, cluster);
+    } else if (effect.type === "outlive") {
+      slot.life = effect.life + 1;
     } else if (slot.cluster === effect.cluster) {
       this.#forget(slot, this.#kind.disks ? effect.cluster : undefined);
     }

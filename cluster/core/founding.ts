@@ -13,7 +13,14 @@ import {
   type Own,
   type Waiting,
 } from "./founding_contract.ts";
-import { isBefore, isLost, Listing, waitingFor } from "./founding_evidence.ts";
+import {
+  isBefore,
+  isLost,
+  lifeToOutlive,
+  Listing,
+  waitingFor,
+  workingOf,
+} from "./founding_evidence.ts";
 import { belongsTo, type Hello, isAfter } from "./hello.ts";
 import { memberId } from "./state.ts";
 
@@ -185,10 +192,7 @@ export class Founding {
     const callers = this.#lately(nowMs, FOUNDING_TIMES.callsMs);
     const hellos = [...answers, ...callers];
     const cluster = own.cluster?.id;
-    // Members of a lost cluster say for a while that it works.
-    const isPast = (id: string) =>
-      [own, ...hellos].some((one) => one.cluster && isAfter(one.cluster.id, id));
-    const working = hellos.filter(({ cluster }) => cluster?.works === true && !isPast(cluster.id));
+    const working = workingOf([own, ...hellos], (id) => this.#isLost(id, hellos, nowMs));
     if (cluster !== undefined && this.#isOut(cluster)) return [{ type: "out", cluster }];
     const ids = [...new Set(working.map((one) => one.cluster!.id))];
     if (ids.length > 1) {
@@ -211,7 +215,8 @@ export class Founding {
       this.#waiting = may || to === cluster ? [] : this.#left(cluster ?? own.only!, answers);
       return may ? [{ type: "join", cluster: to, addrs: working.map(({ addr }) => addr) }] : [];
     }
-    return this.#found(nowMs, answers, callers);
+    const life = lifeToOutlive(own, hellos);
+    return life === undefined ? this.#found(nowMs, answers, callers) : [{ type: "outlive", life }];
   }
 
   /** Whether somebody denied that it belongs to its cluster, as who it is now. */

@@ -56,6 +56,8 @@ export type FoundingEffect =
   | { readonly type: "join"; readonly cluster: string; readonly addrs: readonly string[] }
   /** Founds a cluster, alone. `from`: the lost one whose state it goes on with. */
   | { readonly type: "found"; readonly from: string | undefined }
+  /** A voter had its name, and by the clocks no earlier life: it takes one above that. */
+  | { readonly type: "outlive"; readonly life: number }
   /** It is a member of its own cluster no more: it begins another life. */
   | { readonly type: "out"; readonly cluster: string };
 

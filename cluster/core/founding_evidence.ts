@@ -5,7 +5,7 @@
  */
 import { compareNames } from "../../kit/pure/names.ts";
 import { FOUNDING_TIMES, type Seeds, type Waiting } from "./founding_contract.ts";
-import { comparePositions, type Hello, NOWHERE } from "./hello.ts";
+import { comparePositions, type Hello, isAfter, NOWHERE } from "./hello.ts";
 import { lifeOf, type MemberId, memberId, nameOf } from "./state.ts";
 
 type Speaker = Omit<Hello, "askers" | "seeds">;
@@ -58,10 +58,28 @@ export function isLost(
   const isGone = ([member, addr]: readonly [MemberId, string]) =>
     (lives.get(nameOf(member)) ?? 0) > lifeOf(member) ||
     (!here.includes(member) &&
-      (isVacant(addr) || hellos.some((one) => one.addr === addr && one.life > lifeOf(member))));
+      (isVacant(addr) || hellos.some((one) => one.addr === addr)));
   const outgoing = known.outgoing ?? [];
   if (outgoing.length > 0 && outgoing.filter(isGone).length >= outgoing.length / 2) return true;
   return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
+}
+
+/** Those whose cluster works. Members of one that was founded anew say so for a while, too. */
+export function workingOf(
+  hellos: readonly Speaker[],
+  isLost: (id: string) => boolean,
+): readonly Speaker[] {
+  const ids = [...new Set(hellos.flatMap(({ cluster }) => cluster?.id ?? []))];
+  const current = ids.filter((id) => !ids.some((later) => isAfter(later, id) && !isLost(later)));
+  return hellos.filter(({ cluster }) => cluster?.works === true && current.includes(cluster.id));
+}
+
+/** The life of a voter that a member without a cluster replaces, unless its own is higher: only then others see that the voter is gone. */
+export function lifeToOutlive(own: Speaker, hellos: readonly Speaker[]): number | undefined {
+  if (own.cluster !== undefined) return undefined;
+  return hellos.flatMap(({ cluster }) => [...cluster?.voters ?? [], ...cluster?.outgoing ?? []])
+    .flatMap(([member]) => nameOf(member) === own.name ? lifeOf(member) : [])
+    .find((life) => life >= own.life && Number.isSafeInteger(life + 1));
 }
 
 /** Whom discovery lists. Only an unbroken run of complete lists proves that somebody is gone. */

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { FoundingWorld } from "./_harness_founding.ts";
 import { Founding } from "./founding.ts";
 import type { Own } from "./founding_contract.ts";
+import type { ClusterKnowledge, Hello } from "./hello.ts";
 
 function failures(seeds: number, kind: ConstructorParameters<typeof FoundingWorld>[1]): string[] {
   return Array.from({ length: seeds }, (_, seed) => {
@@ -74,4 +75,42 @@ describe("Founding", () => {
     one.step({ type: "timeout" }, 500);
     assertEquals(one.step({ ...answer, round: 2, addr: "b:1" }, 510), out);
   });
+});
+
+describe("who is left of a lost cluster joins one that works", () => {
+  const hello = (name: string, life: number, cluster: ClusterKnowledge): Hello => ({
+    name,
+    life,
+    start: name,
+    addr: `${name}:1`,
+    clusterName: "default",
+    minClusterSize: 1,
+    disk: false,
+    seeds: [],
+    askers: [],
+    cluster,
+  });
+  const cases = [
+    ["though its voter came back with a lower life", "1.1", "2.1", 4],
+    ["of the same founding", "1.2-x", "1.2-y", 6],
+    ["of an earlier founding", "1.3", "1.2", 6],
+  ] as const;
+  for (const [what, lost, working, life] of cases) {
+    it(what, () => {
+      const position = [1, 1, 1] as const;
+      const own = hello("a", 1, { id: lost, voters: [["b~5", "b:1"]], position, works: false });
+      const other = hello("b", life, {
+        id: working,
+        voters: [[`b~${life}`, "b:1"]],
+        position,
+        works: true,
+      });
+      const one = new Founding({ hello: own, memberAddrs: new Set(), calls: true }, 0);
+      assertEquals(one.step({ type: "hello", hello: other }, 0), [{
+        type: "join",
+        cluster: working,
+        addrs: ["b:1"],
+      }]);
+    });
+  }
 });

@@ -10,7 +10,7 @@ export type Position = readonly [base: number, term: number, index: number];
 
 /** What somebody knows of the cluster that it belongs to. */
 export interface ClusterKnowledge {
-  /** The cluster's id: `7f3a.1`. Founded anew from what is left of it: `7f3a.2`. */
+  /** The cluster's id: `7f3a.1`. Founded anew from what is left of it: `7f3a.2-91c0`. */
   readonly id: string;
   /** Who votes, and where they were reached last. */
   readonly voters: readonly (readonly [member: MemberId, addr: string])[];
@@ -64,15 +64,19 @@ export function isAfter(id: string, before: string): boolean {
   return root === otherRoot && count > otherCount;
 }
 
-/** The id of the cluster that is founded from what is left of another one. */
-export function nextId(id: string): string {
+/**
+ * The id of the cluster that is founded from what is left of another one.
+ *
+ * @param mark Tells it from those of other founders, where they may not know of each other. Without a dot.
+ */
+export function nextId(id: string, mark?: string): string {
   const [root, count] = split(id);
-  return `${root}.${count + 1}`;
+  return `${root}.${count + 1}${mark === undefined ? "" : `-${mark}`}`;
 }
 
 function split(id: string): readonly [root: string, count: number] {
   const dot = id.lastIndexOf(".");
-  return [id.slice(0, dot), Number(id.slice(dot + 1))];
+  return [id.slice(0, dot), Number.parseInt(id.slice(dot + 1))];
 }
 
 /** Reads a hello that came from outside; `undefined` when it is none. */

@@ -108,16 +108,16 @@ export class Belonging {
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
     const former = this.#former;
+    const mark = Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0");
     if (before === undefined || (former ?? before).position === NOWHERE) { // nobody ever told it anything
       await before?.close();
-      const cluster = `${Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0")}.1`;
-      await this.#open(cluster, { founds: true });
+      await this.#open(`${mark}.1`, { founds: true });
     } else {
       const { cluster } = before;
       await before.close();
       former?.restore();
       const id = former?.id ?? this.#raftId;
-      const next = nextId(cluster);
+      const next = nextId(cluster, mark);
       // The name first: who dies between must not vote alone under the old one.
       await stores.remember({ ...this.#memory, cluster: next, raftId: id });
       await survive({ cluster, id, addr: profile().addr }, stores.again(), logger);

@@ -23,7 +23,13 @@ export function raftController(
   const controller = new Controller({
     ...options,
     log: {
-      propose: async (command) => (await node.propose(encodeCommand(command))).result,
+      propose: async (command) => {
+        const removes = command.type === "evict" && command.reason === "removed";
+        if (removes && await votes.needs(command.member)) {
+          throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
+        }
+        return (await node.propose(encodeCommand(command))).result;
+      },
       verifyLeader: async () => {
         await node.verifyLeader({ timeoutMs: leaseMs });
         return node.status.term === reignTerm;

@@ -1,7 +1,7 @@
 import type { MemberId } from "../core/state.ts";
 
 /**
- * The name of a member in the Raft group: `name~life.2` in the second founding of a cluster. Who comes from an earlier one is given up there under
+ * The name of a member in the Raft group: `name~life.2-91c0` in the second founding of a cluster. Who comes from an earlier one is given up there under
  * its old name.
  */
 export function raftId(member: MemberId, cluster: string): string {

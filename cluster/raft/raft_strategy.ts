@@ -100,6 +100,7 @@ export class RaftStrategy implements Strategy {
       join: (addrs) => void this.#session.once(() => this.#session.join(addrs)),
       met: (hello) => this.#belonging.group?.met(hello),
       found: () => void this.#session.once(() => this.#found()),
+      outlive: (life) => void this.#session.once(() => this.#belonging.outlive(life)),
       out: (cluster) => void this.#session.once(() => this.#belonging.forget(cluster)),
       addr: options.profile().addr,
       watching: this.protocols.transport("seed-watch"),

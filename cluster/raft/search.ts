@@ -30,6 +30,7 @@ export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
   readonly join: (addrs: readonly string[]) => void;
   readonly met: (hello: Hello) => void;
   readonly found: () => void;
+  readonly outlive: (life: number) => void;
   readonly out: (cluster: string) => void;
   /** Somebody who hears the leader of the own cluster answers at an address. */
   readonly hint: (addr: string) => void;
@@ -188,6 +189,9 @@ export class Search {
           break;
         case "found":
           this.#options.found();
+          break;
+        case "outlive":
+          this.#options.outlive(effect.life);
           break;
         case "out":
           this.#options.out(effect.cluster);

@@ -153,7 +153,7 @@ export class Session {
   }
 
   /** One change of the own place at a time. What fails is tried again when the strategy says so. */
-  async once(change: () => Promise<void>): Promise<void> {
+  async once(change: () => Promise<void> | void): Promise<void> {
     if (this.#busy || this.#closed) return;
     this.#busy = true;
     try {

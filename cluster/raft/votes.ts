@@ -48,6 +48,20 @@ export class Votes {
     });
   }
 
+  /** Whether no majority of members answers without one that is down. It is coming back then, and would drop its log if it were taken out. */
+  async needs(member: MemberId): Promise<boolean> {
+    const { node, state } = this.#options;
+    const { lastIndex } = node.status;
+    await node.barrier();
+    const record = memberOf(state(), member);
+    if (record === undefined || record.session !== undefined) return false;
+    const { config: { voters }, peers, id: own } = node.status;
+    const others = [own, ...peers.filter(({ match }) => match > lastIndex).map(({ id }) => id)]
+      .filter((id) => voters.includes(id)).map(memberOfRaftId)
+      .filter((one) => one !== member && memberOf(state(), one) !== undefined);
+    return new Set(others).size <= voters.length / 2;
+  }
+
   /** Makes the next change, if there is one to make. */
   look(): void {
     const isSettled = this.#waiting.length === 0 && this.#settled === this.#options.state().members;

@@ -1,0 +1,51 @@
+import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "node:test";
+import { addrOf, Machines } from "./_harness.ts";
+
+describe("a majority", () => {
+  for (const [where, on] of [["in place", "bc"], ["elsewhere", "xy"]] as const) {
+    it(`that starts anew ${where} with earlier clocks is seen to be lost`, async () => {
+      const machines = await Machines.with("abc", { seeds: [addrOf("a")] });
+      machines.split("a"); // no closed port proves anything
+      await machines.advance(3_000);
+      machines.kill("bc");
+      machines.start("b", { on: on[0]! }).sim.setWall(-60_000);
+      machines.start("c", { on: on[1]! }).sim.setWall(-60_000);
+      await machines.advance(100);
+      machines.split(`a${on}`);
+      await machines.advance(15_000);
+      machines.assertOneCluster("abc");
+    });
+  }
+
+  it("that two survivors replace gives clusters with different ids", async () => {
+    const machines = await Machines.with("abcde", { disk: true });
+    machines.kill("cde");
+    machines.split("a");
+    await machines.advance(3_000);
+    const ids: unknown[] = [];
+    for (const name of "ab") {
+      machines.kill(name);
+      const info = (line: string, fields?: Record<string, unknown>) =>
+        line === "founded a cluster" && ids.push(fields!.cluster);
+      const one = machines.start(name, { logger: { debug() {}, info, warn() {}, error() {} } });
+      await machines.advance(100);
+      await Promise.all([one.strategy.recover(), machines.advance(1_000)]);
+    }
+    assertEquals(ids.length, 2);
+    assertNotEquals(ids[0], ids[1]);
+  });
+
+  it("is not lost by remove() of a member that has just come back", async () => {
+    const machines = await Machines.with("abc", { disk: true });
+    machines.split("b");
+    await machines.advance(4_000);
+    machines.kill("c");
+    const removed = machines.of("a").cluster.remove("b").then(() => "removed", String);
+    await machines.advance(50);
+    machines.split();
+    await machines.advance(10_000);
+    machines.assertOneCluster("ab");
+    assertStringIncludes(await removed, "as it is heard from");
+  });
+});
