@@ -72,8 +72,9 @@ const FAULTS: readonly WeightedFault[] = [
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     world.say(`drains ${name}, asked by ${process.name}`);
     world.call(process, `drain(${name})`, async (cluster) => {
+      const { foundings } = world;
       await cluster.drain(name);
-      if (drained !== undefined) drained.drained = life;
+      if (drained !== undefined && world.foundings === foundings) drained.drained = life;
     });
   }],
   [2, (world, process, { name }) => {

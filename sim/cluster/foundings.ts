@@ -10,6 +10,8 @@ export class Foundings {
   readonly #known = new Set<string>();
   readonly #seeds: readonly string[];
   readonly #living: () => readonly Process[];
+  /** As whom each process was told of its last state. */
+  readonly #toldAs = new Map<Process, string | undefined>();
   #sinceMs: number | undefined;
   /** All seeds had lost their memory while the rest was out of reach: nothing can cover that. */
   excused = false;
@@ -25,18 +27,20 @@ export class Foundings {
   }
 
   /** A member was told of a cluster. @returns What is wrong, if anything is. */
-  heard({ name }: Process, cluster: string, nowMs: number): string | undefined {
+  heard(process: Process, cluster: string, nowMs: number): string | undefined {
+    const { name, strategy } = process;
+    this.#toldAs.set(process, strategy?.member);
     const root = rootOf(cluster);
     if (this.#known.has(root)) return undefined;
     this.#known.add(root);
-    const others = this.#living().filter(({ state }) =>
-      state !== undefined && rootOf(state.cluster) !== root
+    const others = this.#living().filter((one) =>
+      one.state !== undefined && rootOf(one.state.cluster) !== root && !this.#forgot(one)
     );
     if (others.length === 0) return undefined;
     const within = others.find(({ addr, calmSinceMs }) =>
       this.#seeds.includes(addr) || nowMs - calmSinceMs >= CALM_MS
     );
-    this.excused = within === undefined;
+    this.excused ||= within === undefined;
     return within && `${name} founds ${cluster} beside ${within.state!.cluster} of ${within.name}`;
   }
 
@@ -52,6 +56,12 @@ export class Foundings {
     return this.#sinceMs !== undefined && nowMs - this.#sinceMs > OVERLAP_MS && !this.excused
       ? `two clusters work: ${[...working].join(" and ")}`
       : undefined;
+  }
+
+  /** Who was taken out of a Raft group begins a life without a log, like a new process. */
+  #forgot(process: Process): boolean {
+    const { strategy } = process;
+    return strategy?.remembered !== undefined && strategy.member !== this.#toldAs.get(process);
   }
 }
 

@@ -38,6 +38,11 @@ export class Judge {
     return this.#foundings.excused;
   }
 
+  /** How many clusters were founded, anew or not. */
+  get foundings(): number {
+    return this.#clusters.size;
+  }
+
   /** Something went wrong where nobody could throw. */
   fail(what: string | undefined): void {
     if (!this.excused) this.#failure ??= what;
@@ -51,7 +56,7 @@ export class Judge {
   /** A member was told of a state. */
   committed(process: Process, state: State, nowMs: number): void {
     this.fail(this.#states.committed(process, state));
-    if (!this.#clusters.has(state.cluster)) this.#founded(state, process.sim.wallMs());
+    if (!this.#clusters.has(state.cluster)) this.#founded(process, state);
     process.state = state;
     this.#changed = true;
     if (state.cluster !== "") this.fail(this.#foundings.heard(process, state.cluster, nowMs));
@@ -72,10 +77,20 @@ export class Judge {
     if (this.#failure !== undefined) throw new Error(this.#failure);
   }
 
-  /** Where all memory was lost only the wall clock keeps tokens growing: not one that was set back. */
-  #founded({ cluster, anew }: State, wallMs: number): void {
+  #founded({ sim, state: before }: Process, { cluster, anew }: State): void {
+    const wallMs = sim.wallMs();
+    const isUnbroken = anew && before?.cluster === [...this.#clusters].at(-1);
     this.#clusters.add(cluster);
-    if (!anew && wallMs < this.#safeWallMs) this.#latest.fill({ token: 0, holder: undefined });
+    // A drain that the founder was never told of is lost with the majority.
+    for (const one of this.#options.living()) {
+      if (before?.members.find(({ id }) => id === one.drained)?.weight !== 0) {
+        one.drained = undefined;
+      }
+    }
+    // Where all memory of the last founding was lost only the wall clock keeps tokens growing: not one that was set back.
+    if (!isUnbroken && wallMs < this.#safeWallMs) {
+      this.#latest.fill({ token: 0, holder: undefined });
+    }
     this.#safeWallMs = Math.max(this.#safeWallMs, wallMs) + 1_000;
   }
 

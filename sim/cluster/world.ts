@@ -101,6 +101,11 @@ export class ClusterWorld {
     return this.#judge.excused;
   }
 
+  /** How many clusters were founded, anew or not. */
+  get foundings(): number {
+    return this.#judge.foundings;
+  }
+
   /** Draws a whole number below another. */
   int(below: number): number {
     return Math.floor(this.random() * below);
