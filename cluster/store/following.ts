@@ -49,7 +49,7 @@ export class Following {
 
   /** Takes what a leader sends. */
   follow(partition: number, message: Append | Fill | Piece): Answer {
-    const { copies, isFull } = this.#options;
+    const { copies, isFull, record } = this.#options;
     if (message.type === "fill") return this.#fill(partition, message);
     const held = copies.get(partition);
     if (held?.id !== message.to) return this.#gone(partition);
@@ -58,7 +58,9 @@ export class Following {
     if (message.synced && !copy.whole) return this.#gone(partition);
     const answer = copy.receive(message);
     copies.forget(held);
-    const waits = !held.isSynced && !this.#isCarried(partition);
+    // A table that is still to come may have the application copy its own data anew.
+    const lags = record(partition).number < message.reign;
+    const waits = !held.isSynced && (lags || !this.#isCarried(partition));
     const full = isFull();
     return answer.type === "has" && (waits || full) ? { ...answer, waits, full } : answer;
   }
