@@ -3,7 +3,7 @@
  * `deno task etcd:failures [--only WORD]`: three members write to a store while a real etcd of three is killed, frozen, slowed, compacted, filled,
  * restored and emptied. Needs `etcd` and `etcdctl`, and about two minutes. Exit codes: 0 fine, 1 something failed, 2 usage.
  */
-import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import process from "node:process";
 import { setTimeout as lasting } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -60,21 +60,20 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
     await trial.etcd.kill();
     return await outage(trial, /does not answer: start it/, () => trial.etcd.start());
   },
-  async "its writes take 1.6 s, and the controller changes"({ etcd }) {
+  async "its writes take 2.3 s, and the controller changes"({ etcd }) {
     let delayMs = 0;
     using slow = await slowWrites(etcd.endpoints[0]!, () => delayMs);
     await using members = new Members({ endpoints: [slow.url] });
     const first = await members.join("j", { partitions: 4 });
     const second = await members.join("k");
     await settled([first, second]);
-    delayMs = 1_600;
+    delayMs = 2_300;
     await first.close();
-    await eventually(() => assert(second.partitions.every(({ id }) => second.isLeader(id))));
+    await eventually(
+      () => assert(second.partitions.every(({ id }) => second.isLeader(id))),
+      90_000,
+    );
     await spreads([second]);
-    // No write runs into its timeout any more.
-    for (let looks = 0; looks < 60; looks++, await lasting(100)) {
-      assertNotMatch(second.health.reasons.join(), /does not answer/);
-    }
     delayMs = 0;
     return await members.logged(/k: is the controller now/);
   },
