@@ -35,6 +35,7 @@ export const AIMED_FAULTS: readonly WeightedFault[] = [
     isolate();
     world.after(2 * leaseMs - 1, isolate);
   }],
+  [5, confirmLate],
   [6, (world, process) => {
     world.say(`stalls ${process.name} until its session is about to end`);
     world.pause(process, (0.8 + 0.25 * world.random()) * leaseMs, false);
@@ -60,6 +61,25 @@ export const AIMED_FAULTS: readonly WeightedFault[] = [
     }
   }],
 ];
+
+/** A last renewal is confirmed after the end of the session was proposed, and before that is committed. */
+function confirmLate(world: ClusterWorld, process: Process): void {
+  const controller = controllerOf(world);
+  const { sim, strategy, name } = process;
+  if (controller === undefined || controller === process || !sim.awake || !strategy?.holds) {
+    return;
+  }
+  world.say(`stalls ${name}, whose last renewal ${controller.name} confirms late`);
+  const wakesMs = strategy.believedUntilMs - sim.clock.now() + 0.13 * leaseMs;
+  world.pause(process, wakesMs, false);
+  // The renewal has come, the heartbeats have arrived, and their answers are on the way.
+  const askedMs = wakesMs + 2.5 * world.network.latencyMs();
+  world.after(askedMs, () => world.isolate(controller));
+  world.after(askedMs + 0.15 * leaseMs, () => {
+    for (const { addr } of world.slots) world.mend(addr, controller.addr);
+  });
+  world.after(askedMs + 0.16 * leaseMs, () => world.heal());
+}
 
 function controllerOf(world: ClusterWorld): Process | undefined {
   return [...world.living.values()].find(({ sim, strategy }) =>
