@@ -72,8 +72,8 @@ export interface ClusterOptions extends MemberOptions {
   readonly secret?: string;
   /** TLS between members: each shows this certificate. */
   readonly tls?: ClientTlsOptions;
-  /** Where to write what happens. @default {logtape()} and warnings on the console while LogTape is not configured */
-  readonly logger?: Logger;
+  /** Where to write what happens; `false`: nowhere. @default {logtape()} and warnings on the console while LogTape is not configured */
+  readonly logger?: Logger | false;
   /** Takes the metrics, too: `new Registry()` of `prom-client`. @default {undefined} only `metricsRoutes()` has them */
   readonly registry?: Registry;
 }
@@ -175,8 +175,13 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     1_000,
     2 ** 31,
   );
+  const name = text("name", options.name);
+  // With its life and founding it must fit the 255 bytes of a name in Raft.
+  if (new TextEncoder().encode(name).length > 200) {
+    fail("name", "must be at most 200 bytes of UTF-8", name);
+  }
   return {
-    name: text("name", options.name),
+    name,
     clusterName: text("clusterName", options.clusterName) ?? "default",
     advertiseAddr: options.advertiseAddr,
     coordination,
@@ -196,11 +201,13 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     provide,
     secret: secretOf(options),
     tls,
-    logger: harmless(logger ?? defaultLogger(isOwnWorld)),
+    logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isOwnWorld)),
     registry: options.registry,
     member: memberOptions(options),
   };
 }
+
+const SILENT: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
 
 /** A test makes its own trouble, and hears only of errors. */
 function defaultLogger(isTest: boolean): Logger {

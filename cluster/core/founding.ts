@@ -258,7 +258,7 @@ export class Founding {
       ...silent.map((addr) =>
         ({ type: "silent", addr, why: this.#replies.get(addr)?.why }) as const
       ),
-      ...others.slice(0, 1).flatMap((id) => this.#left(id, answers)),
+      ...others.slice(0, 1).flatMap((id) => this.#left(id, hellos)),
       ...(this.#partial || own.minClusterSize > 1) && seen.length < needed
         ? [{ type: "few", seen, needed } as const]
         : [],

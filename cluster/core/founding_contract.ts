@@ -75,7 +75,8 @@ export type Waiting =
     /** Who has the newest state of those that do. */
     readonly newest: string;
   }
-  | { readonly type: "unknownCluster"; readonly cluster: string }
+  /** `of`: the member that belongs to it, unless that is this one. */
+  | { readonly type: "unknownCluster"; readonly cluster: string; readonly of?: string }
   | { readonly type: "two"; readonly clusters: readonly (readonly [id: string, addr: string])[] };
 
 /** All times in milliseconds. */

@@ -5,7 +5,7 @@
  */
 import { compareNames } from "../../kit/pure/names.ts";
 import { FOUNDING_TIMES, type Seeds, type Waiting } from "./founding_contract.ts";
-import { comparePositions, type Hello, isAfter, NOWHERE } from "./hello.ts";
+import { belongsTo, comparePositions, type Hello, isAfter, NOWHERE } from "./hello.ts";
 import { lifeOf, type MemberId, memberId, nameOf } from "./state.ts";
 
 type Speaker = Omit<Hello, "askers" | "seeds">;
@@ -26,10 +26,20 @@ function newest(id: string, hellos: readonly Speaker[]): Speaker | undefined {
   return members.length === 0 ? undefined : members.reduce((a, b) => isBefore(b, a) ? b : a);
 }
 
-/** What is to be said of a cluster whose leader nobody hears. */
+/** What is to be said of a cluster whose leader nobody hears. @param hellos The own one first. */
 export function waitingFor(cluster: string, hellos: readonly Speaker[]): Waiting {
   const known = newest(cluster, hellos);
-  if (known === undefined) return { type: "unknownCluster", cluster };
+  const [first, second] = hellos.filter((one) => belongsTo(one) === cluster);
+  // Beside a cluster that works, the advice to call recover() would make two.
+  const isLeftOver = first?.disk && second === undefined &&
+    hellos.some((one) => one.cluster?.works);
+  if (known === undefined || isLeftOver) {
+    return {
+      type: "unknownCluster",
+      cluster,
+      ...(first && first !== hellos[0] && { of: first.name }),
+    };
+  }
   const here = new Set(hellos.map(({ name, life }) => memberId(name, life)));
   const missing = known.cluster!.voters.filter(([member]) => !here.has(member));
   return { type: "noMajority", cluster, missing, newest: known.name };

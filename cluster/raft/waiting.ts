@@ -27,10 +27,12 @@ export function textOf(
           ? ""
           : `; if they are gone for good: recover() on one member, with the newest state: ${newest}`);
     }
-    case "unknownCluster":
-      return dir === undefined
+    case "unknownCluster": {
+      const kept = waiting.of === undefined ? dir : `the directory of ${waiting.of}`;
+      return kept === undefined
         ? `waits for cluster ${waiting.cluster}, which nobody answers for: start its members`
-        : `${dir} belongs to cluster ${waiting.cluster}, which nobody answers for: start its members, or delete ${dir} to begin anew`;
+        : `${kept} belongs to cluster ${waiting.cluster}, which nobody answers for: start its members, or delete ${kept} to begin anew`;
+    }
     case "two": {
       const { length } = waiting.clusters;
       const all = waiting.clusters.map(([id, addr]) => `${id} at ${addr}`).join(", ");
