@@ -1,20 +1,27 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:client [calls|watch|migration|limits] [deno|bun|node]`: a routed call beside a straight one; a change on its way to 1,000
- * clients; migration beside plain HTTP; how well its limits hold. The last two need Go.
+ * `deno task bench:client [calls|watch|etcd|migration|limits] [deno|bun|node]`: a routed call beside a straight one; a change on its way to 1,000
+ * clients, and to 100 that read an etcd; migration beside plain HTTP; how well its limits hold. The last two need Go.
  *
  * @module
  */
+import { startEtcd } from "../etcd/_harness.ts";
 import { commandOf, goClient, type Moved, startMember } from "../interop/grpc/processes.ts";
 import { rootFolder, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";
 import { median } from "./raft/results.ts";
 
 async function* outside(what: string, name: RuntimeName): AsyncGenerator<string> {
-  await using member = await startMember(name);
+  await using etcd = what === "etcd" ? await startEtcd() : undefined;
+  await using member = await startMember(name, etcd && { endpoints: etcd.endpoints });
   const [command, ...flags] = await commandOf(name);
   const { stdout, success } = await new Deno.Command(command!, {
-    args: [...flags, `${rootFolder}bench/client/caller.ts`, what, member.addr],
+    args: [
+      ...flags,
+      `${rootFolder}bench/client/caller.ts`,
+      what,
+      etcd?.endpoints[0] ?? member.addr,
+    ],
     env: { BUN_CONFIG_MAX_HTTP_REQUESTS: "2000" }, // 256 by default
     stderr: "inherit",
   }).output();
@@ -54,7 +61,7 @@ async function* limits(name: RuntimeName): AsyncGenerator<string> {
   const go = await goClient();
   const cells: string[] = [];
   for (const limit of [{ entriesPerSecond: 1_000 }, { bytesPerSecond: 10_000_000 }]) {
-    await using member = await startMember(name, limit);
+    await using member = await startMember(name, { limits: limit });
     const load = { entries: 3_000, bytes: 10_000 - 8 }; // with its keys, three seconds by either limit
     for (const verb of ["push", "pull"] as const) {
       cells.push((3 / secondsOf(await go(verb, member.grpc, load))).toFixed(2));
@@ -74,6 +81,10 @@ const tables: Record<
   watch: [
     "one client | median of 1,000 | last of 1,000 | last, worst change",
     (name) => outside("watch", name),
+  ],
+  etcd: [
+    "one client | median of 100 | last of 100 | last, worst change",
+    (name) => outside("etcd", name),
   ],
   migration: ["value | gRPC out | HTTP out | gRPC in | HTTP in", migration],
   limits: ["entries in | entries out | bytes in | bytes out", limits],

@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task bench:etcd [--runtime node|bun|deno] [--rounds N]`: failover with `etcd()` beside `raft()`, all clusters at the same time, and what
- * an idle cluster asks of etcd. Needs `etcd` and `etcdctl`, and about 45 s a round.
+ * an idle cluster asks of etcd. Needs `etcd` and `etcdctl`, and about 45 s a round. `--write-ms N`: only `etcd()`, and each write takes
+ * so much longer.
  *
  * @module
  */
@@ -15,6 +16,7 @@ import { setTimeout as lasting } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { eventually, listenablePorts, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
+import { slowWrites } from "../etcd/_harness_slow.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
 import type { Report } from "./etcd/member.ts";
@@ -33,9 +35,11 @@ const { values } = understood("measure", () =>
     options: {
       runtime: { type: "string", default: "node" },
       rounds: { type: "string", default: "5" },
+      "write-ms": { type: "string", default: "0" },
     },
   }));
 const rounds = whole("measure", "rounds", values.rounds, 1);
+const writeMs = whole("measure", "write-ms", values["write-ms"]);
 if (values.runtime !== "deno") await packages();
 const binary = await runtime(values.runtime as RuntimeName);
 
@@ -116,6 +120,12 @@ async function useOf({ endpoints }: TestEtcd): Promise<readonly [number, number]
 
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1)); // ends etcd
 const etcd = await startEtcd({ members: 3 });
+if (writeMs > 0) {
+  const relays = await Promise.all(etcd.endpoints.map((url) => slowWrites(url, () => writeMs)));
+  const settings = { leaseMs: 5_000, endpoints: relays.map(({ url }) => url) };
+  console.log((await failovers(`\`etcd()\`, writes of ${writeMs} ms`, settings)).row);
+  process.exit(0);
+}
 const results = await Promise.all([
   failovers("`etcd()`, lease 5,000", { leaseMs: 5_000, endpoints: etcd.endpoints }),
   failovers("`raft()`, lease 5,000", { leaseMs: 5_000 }),

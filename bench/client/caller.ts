@@ -1,16 +1,21 @@
 // deno-lint-ignore-file no-console
 /**
- * A program outside: `calls|watch ADDR`. Prints the cells of its row.
+ * A program outside: `calls|watch|etcd ADDR`. Prints the cells of its row.
  *
  * @module
  */
 import process from "node:process";
 import { setTimeout as rest } from "node:timers/promises";
 import { type ClusterClient, createClient } from "../../client/mod.ts";
+import { etcd } from "../../cluster/mod.ts";
 import { median } from "../raft/results.ts";
 
 const [what, addr] = process.argv.slice(2);
-const connect = () => createClient({ endpoints: [addr!] });
+const endpoints = [addr!];
+const connect = () =>
+  createClient(
+    what === "etcd" ? { etcd: etcd({ endpoints }), clusterName: "bench" } : { endpoints },
+  );
 const client = await connect();
 const base = `http://${client.members[0]!.services.http}`;
 
@@ -56,7 +61,7 @@ async function watch(): Promise<string[]> {
     return rounds;
   };
   const alone = (await changes()).flat();
-  while (clients.length < 1_000) clients.push(await connect());
+  while (clients.length < (what === "etcd" ? 100 : 1_000)) clients.push(await connect());
   const rounds = await changes();
   const lasts = rounds.map((delays) => Math.max(...delays));
   return [median(alone), median(rounds.flat()), median(lasts), Math.max(...lasts)].map(String);

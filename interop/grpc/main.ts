@@ -5,7 +5,9 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
+import { Cluster } from "../../cluster/mod.ts";
 import { relay } from "../../migrate/_harness.ts";
+import type { RuntimeName } from "../../tasks/runtimes.ts";
 import { help, usage } from "../../tasks/usage.ts";
 import { goClient, type Running, startMember } from "./processes.ts";
 
@@ -23,7 +25,7 @@ async function inAndOut(addr: string, entries: number, bytes: number): Promise<n
   return both.map(({ breaks }) => breaks);
 }
 
-const scenarios: Readonly<Record<string, (member: Running) => Promise<void>>> = {
+const scenarios: Readonly<Record<string, (member: Running, name: RuntimeName) => Promise<void>>> = {
   async "40 MB over a line that breaks every 6 MB take one import and one export"({ grpc, http }) {
     await using line = await relay(Number(grpc.split(":")[1]), 6_000_000);
     assert((await inAndOut(line.addr, 2_000, 20_000)).every((breaks) => breaks >= 6));
@@ -33,6 +35,22 @@ const scenarios: Readonly<Record<string, (member: Running) => Promise<void>>> = 
     for (const [entries, bytes] of [[0, 0], [5_000, 0], [4, 2 ** 20 - 8]] as const) {
       assertEquals(await inAndOut(grpc, entries, bytes), [0, 0]);
     }
+  },
+  async "one port of the user's own server carries gRPC and another member"(_, name) {
+    await using member = await startMember(name, { onePort: true });
+    const signal = AbortSignal.timeout(60_000);
+    await using guest = await Cluster.join({
+      listen: "127.0.0.1:0",
+      seeds: [member.addr],
+      secret: "wonder",
+      replicas: 1,
+      weight: 0,
+      closeOnSignals: false,
+      signal,
+    });
+    assertEquals(await inAndOut(member.addr, 40, 1_000_000), [0, 0]);
+    await guest.setting("heard").set(true, { signal });
+    assertEquals(guest.members.map(({ live }) => live), [true, true]);
   },
   async "refusals have their status"({ grpc }) {
     for (const verb of ["push", "pull"] as const) {
@@ -54,7 +72,7 @@ for (const name of names) {
   await using member = await startMember(name);
   for (const [what, play] of Object.entries(scenarios)) {
     try {
-      await play(member);
+      await play(member, name);
       console.log(`ok     ${name}: ${what}`);
     } catch (error) {
       failed++;

@@ -1,17 +1,36 @@
 // deno-lint-ignore-file no-console
 /**
- * A member that serves migration: `PORT GRPC_PORT HTTP_PORT [LIMITS]`. Its service `http` answers `/calls` with how often the provider was
+ * A member that serves migration: `PORT GRPC_PORT HTTP_PORT [OPTIONS]`. Its service `http` answers `/calls` with how often the provider was
  * called, `/change` by changing its metadata, and `/bytes` as a plain file server would.
  *
  * @module
  */
+import { getRequestListener } from "@hono/node-server";
+import { once } from "node:events";
 import { createServer } from "node:http";
+import { createServer as createHttp2Server } from "node:http2";
 import process from "node:process";
 import { Readable } from "node:stream";
-import { Cluster, type DataEntry } from "../../cluster/mod.ts";
-import { serveMigration } from "../../migrate/mod.ts";
+import {
+  Cluster,
+  type ClusterOptions,
+  type DataEntry,
+  type DataLimits,
+  etcd,
+} from "../../cluster/mod.ts";
+import { migrationHandler, serveMigration } from "../../migrate/mod.ts";
 
-const [port, grpcPort, httpPort, limits = "{}"] = process.argv.slice(2);
+/** `OPTIONS`, as JSON. */
+export interface MemberOptions {
+  readonly limits?: DataLimits;
+  /** Of an etcd that decides. The cluster's name is then `bench`. */
+  readonly endpoints?: readonly string[];
+  /** One `node:http2` server on `PORT` serves both the members and gRPC. */
+  readonly onePort?: boolean;
+}
+
+const [port, grpcPort, httpPort, json = "{}"] = process.argv.slice(2);
+const { limits = {}, endpoints, onePort }: MemberOptions = JSON.parse(json);
 const tables = new Map<number, DataEntry[]>();
 const calls = { exports: 0, imports: 0 };
 let file: Uint8Array[] = [];
@@ -27,14 +46,16 @@ createServer(async (request, response) => {
   response.end(JSON.stringify(calls));
 }).listen(Number(httpPort), "127.0.0.1");
 
-const cluster = await Cluster.join({
-  listen: `127.0.0.1:${port}`,
+const addr = `127.0.0.1:${port}`;
+const options: ClusterOptions = {
+  advertiseAddr: addr,
+  ...endpoints && { clusterName: "bench", coordination: etcd({ endpoints }) },
   services: { http: `:${httpPort}` },
   secret: "wonder",
   replicas: 1,
   provide: {
     durable: false,
-    limits: JSON.parse(limits),
+    limits,
     export(partition) {
       calls.exports++;
       return tables.get(partition) ?? [];
@@ -45,6 +66,12 @@ const cluster = await Cluster.join({
     },
     remove: (partition) => tables.delete(partition),
   },
-});
-await serveMigration(cluster, { listen: `:${grpcPort}` });
+};
+const cluster = onePort ? new Cluster(options) : await Cluster.join({ ...options, listen: addr });
+if (onePort) {
+  const fallback = getRequestListener(cluster.routes().fetch);
+  const server = createHttp2Server(migrationHandler(cluster, { fallback }));
+  await once(server.listen(Number(port), "127.0.0.1"), "listening");
+  await cluster.start();
+} else await serveMigration(cluster, { listen: `127.0.0.1:${grpcPort}` });
 console.log("{}");

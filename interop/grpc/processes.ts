@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { DataLimits } from "../../cluster/mod.ts";
 import { packages, rootFolder, run, runtime, type RuntimeName } from "../../tasks/runtimes.ts";
 import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
 import { goTool } from "../kinds.ts";
+import type { MemberOptions } from "./member.ts";
 
 /** What the Go client prints. */
 export interface Moved {
@@ -64,9 +64,12 @@ export interface Running extends AsyncDisposable {
 }
 
 /** Starts one. */
-export async function startMember(name: RuntimeName, limits: DataLimits = {}): Promise<Running> {
+export async function startMember(
+  name: RuntimeName,
+  options: MemberOptions = {},
+): Promise<Running> {
   const [port, grpc, http] = await freePorts(3);
-  const args = [`${grpc}`, `${http}`, JSON.stringify(limits)];
+  const args = [`${grpc}`, `${http}`, JSON.stringify(options)];
   const process = new MemberProcess(
     port!,
     args,
@@ -81,7 +84,7 @@ export async function startMember(name: RuntimeName, limits: DataLimits = {}): P
   return {
     process,
     addr: `127.0.0.1:${port}`,
-    grpc: `127.0.0.1:${grpc}`,
+    grpc: `127.0.0.1:${options.onePort ? port : grpc}`,
     http: `127.0.0.1:${http}`,
     [Symbol.asyncDispose]: end,
   };
