@@ -21,6 +21,7 @@ export interface Report {
 const [port, json] = process.argv.slice(2) as [string, string];
 const { leaseMs, seeds, endpoints } = JSON.parse(json);
 const silent = () => {};
+process.stdin.on("end", () => process.exit()).resume();
 const cluster = await Cluster.join({
   logger: { debug: silent, info: silent, warn: silent, error: console.error },
   clusterName: "bench",
@@ -30,7 +31,6 @@ const cluster = await Cluster.join({
     : { coordination: raft({ leaseMs }), seeds },
 });
 const { strategy } = internalsOf(cluster, "measure").running("measure");
-process.stdin.on("end", () => process.exit()).resume();
 let last = "";
 setInterval(() => {
   const now = {
