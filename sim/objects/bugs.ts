@@ -60,6 +60,11 @@ export const objectBugs: readonly ClusterBug[] = [
     "socket.data = message.data;",
     "",
   ]),
+  bug("late-gate-keeps-sockets", "An owner keeps sockets that have missed what it sent.", [
+    "owner/reign_gates",
+    "if (hasMissed && !told.resends) socket.lose();",
+    "",
+  ]),
   bug("alarms-not-loaded", "A new owner does not read the alarms.", [
     "owner/reign",
     "this.alarms.load(data);",

@@ -1,5 +1,6 @@
 import { internalsOf } from "../../cluster/internals.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
+import { GATES_MS } from "../../objects/limits.ts";
 import { objects } from "../../objects/objects.ts";
 import { objectsPart } from "../../objects/part.ts";
 import type { Objects, Remote } from "../../objects/types.ts";
@@ -13,6 +14,7 @@ import { type Ledger, ledgerOf, type Site } from "./ledger.ts";
 export interface Stage {
   readonly world: ClusterWorld;
   readonly accounts: readonly Account[];
+  readonly users: ReadonlyMap<Process, User>;
   readonly idleMs: number;
   readonly isCalm: boolean;
   /** A text that nobody has used. */
@@ -26,6 +28,7 @@ export class User implements Site {
   readonly #process: Process;
   readonly #random: Prng;
   readonly #kinds: Readonly<Record<Account["kind"], Objects<Ledger>>>;
+  #hasStarted = false;
 
   constructor(stage: Stage, process: Process, random: Prng) {
     this.#stage = stage;
@@ -60,7 +63,8 @@ export class User implements Site {
   async run(): Promise<void> {
     const random = this.#random;
     let account = this.#pick(this.#stage.accounts)!;
-    while (!this.#stage.isCalm && !this.#process.closing) {
+    this.#hasStarted = true;
+    while (this.#runs) {
       const draw = random();
       if (draw < 0.08) await this.#trouble(account);
       else if (draw < 0.45) this.#write(account);
@@ -102,7 +106,7 @@ export class User implements Site {
 
   #visit(account: Account): void {
     const { world } = this.#stage;
-    const known = account.visitors.find((one) => one.client.isOpen && this.visitors.includes(one));
+    const known = this.#visitorOf(account);
     if (known === undefined) {
       const visitor: Visitor = { name: this.#stage.text("client"), client: new Client(), sent: [] };
       const { name, client } = visitor;
@@ -149,14 +153,35 @@ export class User implements Site {
     } else {
       const to = this.#pick(cluster.replicas(key).slice(1))?.name ?? name;
       world.say(`moves ${key} to ${to}`);
-      if (to !== name && this.#random() < 0.15) {
-        world.say(`cuts ${name} ${to}`); // so that this gate comes late
-        world.cut(this.#process.addr, world.slots.find((slot) => slot.name === to)!.addr);
-      }
+      const hasSocket = account.kind === "close" && this.#visitorOf(account) !== undefined;
+      if (to !== name && this.#random() < (hasSocket ? 0.6 : 0.1)) this.#comeLate(account, to);
       const giveUp = new AbortController(); // two who want different leaders would never end
       void this.sleep(200).then(() => giveUp.abort());
       cluster.transferLeadership(key, to, { signal: giveUp.signal }).catch(() => {});
     }
+  }
+
+  /** Keeps this gate from the next owner until that has written without it, but not until the gate gives its sockets up. */
+  #comeLate(account: Account, to: string): void {
+    const { world } = this.#stage;
+    const { name, addr } = this.#process;
+    const owner = world.slots.find((slot) => slot.name === to)!.addr;
+    world.say(`cuts ${name} ${to} for a while`);
+    world.cut(addr, owner);
+    world.after(GATES_MS, () => {
+      const process = world.living.get(owner);
+      const user = process && this.#stage.users.get(process);
+      if (user !== undefined && user.#runs && process!.sim.awake) user.#write(account);
+    });
+    world.after(GATES_MS * (1.4 + this.#random()), () => world.mend(addr, owner));
+  }
+
+  get #runs(): boolean {
+    return this.#hasStarted && !this.#stage.isCalm && !this.#process.closing;
+  }
+
+  #visitorOf({ visitors }: Account): Visitor | undefined {
+    return visitors.find((one) => one.client.isOpen && this.visitors.includes(one));
   }
 
   #pick<T>(from: readonly T[]): T | undefined {

@@ -21,7 +21,7 @@ class Ledgers implements Workload, Stage {
   readonly accounts: readonly Account[];
   readonly idleMs: number;
   isCalm = false;
-  readonly #users = new Map<Process, User>();
+  readonly users: Map<Process, User> = new Map();
   /** Partitions that went on without a whole copy: nothing is promised for their data. */
   readonly #lost = new Set<number>();
   /** More than one: a majority was lost, and with it what only those had. */
@@ -40,11 +40,11 @@ class Ledgers implements Workload, Stage {
   }
 
   attach(process: Process, random: Prng): void {
-    this.#users.set(process, new User(this, process, random));
+    this.users.set(process, new User(this, process, random));
   }
 
   run(process: Process): Promise<void> {
-    return this.#users.get(process)!.run();
+    return this.users.get(process)!.run();
   }
 
   committed({ cluster, partitions }: State): void {
@@ -58,7 +58,7 @@ class Ledgers implements Workload, Stage {
   }
 
   killed(process: Process): void {
-    for (const { client } of this.#users.get(process)!.visitors) client.closedWith ??= [1006, ""];
+    for (const { client } of this.users.get(process)!.visitors) client.closedWith ??= [1006, ""];
   }
 
   look(): string | undefined {
@@ -71,7 +71,7 @@ class Ledgers implements Workload, Stage {
 
   async finish(): Promise<string | undefined> {
     const { world } = this;
-    const user = this.#users.get([...world.living.values()][0]!)!;
+    const user = this.users.get([...world.living.values()][0]!)!;
     const untilMs = world.time.nowMs + SETTLE_MS;
     for (const account of this.accounts) {
       while (this.#clusters.size === 1 && !this.#lost.has(partitionOf(account.key))) {
