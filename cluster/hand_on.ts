@@ -3,6 +3,7 @@ import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { PartitionRecord } from "./core/state.ts";
 import type { Engine } from "./engine.ts";
+import { askHolders } from "./store/leaving.ts";
 
 /** How a member ends. */
 export interface HandOnOptions {
@@ -87,6 +88,7 @@ async function giveAway(engine: Engine, forGood: boolean, wait: Wait): Promise<v
     if (givesAll) return takers.size > 0 && own.length > 0;
     return short.length > 0 || own.some((one) => one.leader?.member === member && left(one) > 0);
   };
+  if (givesAll) await askHolders(engine, wait);
   void say();
   await wait(() => staying().length > 0 && (!isSaid || isNeeded() || strategy.hasVote));
 }

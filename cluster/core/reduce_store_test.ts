@@ -77,6 +77,13 @@ describe("reduce() with stores", () => {
     assertEquals(sessions.length, 3);
   });
 
+  it("where a holder never made its copy, those behind get new places, which they report themselves", () => {
+    const { log, record, change } = stored();
+    assert(change({ synced: ["a~1"], behind: ["b~1"], gone: true }));
+    assert(change({ chosen: true, empty: true, lost: true }));
+    assertEquals(record().behind, [{ member: "b~1", added: log.state.version }]);
+  });
+
   it("writes need no more copies than there are members", () => {
     const { log, sessions, record } = stored();
     const evict = (member: string, session: number) => {

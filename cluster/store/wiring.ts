@@ -1,5 +1,6 @@
 import type { Engine } from "../engine.ts";
 import { Data } from "./data.ts";
+import { SESSION_TOPIC } from "./leaving.ts";
 import { Requests } from "./requests.ts";
 
 /** The two sides of a member's stores: what it holds, and what it asks for. `writer` names this process. */
@@ -24,6 +25,7 @@ export function storesOf(
     commit: (command) => engine.send(command),
     isCarried: (partition, added) => !carries || holdings.isWhole(partition, added),
   });
+  engine.topics.serve(SESSION_TOPIC, () => strategy.session);
   const ask: Data["ask"] = (partition, operation) => data.ask(partition, operation);
   return { data, requests: new Requests({ writer, clock, wallMs, leaseMs, ask }) };
 }
