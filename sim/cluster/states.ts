@@ -1,4 +1,4 @@
-import type { PartitionRecord, State } from "../../cluster/core/state.ts";
+import { memberOf, type State } from "../../cluster/core/state.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import type { Process } from "./process.ts";
 
@@ -40,8 +40,8 @@ export class States {
     this.#latest.set(state.cluster, state);
     if (before === undefined) return undefined;
     // Whoever is first to apply a command applies each one.
-    for (const [partition, after] of state.partitions.entries()) {
-      const wrong = this.#change(partition, before, after);
+    for (const partition of state.partitions.keys()) {
+      const wrong = this.#change(partition, before, state);
       if (wrong !== undefined) return `partition ${partition}, version ${state.version}: ${wrong}`;
     }
     return undefined;
@@ -71,7 +71,8 @@ export class States {
     });
   }
 
-  #change(partition: number, { cluster, members, partitions }: State, after: PartitionRecord) {
+  #change(partition: number, { cluster, members, partitions }: State, next: State) {
+    const after = next.partitions[partition]!;
     const before = partitions[partition];
     if (before === undefined || before === after) return undefined;
     const { leader } = before;
@@ -93,7 +94,12 @@ export class States {
     if (after.lost !== before.lost && holders.length > 0) {
       return `it is given up though ${holders} has everything`;
     }
-    const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
+    // With etcd one step may hold several commands, such as the end of a session and the eviction.
+    const live = new Set(
+      members.flatMap(({ id, session }) =>
+        session !== undefined && session.number === memberOf(next, id)?.session?.number ? id : []
+      ),
+    );
     const whole = before.synced.filter(({ member }) => live.has(member));
     if (before.data !== true || whole.length === 0) return undefined;
     return after.synced.some(({ added, member }) =>
