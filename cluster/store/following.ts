@@ -58,11 +58,10 @@ export class Following {
     if (message.synced && !copy.whole) return this.#gone(partition);
     const answer = copy.receive(message);
     copies.forget(held);
-    // A table that is still to come may have the application copy its own data anew.
-    const lags = record(partition).number < message.reign;
-    const waits = !held.isSynced && (lags || !this.#isCarried(partition));
+    if (answer.type !== "has") return answer;
     const full = isFull();
-    return answer.type === "has" && (waits || full) ? { ...answer, waits, full } : answer;
+    if (message.synced) return full ? { ...answer, full } : answer;
+    return { ...answer, full, carried: this.#isCarried(partition) ? record(partition).number : 0 };
   }
 
   /** Says what it has, and refuses all earlier leaders from now on. */

@@ -110,8 +110,11 @@ export type Answer =
     readonly have: number;
     readonly whole: boolean;
     readonly attempt: Attempt;
-    /** The application still gets what it keeps itself. */
-    readonly waits?: boolean;
+    /**
+     * Of a copy that is behind: the number of the table for which the application has what it keeps itself; 0: not yet. A later table may
+     * have it copy anew.
+     */
+    readonly carried?: number;
     /** Its member holds as much as it may. */
     readonly full?: boolean;
   };

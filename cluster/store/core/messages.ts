@@ -76,7 +76,7 @@ export function unpackMessage(packed: PackedMessage): Message {
 export function packReply(reply: Reply): PackedReply {
   if (reply.type === "written") return 0;
   if (reply.type !== "has" || reply.match === undefined) return reply;
-  return reply.whole && !reply.waits && !reply.full
+  return reply.whole && reply.carried === undefined && !reply.full
     ? [reply.match, reply.have, reply.attempt]
     : reply;
 }

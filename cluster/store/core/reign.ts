@@ -132,7 +132,7 @@ export class Reign {
         : this.#fill(from, nowMs);
     }
     follower.askedMs = undefined;
-    const { match, have, whole, attempt, waits } = answer;
+    const { match, have, whole, attempt, carried = number } = answer;
     const { feed } = follower;
     const lacks = match === undefined && this.copy.log.after(have, 0) === undefined;
     // Its disk has lost what it had said to have.
@@ -151,7 +151,7 @@ export class Reign {
     if (!whole) return this.#fill(from, nowMs);
     if (isSynced) follower.feed = undefined;
     follower.match = Math.max(match, follower.match);
-    if (isSynced || wasSynced || waits === true) return [];
+    if (isSynced || wasSynced || carried < number) return [];
     if (match >= this.copy.done) follower.counted = true; // from now on nothing is confirmed without it
     return follower.counted && follower.match >= this.copy.done
       ? [{ type: "promote", copy: from, number }]
