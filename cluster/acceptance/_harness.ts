@@ -177,6 +177,9 @@ export class Machines {
           wallMs: () => sim.wallMs(),
           random: this.#streams.named(`start ${++this.#starts}`),
           defer: (act) => time.defer(() => sim.run(act)),
+          openJournal: disk
+            ? this.#disks.get(name)!.data.opener(this.#streams.named(`disk ${this.#starts}`))
+            : undefined,
           during: (promise) => promise,
         }),
       }),

@@ -1,5 +1,6 @@
-import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
+import { internalsOf } from "../internals.ts";
 import { addrOf, Machines } from "./_harness.ts";
 
 describe("a majority", () => {
@@ -47,5 +48,33 @@ describe("a majority", () => {
     await machines.advance(10_000);
     machines.assertOneCluster("ab");
     assertStringIncludes(await removed, "as it is heard from");
+  });
+
+  it("is not lost by a voter that leaves while the only other member closes", async () => {
+    const machines = await Machines.with("abc", { disk: true });
+    machines.kill("c");
+    await machines.advance(6_000);
+    await Promise.all([machines.of("a").cluster.remove("c"), machines.advance(1_000)]);
+    const drained = Promise.withResolvers<void>(); // keeps a deciding until b has ended
+    const { cluster } = machines.of("a");
+    internalsOf(cluster, "test").withEngine(({ drains }) => drains.add(() => drained.promise));
+    const left = machines.of("b").cluster.leave().then(drained.resolve);
+    const sinceMs = machines.time.nowMs;
+    await machines.time.during(Promise.all([left, cluster.close()]));
+    assert(machines.time.nowMs - sinceMs < 3_000, "the last one waited for a majority");
+    machines.kill("ab");
+    for (const name of "ab") machines.start(name);
+    await machines.advance(15_000);
+    machines.assertOneCluster("ab");
+  });
+
+  it("is two of three once two of five were taken out", async () => {
+    const machines = await Machines.with("abcde", { disk: true, evictAfterMs: 10_000 });
+    machines.kill("de");
+    await machines.advance(20_000);
+    machines.assertOneCluster("abc");
+    machines.kill("a");
+    await machines.advance(8_000);
+    machines.assertOneCluster("bc");
   });
 });

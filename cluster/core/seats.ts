@@ -43,7 +43,7 @@ function oddUpTo(members: number): number {
  * @param leader Its seat is never taken; it hands on the leadership first.
  */
 export function nextSeats(seats: readonly Seat[], leader: string): SeatChange | undefined {
-  return lettingGo(seats, leader) ?? filling(seats) ?? spreading(seats, leader);
+  return lettingGo(seats, leader) ?? filling(seats) ?? shrinking(seats) ?? spreading(seats, leader);
 }
 
 /** Who has no vote and is no member, or wants to end, may go; who has one hands it on first. */
@@ -91,6 +91,13 @@ function filling(seats: readonly Seat[]): SeatChange | undefined {
   const first = dead.find(({ gone }) => gone) ?? dead[0];
   if (first === undefined || spare.length === 0) return undefined;
   return { promote: [spare[0]!.id], demote: [first.id], remove: [] };
+}
+
+/** Five votes become three when only three members are left: who is gone never votes again, so all three would be needed. */
+function shrinking(seats: readonly Seat[]): SeatChange | undefined {
+  const lost = seats.filter(({ votes, gone }) => votes && gone).map(({ id }) => id);
+  if (lost.length !== 2 || seats.length !== MOST_VOTERS) return undefined;
+  return seats.every(({ votes }) => votes) ? { promote: [], demote: lost, remove: [] } : undefined;
 }
 
 /** A vote moves to a zone that has fewer by two. */

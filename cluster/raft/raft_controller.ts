@@ -24,8 +24,7 @@ export function raftController(
     ...options,
     log: {
       propose: async (command) => {
-        const removes = command.type === "evict" && command.reason === "removed";
-        if (removes && await votes.needs(command.member)) {
+        if (command.type === "evict" && await votes.keeps(command)) {
           throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
         }
         return (await node.propose(encodeCommand(command))).result;

@@ -33,6 +33,8 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
   readonly newTransport?: () => Transport;
 }
 
+const BYE_MS = 2_000;
+
 /** One member that decides together with the others. */
 export class RaftStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
@@ -216,13 +218,20 @@ export class RaftStrategy implements Strategy {
     if (this.#closed) return;
     this.#search.stop();
     this.#session.giveUp();
-    if (this.works && this.#belonging.state.members.length > 1) await this.#session.bye(returns);
+    if (this.works && this.#belonging.state.members.length > 1) await this.#bye(returns);
     this.#closed = true;
     this.#awake.resolve();
     this.#session.close();
     await this.#belonging.close();
     this.#asking.close();
     await this.protocols.close();
+  }
+
+  /** When all end together, no majority may be left to hear it. */
+  async #bye(returns: boolean): Promise<void> {
+    const late = Promise.withResolvers<void>();
+    const cancel = this.#options.clock.setTimer(BYE_MS, late.resolve);
+    await Promise.race([this.#session.bye(returns), late.promise]).finally(cancel);
   }
 
   /** What it says of itself when it looks for others. */

@@ -1,7 +1,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { RaftNode } from "../../raft/mod.ts";
-import type { Outcome } from "../core/commands.ts";
+import type { Evict, Outcome } from "../core/commands.ts";
 import { nextSeats, type Seat, type SeatChange } from "../core/seats.ts";
 import { type MemberId, memberOf, type State } from "../core/state.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
@@ -48,8 +48,17 @@ export class Votes {
     });
   }
 
-  /** Whether no majority of members answers without one that is down. It is coming back then, and would drop its log if it were taken out. */
-  async needs(member: MemberId): Promise<boolean> {
+  /** Whether somebody must stay a member for the sake of its vote: who is taken out drops its log. */
+  async keeps({ member, reason }: Evict): Promise<boolean> {
+    if (reason !== "left") return reason === "removed" && await this.#needs(member);
+    // Nobody stayed to take its vote, and with disks a lost majority does not heal by itself.
+    const { node, state } = this.#options;
+    return memberOf(state(), member)?.disk !== undefined &&
+      node.status.config.voters.some((id) => memberOfRaftId(id) === member);
+  }
+
+  /** Whether no majority of members answers without one that is down. It is coming back then. */
+  async #needs(member: MemberId): Promise<boolean> {
     const { node, state } = this.#options;
     const { lastIndex } = node.status;
     await node.barrier();
