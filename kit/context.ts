@@ -4,14 +4,20 @@
  *
  * @module
  */
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncResource } from "node:async_hooks";
+
+/** Before Node 24, `enterWith()` writes to the current resource, so calls must not share one. */
+const STORES_ON_RESOURCE = parseInt(globalThis.process.versions.node) < 24;
 
 /** Runs a function in one fixed context, and returns its result. */
 export type RunInContext = <T>(code: () => T) => T;
 
 /** Captures the caller's context, for code that runs later on that caller's behalf. */
 export function captureContext(): RunInContext {
-  return AsyncLocalStorage.snapshot();
+  const scope = new AsyncResource("ck-cluster");
+  if (!STORES_ON_RESOURCE) return (code) => scope.runInAsyncScope(code);
+  return (code) =>
+    scope.runInAsyncScope(() => new AsyncResource("ck-cluster").runInAsyncScope(code));
 }
 
 /** Runs a function in the context in which the library was loaded, outside any request. */

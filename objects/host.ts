@@ -1,5 +1,6 @@
 import { insideOf } from "../cluster/coordination.ts";
 import type { Engine } from "../cluster/engine.ts";
+import { detached } from "../kit/context.ts";
 import { Gate } from "./gate/gate.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_MS, TICK_MS } from "./limits.ts";
@@ -35,7 +36,7 @@ export class Host {
     });
     topics.serve(CENSUS_TOPIC, (partitions) => this.gate.census(partitions as number[]));
     drains.add((signal) => this.#drain(signal));
-    this.#tick();
+    detached(() => this.#tick());
     watchers.subscribe(() => this.gate.look(), () => this.#close());
   }
 

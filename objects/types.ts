@@ -31,11 +31,43 @@ export interface Self extends Held {
   readonly sockets: ReadonlySet<ObjectSocket>;
   /**
    * Has the handler `alarm` called then, also after a crash. `undefined` takes it back. Saved together with the writes of this turn.
+   * In `make`, a new date for an alarm that is due takes effect after that alarm has rung.
    *
    * @throws {TypeError} With `storage: false`, or when `at` is no valid date.
    * @throws {ClusterError} `tooLarge`: the object has 100 alarms.
    */
   alarm(name: string, at: Date | undefined): void;
+  /**
+   * A snapshot of the object's alarms by name. An alarm is listed until its handler has succeeded.
+   *
+   * @throws {TypeError} With `storage: false`.
+   */
+  alarms(): ReadonlyMap<string, Date>;
+  /**
+   * Deletes all data and alarms, atomically with the other writes of this turn. The object keeps
+   * its variables and sockets, and may write again.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { objects } from "@ck/cluster/objects";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const cart = objects(cluster, "cart", (self) => ({
+   *   remind: () => self.alarm("remind", new Date("2100-01-01")),
+   *   reminders: () => self.alarms().size,
+   *   checkOut: () => self.destroy(),
+   * })).get("ada");
+   *
+   * await cart.remind();
+   * await cart.checkOut();
+   * assertEquals(await cart.reminders(), 0);
+   * ```
+   *
+   * @throws {TypeError} With `storage: false`.
+   */
+  destroy(): void;
 }
 
 /** An object's data, all in memory. What is written between two `await`s is kept whole or not at all; answers leave once it is kept. */

@@ -45,23 +45,3 @@ export function assertName(action: string, what: string, name: string): void {
     throw new RangeError(misuse(action, rule, name.length));
   }
 }
-
-const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError];
-
-/** What a handler threw, as it travels. */
-export function packedError(error: unknown): readonly string[] {
-  try {
-    if (!(error instanceof Error)) return ["Error", String(error)];
-    const texts = [String(error.name), String(error.message).slice(0, 65_536)];
-    return error instanceof ClusterError ? [...texts, error.reason] : texts;
-  } catch {
-    return ["Error", "A handler threw something that has no text"];
-  }
-}
-
-/** Reads what {@link packedError} wrote. A `ClusterError` comes from a handler that ran, so it never says `not-done`. */
-export function unpackedError([name, message = "", reason]: readonly string[]): Error {
-  if (reason !== undefined) return new ClusterError(reason, message, { outcome: "unknown" });
-  const error = new (BUILT_IN.find((kind) => kind.name === name) ?? Error)(message);
-  return error.name === name ? error : Object.assign(error, { name });
-}

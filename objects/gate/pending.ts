@@ -1,7 +1,8 @@
 import { chains } from "../chain.ts";
 import { type Failure, failureOf, labelOf } from "../failures.ts";
 import { MOST_MESSAGE_BYTES } from "../limits.ts";
-import { assertFits, packed, unpacked, unpackedError } from "../values.ts";
+import { assertFits, packed, unpacked } from "../values.ts";
+import { decodeError } from "../wire/errors.ts";
 import type { Message } from "../wire/messages.ts";
 import type { OwnerEnd } from "./owner_end.ts";
 import type { Route } from "./route.ts";
@@ -43,8 +44,8 @@ export abstract class Pending<T = unknown> {
   abstract answer(message: Message<"result" | "head">, owner: OwnerEnd): void;
   abstract fail(reason: Failure): void;
 
-  threw({ error }: Message<"threw">): void {
-    this.reject(unpackedError(error));
+  threw(message: Message<"threw">): void {
+    this.reject(decodeError(message));
   }
 
   protected resolve(value: T | PromiseLike<T>): void {

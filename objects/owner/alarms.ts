@@ -24,6 +24,9 @@ interface Alarm extends Address {
   readonly name: string;
   readonly dueMs: number;
   failures: number;
+  hasFired?: boolean;
+  /** What `make` set while this alarm was due. */
+  nextDueMs?: number | undefined;
   next?: Scheduled;
 }
 
@@ -50,8 +53,18 @@ export class Alarms {
     }
   }
 
-  namesOf(object: Address): Iterable<string> {
-    return this.#byObject.get(idOf(object))?.keys() ?? [];
+  /** The due time of each alarm of an object, by name. */
+  dueTimesOf(object: Address): Map<string, number> {
+    const alarms = this.#byObject.get(idOf(object))?.values();
+    return new Map(alarms?.map(({ name, dueMs }) => [name, dueMs] as const));
+  }
+
+  /** If the alarm is due, keeps it and sets `dueMs` once it has rung. Returns whether it is due. */
+  setAfterRinging(object: Address, name: string, dueMs: number): boolean {
+    const alarm = this.#byObject.get(idOf(object))?.get(name);
+    if (alarm === undefined || !(alarm.hasFired || alarm.dueMs <= this.#wallMs)) return false;
+    alarm.nextDueMs = dueMs === alarm.dueMs ? undefined : dueMs;
+    return true;
   }
 
   /** Takes what was written to the storage. */
@@ -105,6 +118,7 @@ export class Alarms {
 
   #fire(alarm: Alarm): void {
     const { name, dueMs } = alarm;
+    alarm.hasFired = true;
     const slot = this.#reign.slot(alarm);
     const isSet = () =>
       this.#byObject.get(idOf(alarm))?.get(name) === alarm && !slot.life?.saving.alarms?.has(name);
@@ -120,7 +134,7 @@ export class Alarms {
         if (handlers.alarm === undefined) throw new TypeError("The object has no handler 'alarm'");
         return handlers.alarm(name, new Date(dueMs));
       },
-      returned: (_, life) => isSet() && life.saving.alarm(name, undefined),
+      returned: (_, life) => isSet() && life.saving.alarm(name, alarm.nextDueMs),
       answer: () => {},
       threw: (error) => {
         slot.warn("an alarm failed; it is tried again", { name, error });

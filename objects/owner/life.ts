@@ -1,8 +1,10 @@
 import { ClusterError } from "../../cluster/errors.ts";
+import { detached } from "../../kit/context.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import { chains } from "../chain.ts";
 import { type Failure, labelOf } from "../failures.ts";
 import type { Handlers, ObjectSocket } from "../types.ts";
+import { bufferResponseOf } from "../wire/errors.ts";
 import { isPromise, type ObjectEvent } from "./event.ts";
 import type { Population } from "./population.ts";
 import { type Output, Saving } from "./saving.ts";
@@ -145,7 +147,10 @@ export class Life {
 
   abort(): void {
     this.#isAborted = true;
-    this.#abort?.abort(new ClusterError("gone", `The object ${labelOf(this.slot)} is stopped`));
+    const controller = this.#abort;
+    if (controller === undefined) return;
+    const reason = new ClusterError("gone", `The object ${labelOf(this.slot)} is stopped`);
+    detached(() => controller.abort(reason));
   }
 
   /** Calls `stop`. The slot or the reign ends the object afterwards. */
@@ -210,17 +215,24 @@ export class Life {
       owner.noteIfBlocked(this.slot, sinceMs);
       tell(value);
     };
-    let result: unknown;
-    try {
-      result = chains.run(chain, code);
-    } catch (error) {
-      return finish(threw, error);
-    }
-    if (!isPromise(result)) return finish(returned, result);
-    owner.noteIfBlocked(this.slot, sinceMs);
-    Promise.resolve(result).then(
-      (value) => finish(returned, value),
-      (error) => finish(threw, error),
-    );
+    const failed = (error: unknown) => {
+      const buffering = bufferResponseOf(error);
+      if (buffering === undefined) finish(threw, error);
+      else void buffering.then(() => finish(threw, error));
+    };
+    // Reading the result runs user code too: getters, thenables and the streams of bodies.
+    detached(() => {
+      let result: unknown;
+      try {
+        result = chains.run(chain, code);
+        if (isPromise(result)) {
+          owner.noteIfBlocked(this.slot, sinceMs);
+          return void Promise.resolve(result).then((value) => finish(returned, value), failed);
+        }
+      } catch (error) {
+        return failed(error);
+      }
+      finish(returned, result);
+    });
   }
 }

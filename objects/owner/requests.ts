@@ -6,8 +6,9 @@
 import { misuse } from "../../kit/pure/options.ts";
 import { type Failure, labelOf } from "../failures.ts";
 import { MOST_MESSAGE_BYTES, PATIENCE_MS } from "../limits.ts";
-import { assertFits, packed, packedError, unpacked } from "../values.ts";
+import { assertFits, packed, unpacked } from "../values.ts";
 import { CREDIT_BYTES } from "../wire/bodies.ts";
+import { encodeError } from "../wire/errors.ts";
 import { headersOf, listOf, type Message, type RequestMessage } from "../wire/messages.ts";
 import type { ObjectEvent } from "./event.ts";
 import type { GateEnd } from "./gate_end.ts";
@@ -37,7 +38,7 @@ abstract class RequestEvent<Asked extends RequestMessage> {
   }
 
   threw(error: unknown): void {
-    this.fail({ type: "threw", id: this.asked.id, error: packedError(error) });
+    this.fail({ type: "threw", id: this.asked.id, ...encodeError(error) });
   }
 
   refuse(reason: Failure | "moving"): void {

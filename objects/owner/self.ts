@@ -43,23 +43,42 @@ export class ObjectSelf implements Self {
       if (!(at instanceof Date) || Number.isNaN(at.getTime())) {
         throw new TypeError(misuse(action, "'at' must be a valid Date, or undefined", at));
       }
-      const { size } = this.#alarmNames().add(name);
+      const { size } = this.#dueTimes().set(name, at.getTime());
       if (size > MOST_ALARMS) {
         const rule = `an object must have at most ${MOST_ALARMS}`;
         throw new ClusterError("tooLarge", misuse(action, rule, size));
       }
-      this.#life.saving.alarm(name, at.getTime());
+      // `make` runs before the alarm that woke the object, and must not replace that alarm.
+      const { phase, saving, slot } = this.#life;
+      const isDeferred = phase === "starting" && !saving.alarms?.has(name) &&
+        slot.reign.alarms.setAfterRinging(slot, name, at.getTime());
+      if (!isDeferred) saving.alarm(name, at.getTime());
     };
   }
 
-  #alarmNames(): Set<string> {
+  get alarms(): Self["alarms"] {
+    return () => {
+      this.#assertStores("read the alarms");
+      return new Map(this.#dueTimes().entries().map(([name, dueMs]) => [name, new Date(dueMs)]));
+    };
+  }
+
+  get destroy(): Self["destroy"] {
+    return () => {
+      this.#assertStores("destroy an object");
+      this.storage.clear();
+      for (const name of this.#dueTimes().keys()) this.#life.saving.alarm(name, undefined);
+    };
+  }
+
+  #dueTimes(): Map<string, number> {
     const { slot, saving } = this.#life;
-    const names = new Set(slot.reign.alarms.namesOf(slot));
+    const dueTimes = slot.reign.alarms.dueTimesOf(slot);
     for (const [name, dueMs] of saving.alarms ?? []) {
-      if (dueMs === undefined) names.delete(name);
-      else names.add(name);
+      if (dueMs === undefined) dueTimes.delete(name);
+      else dueTimes.set(name, dueMs);
     }
-    return names;
+    return dueTimes;
   }
 
   #assertStores(action: string): void {

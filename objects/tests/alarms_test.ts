@@ -77,6 +77,60 @@ describe("objects: alarms", () => {
     assertLessOrEqual(time.nowMs - triedMs.at(-1)!, 300_000);
   });
 
+  it("a due alarm rings and is retried although make sets the next one", async () => {
+    const rungS: number[] = [];
+    const team = await new Team((self, { engine: { surroundings: { wallMs } } }) => {
+      self.alarm("check", new Date(wallMs() + 5_000));
+      return {
+        begin() {},
+        alarm() {
+          if (rungS.push(Math.round((wallMs() - startMs) / 1_000)) === 2) throw new Error("once");
+        },
+      };
+    }, { idleMs: 100 }).start();
+    const startMs: number = team.nowMs;
+    await team.k.begin();
+    await team.pass(17_000);
+    assertEquals(rungS, [5, 10, 11, 16]);
+  });
+
+  it("one that make sets to the same date rings once, also if a call wakes the object first", async () => {
+    let rings = 0;
+    const team = await new Team((self) => {
+      self.alarm("deadline", deadline);
+      return { fetch: () => new Response(), alarm: () => rings++ };
+    }).start();
+    const deadline: Date = new Date(team.nowMs + 1_000);
+    await team.k.fetch(new Request("http://localhost/"));
+    team.world.crash(team.owner.name);
+    await team.k.fetch(new Request("http://localhost/"));
+    await team.pass(2_000);
+    assertEquals(rings, 1);
+  });
+
+  it("can be read, and destroy() deletes them with the data of that object alone", async () => {
+    const rung: string[] = [];
+    const team = await new Team(({ key, storage, alarm, alarms, destroy }) => {
+      const read = () => [storage.size, ...[...alarms()].flatMap(([name, at]) => [name, +at])];
+      return {
+        read,
+        fill: (atMs: number) => (storage.append(1), alarm("a", new Date(atMs)), read()),
+        remove: () => (alarm("unsaved", new Date(0)), destroy(), read()),
+        alarm: () => rung.push(key),
+      };
+    }).start();
+    const [other] = team.neighbours(1) as [string];
+    const atMs = Math.round(team.nowMs) + 5_000;
+    for (const key of ["k", other]) {
+      assertEquals(await team.gate.get(key).fill(atMs), [1, "a", atMs]);
+    }
+    assertEquals(await team.k.remove(), [0]);
+    await team.move(team.third);
+    assertEquals([await team.k.read(), await team.gate.get(other).read()], [[0], [1, "a", atMs]]);
+    await team.pass(6_000);
+    assertEquals(rung, [other]);
+  });
+
   it("an object has up to 100, at valid dates", async () => {
     const { team: { k } } = await clocks();
     await Promise.all(range(100).map((index) => k.set(`${index}`, 1e12)));

@@ -56,6 +56,35 @@ describe("objects: storage", () => {
     assertEquals(client.heard, ["a"]);
   });
 
+  it("a result waits for its own write, not only for an earlier one", async () => {
+    const team = await new Team(keeper).start();
+    await team.k.values();
+    team.world.pause(team.third.name, 100);
+    const first = team.k.set("a", 1);
+    await team.pass(50);
+    team.owner.engine.data.leading(team.owner.cluster.partition("k"))!.append = never;
+    await Promise.all([first, assertFails(team.k.set("b", 1), "notSaved", "unknown")]);
+  });
+
+  it("two kinds with the same key share neither data nor alarms", async () => {
+    const team = await new Team(keeper).start();
+    const kinds = ["cart", "wishlist"];
+    const remotes = kinds.map((kind) =>
+      team.members.map(({ cluster }) =>
+        objects(cluster, kind, ({ storage, alarm, alarms }) => ({
+          write: () => (storage.set("name", kind), alarm("a", new Date(1e13 + kind.length))),
+          read: () => [storage.get("name"), Number(alarms().get("a")) - 1e13],
+        })).get("k")
+      )[0]!
+    );
+    for (const remote of remotes) await remote.write();
+    await team.move(team.third);
+    assertEquals(await Promise.all(remotes.map(({ read }) => read())), [["cart", 4], [
+      "wishlist",
+      8,
+    ]]);
+  });
+
   it("a short body leaves with its head, and waits for no later write", async () => {
     const team = await new Team(keeper).start();
     await team.k.values();

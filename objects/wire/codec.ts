@@ -44,7 +44,7 @@ export class Encoder extends ByteWriter {
   #field(kind: keyof Fields, value: unknown): void {
     if (kind === "number") return this.#number(value as number);
     if (kind === "flag") return this.u8(value ? 1 : 0);
-    if (kind === "text" || kind === "data") return this.#data(value as Fields["data"]);
+    if (kind !== "numbers" && kind !== "texts") return this.#data(value as Fields["data"]);
     const list = value as readonly unknown[];
     this.#number(list.length);
     for (const one of list) this.#field(kind === "texts" ? "text" : "number", one);
@@ -98,6 +98,7 @@ class FrameReader extends ByteReader {
   }
 
   #field(kind: keyof Fields): unknown {
+    if (kind === "trailingText" && this.at === this.end) return "";
     const number = this.#number();
     if (kind === "number") return number;
     if (kind === "flag") return number !== 0;

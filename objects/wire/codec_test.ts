@@ -9,6 +9,7 @@ const number = fc.maxSafeNat();
 const FIELDS = {
   number,
   text,
+  trailingText: text,
   flag: fc.boolean(),
   data: fc.oneof(text, fc.uint8Array()),
   numbers: fc.array(number),

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Surroundings } from "../../cluster/strategy.ts";
+import { detached } from "../../kit/context.ts";
 import type { Conn } from "../../transport/transport.ts";
 import { MIB, PATIENCE_MS, TICK_MS } from "../limits.ts";
 import { Decoder, Encoder } from "./codec.ts";
@@ -26,7 +27,7 @@ export abstract class Link {
   abstract readonly isStalled: boolean;
 
   send(message: Message): void {
-    if (!this.isOver && this.#queue.push(message) === 1) this.flushSoon();
+    if (!this.isOver && this.#queue.push(message) === 1) detached(() => this.flushSoon());
   }
 
   /** Sends data to a client. The same data for the next client travels with it. */
@@ -110,7 +111,9 @@ export class StreamLink extends Link {
   constructor(surroundings: Surroundings, conn: Promise<Conn>) {
     super();
     this.#surroundings = surroundings;
-    this.#written = conn.then((conn) => void this.#read(conn), (error) => this.end(error));
+    this.#written = detached(() =>
+      conn.then((conn) => void this.#read(conn), (error) => this.end(error))
+    );
   }
 
   get isStalled(): boolean {

@@ -10,6 +10,8 @@ export interface Fields {
   number: number;
   flag: boolean;
   text: string;
+  /** A last field that older members neither send nor read; empty when it is absent. */
+  trailingText: string;
   /** Text or bytes. */
   data: string | Uint8Array;
   numbers: number[];
@@ -63,7 +65,7 @@ export const MESSAGES = {
 
   // Answers.
   result: { id: "number", value: "text" },
-  threw: { id: "number", error: "texts" },
+  threw: { id: "number", error: "texts", details: "trailingText" },
   head: { id: "number", status: "number", statusText: "text", headers: "texts", hasBody: "flag" },
   /** It did not run: ask the next owner. */
   again: { id: "number" },
