@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { callGuarded } from "./guard.ts";
+
 /** Facts that belong to a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
@@ -47,15 +49,10 @@ export function lastResort(level: "warn" | "error", message: string, fields: Log
   console[level](`@ck/cluster: ${message}`, fields);
 }
 
-/** The same logger, but what it throws is dropped: a line that cannot be written must not stop a protocol. */
+/** Wraps a logger so that it can neither throw nor reject. Its errors are dropped, because there is nowhere to log them. */
 export function harmless(logger: Logger): Logger {
-  const write = (level: keyof Logger) => (message: string, fields?: LogFields): void => {
-    try {
-      logger[level](message, fields);
-    } catch {
-      // nobody left to tell
-    }
-  };
+  const write = (level: keyof Logger) => (message: string, fields?: LogFields): void =>
+    callGuarded(() => logger[level](message, fields), () => {});
   return Object.freeze({
     debug: write("debug"),
     info: write("info"),
