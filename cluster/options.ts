@@ -10,6 +10,7 @@ import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { type Coordination, insideOf, raft } from "./coordination.ts";
+import { BALANCE_DELAY_MS } from "./core/control.ts";
 import type { Profile } from "./core/state.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./provide/provider.ts";
@@ -62,6 +63,11 @@ export interface ClusterOptions extends MemberOptions {
   readonly minReplicas?: number;
   /** How long a silent member keeps its place: longer than a restart takes. 1,000 to 2^31 ms. @default {60000} or four leases */
   readonly evictAfterMs?: number;
+  /**
+   * How long membership must be stable before partitions are balanced, so that several joins cause one rebalance. Repairs, drains and
+   * `rebalance()` do not wait. The controller's value applies; not with `gossip()`. 0 to 3,600,000 ms. @default {1000}
+   */
+  readonly rebalanceDelayMs?: number;
   /** How long `close()` and a change of leader wait for hooks. Less than your platform gives after SIGTERM. @default {25000} */
   readonly drainTimeoutMs?: number;
   /** What this member does when partitions come and go. */
@@ -94,6 +100,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   replicas: true,
   minReplicas: true,
   evictAfterMs: true,
+  rebalanceDelayMs: true,
   drainTimeoutMs: true,
   hooks: true,
   provide: true,
@@ -117,6 +124,7 @@ export interface ResolvedOptions {
   readonly replicas: number;
   readonly minReplicas: number;
   readonly evictAfterMs: number;
+  readonly rebalanceDelayMs: number;
   readonly drainTimeoutMs: number;
   readonly hooks: Hooks;
   readonly provide: DataProvider | undefined;
@@ -168,6 +176,10 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (provide !== undefined && inside.agrees === false) {
     fail("coordination", "must be etcd() or raft() beside 'provide'", `${coordination.name}()`);
   }
+  const { rebalanceDelayMs = inside.agrees === false ? 0 : BALANCE_DELAY_MS } = options;
+  if (rebalanceDelayMs !== 0 && inside.agrees === false) {
+    fail("rebalanceDelayMs", "must be 0 with gossip(), which rebalances at once", rebalanceDelayMs);
+  }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
   const evictAfterMs = integer(
     "evictAfterMs",
@@ -196,6 +208,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     replicas,
     minReplicas: integer("minReplicas", options.minReplicas ?? Math.min(2, replicas), 1, replicas),
     evictAfterMs,
+    rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
     hooks,
     provide,

@@ -36,6 +36,7 @@ export interface StrategyOptions extends Surroundings {
   readonly partitions?: number | undefined;
   readonly hash?: string | undefined;
   readonly evictAfterMs: number;
+  readonly rebalanceDelayMs?: number | undefined;
   readonly drainTimeoutMs: number;
   readonly logger: Logger;
   /** Told of each committed state, in order. */

@@ -8,12 +8,14 @@ import { type Move as Copy, nextMoves, type Plan } from "../../partition/mod.ts"
 import { canHold, elected, idsByName, moveOf, planOf, running, sameHolders } from "./planning.ts";
 import type { MemberId, MemberRecord, Move, State } from "./state.ts";
 
-/** Moves that only balance wait for so long after the last change of members: so ten that join are one rebalance. */
+/** Default of the option `rebalanceDelayMs`. */
 export const BALANCE_DELAY_MS = 1_000;
 
 /** Decides for one reign of a controller. */
 export class Control {
   readonly #calmMs: number;
+  readonly #delayMs: number;
+  #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
   /** What nothing was to decide about. */
@@ -23,14 +25,16 @@ export class Control {
   /**
    * @param leaseMs How long a leader of before may believe in itself.
    * @param nowMs When the reign began.
+   * @param delayMs How long balancing waits after the last membership change.
    */
-  constructor(leaseMs = 0, nowMs = 0) {
+  constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
+    this.#delayMs = delayMs;
     this.#calmMs = nowMs + leaseMs;
   }
 
   /** When there may be something to decide though the state did not change. */
   get deadline(): number {
-    return this.#changedMs + BALANCE_DELAY_MS;
+    return this.#changedMs + this.#delayMs;
   }
 
   /** Who leads next what a session leaves behind. */
@@ -54,11 +58,16 @@ export class Control {
     if (state.anew === true) {
       return nowMs < this.#calmMs ? undefined : { ...assign(wallMs, []), calm: true };
     }
+    // `rebalance()` commits a pause that has already expired.
+    const isRequested = this.#members.length > 0 && state.pausedUntilMs !== this.#pausedUntilMs &&
+      (state.pausedUntilMs ?? 0) <= wallMs;
+    this.#pausedUntilMs = state.pausedUntilMs;
     if (state.members !== this.#members) {
       const grew = !sameHolders(this.#members, state.members);
       this.#members = state.members;
       if (grew) this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
     }
+    if (isRequested) this.#changedMs = -Infinity;
     const mayBalance = nowMs >= this.deadline && !(wallMs < (state.pausedUntilMs ?? 0));
     if (this.#idle?.state === state && this.#idle.mayBalance === mayBalance) return undefined;
     const free = state.partitions.flatMap(({ leader, doubt }, id) =>

@@ -46,14 +46,18 @@ export class Reign {
 
   constructor(
     state: State,
-    { leaseMs, evictAfterMs }: { readonly leaseMs: number; readonly evictAfterMs: number },
+    { leaseMs, evictAfterMs, rebalanceDelayMs }: {
+      readonly leaseMs: number;
+      readonly evictAfterMs: number;
+      readonly rebalanceDelayMs?: number | undefined;
+    },
     nowMs: number,
   ) {
     this.#leaseMs = leaseMs;
     this.#sessions = new Silence(leaseMs, leaseMs / 4, nowMs);
     this.#down = new Silence(evictAfterMs, leaseMs / 4, nowMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
-    this.#control = new Control(longestMs, nowMs);
+    this.#control = new Control(longestMs, nowMs, rebalanceDelayMs);
   }
 
   /** Notes a renewal. @returns The answer, unless a session has to be opened first. */

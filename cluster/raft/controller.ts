@@ -42,6 +42,7 @@ export interface ControllerOptions {
   readonly wallMs: () => number;
   readonly leaseMs: number;
   readonly evictAfterMs: number;
+  readonly rebalanceDelayMs?: number | undefined;
   readonly logger: Logger;
   readonly askMember: AskMember;
 }

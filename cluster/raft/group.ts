@@ -69,7 +69,7 @@ export class Group {
   static async open(options: GroupOptions): Promise<Group> {
     const { cluster, member, addr, transport, stores, founds, leaseMs, around, askMember } =
       options;
-    const { clock, wallMs, random, defer, logger, evictAfterMs } = around;
+    const { clock, wallMs, random, defer, logger, evictAfterMs, rebalanceDelayMs } = around;
     const { snapshotEntries = 1_024 } = options;
     const id = options.id ?? raftId(member, cluster);
     const parts: { controller?: Controller } = {};
@@ -116,6 +116,7 @@ export class Group {
       wallMs,
       leaseMs,
       evictAfterMs,
+      rebalanceDelayMs,
       logger,
       askMember,
     }, { prepare: complete, moved });
