@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { callbackAbortController } from "./callback_signal.ts";
+import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { Copied } from "./core/commands.ts";
@@ -170,7 +172,7 @@ export class Holdings {
 
   async #call(partition: number, task: HoldingTask): Promise<void> {
     const { clock, logger, call } = this.#options;
-    const abort = new AbortController();
+    const abort = callbackAbortController(logger, partition);
     this.#aborts.set(partition, abort);
     const cancelSlow = clock.setTimer(SLOW_MS, () => {
       logger.warn(`a hook takes long: partition${task.type === "assigned" ? "A" : "Una"}ssigned`, {
@@ -185,7 +187,7 @@ export class Holdings {
       if (sources !== undefined) sources.used = from;
       const waits = task.type === "assigned" && from.length === 0 && sources?.begins === false;
       if (waits) succeeded = false; // whoever has everything is down
-      else await call(partition, { type: task.type, from, signal: abort.signal });
+      else await detached(() => call(partition, { type: task.type, from, signal: abort.signal }));
     } catch (error) {
       succeeded = false;
       if (!abort.signal.aborted) {

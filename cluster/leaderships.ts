@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { callbackAbortController } from "./callback_signal.ts";
+import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
@@ -124,7 +126,7 @@ export class Leaderships {
   }
 
   #hold(partition: number, token: number): void {
-    const abort = new AbortController();
+    const abort = callbackAbortController(this.#options.logger, partition);
     const held = Object.freeze({ token, signal: abort.signal });
     const leadership = { held, abort, works: new Set<Promise<void>>() };
     this.#led.set(partition, leadership);
@@ -137,7 +139,7 @@ export class Leaderships {
       await this.#ending.get(partition);
       if (!held.signal.aborted) await work(partition, held);
     };
-    const running = run().catch((error) => {
+    const running = detached(run).catch((error) => {
       this.#options.logger.error("leaderElected failed", { partition, error });
     }).finally(() => works.delete(running));
     works.add(running);

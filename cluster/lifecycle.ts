@@ -1,3 +1,5 @@
+import { detached } from "../kit/context.ts";
+import { guardListeners } from "../kit/guard.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { systemClock } from "../kit/clock.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
@@ -11,6 +13,7 @@ import type { Engine } from "./engine.ts";
 import { engineOf } from "./engine_of.ts";
 import { defineInternals } from "./internals.ts";
 import { type ResolvedOptions, seedsOf } from "./options.ts";
+import { EVENT_TYPES } from "./seen/events.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { Cluster } from "./cluster.ts";
 
@@ -33,7 +36,15 @@ export class Lifecycle {
   constructor(cluster: Cluster, options: ResolvedOptions) {
     this.#cluster = cluster;
     this.options = options;
-    const { coordination, tls, name } = this.options;
+    const { coordination, tls, name, listeners, logger } = this.options;
+    guardListeners(
+      cluster,
+      (error, event) => logger.error("an event listener failed", { event, error }),
+    );
+    for (const type of EVENT_TYPES) {
+      const listener = listeners[type] as EventListener | undefined;
+      if (listener !== undefined) cluster.addEventListener(type, listener.bind(listeners));
+    }
     this.place = insideOf(coordination)!.place?.(name);
     this.transport = this.place === undefined ? http2(tls === undefined ? {} : { tls }) : undefined;
     this.addr = this.place?.addr ?? this.options.advertiseAddr;
@@ -91,11 +102,12 @@ export class Lifecycle {
       transport: this.transport,
       seeds,
       create,
-      tell: (event) => {
-        this.http.counts.add(event);
-        monitor.reporter?.heard(event);
-        this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
-      },
+      tell: (event) =>
+        detached(() => {
+          this.http.counts.add(event);
+          monitor.reporter?.heard(event);
+          this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
+        }),
     });
     monitor.attach(engine, this.agrees, () => this.#cluster.self.name);
     try {

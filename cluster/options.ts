@@ -14,11 +14,13 @@ import { BALANCE_DELAY_MS } from "./core/control.ts";
 import type { Profile } from "./core/state.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./provide/provider.ts";
+import type { ClusterListeners } from "./seen/events.ts";
 import type { Member } from "./seen/view.ts";
 import {
   fail,
   hooksOf,
   integer,
+  listenersOf,
   memberOptions,
   providerOf,
   secretOf,
@@ -72,6 +74,8 @@ export interface ClusterOptions extends MemberOptions {
   readonly drainTimeoutMs?: number;
   /** What this member does when partitions come and go. */
   readonly hooks?: Hooks;
+  /** Event listeners by event type. They are added before the start, so they also hear this member's own `join` or `up`. @default {{}} */
+  readonly listeners?: ClusterListeners;
   /** Carries data that lies in your own files or tables. `replicas` must be given beside it; not with `gossip()`. */
   readonly provide?: DataProvider;
   /** Who does not know it cannot join. @default {CLUSTER_SECRET} or none: whoever reaches the port can join */
@@ -103,6 +107,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   rebalanceDelayMs: true,
   drainTimeoutMs: true,
   hooks: true,
+  listeners: true,
   provide: true,
   secret: true,
   tls: true,
@@ -127,6 +132,7 @@ export interface ResolvedOptions {
   readonly rebalanceDelayMs: number;
   readonly drainTimeoutMs: number;
   readonly hooks: Hooks;
+  readonly listeners: ClusterListeners;
   readonly provide: DataProvider | undefined;
   readonly secret: string | undefined;
   readonly tls: ClientTlsOptions | undefined;
@@ -211,6 +217,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
     hooks,
+    listeners: listenersOf(options),
     provide,
     secret: secretOf(options),
     tls,
@@ -274,7 +281,7 @@ export function configOf(
   },
 ): Readonly<Record<string, unknown>> {
   const { coordination, tls, secret, logger: _, registry: __, hooks, provide, ...others } = options;
-  const { member, discovery, ...rest } = others;
+  const { member, discovery, listeners, ...rest } = others;
   return Object.freeze({
     ...rest,
     weight: 1,
@@ -287,6 +294,7 @@ export function configOf(
     coordination: coordination.name,
     discovery: discovery?.source,
     hooks: Object.keys(hooks),
+    listeners: Object.keys(listeners),
     provide: provide !== undefined,
     tls: tls !== undefined,
     secret: secret !== undefined,

@@ -51,8 +51,7 @@ export type UpsertKeyEvent = ScuttlebuttEvent & { readonly type: "upsertKey" };
 export type DeleteKeyEvent = ScuttlebuttEvent & { readonly type: "deleteKey" };
 
 /**
- * The events of a node: type of the event → its `detail`. A listener that throws is an uncaught exception of the program, as with every
- * `EventTarget`; an observer that throws is caught.
+ * The events of a node: type of the event → its `detail`. An error that a listener throws or rejects with is logged.
  *
  * `join`, `leave`, `up`, `down` and `expired` are never about the node itself, and come after the change: what they tell of can be asked
  * for. For each life of a name `join` comes first and `expired` last, so that a restart is `expired` and `join` with another `generation`;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { guardListeners } from "../kit/guard.ts";
 import { NodeJournal } from "../dashboard/node/journal.ts";
 import { type NodePageOptions, nodePageRoutes } from "../dashboard/node/routes.ts";
 import type { Registry } from "../metrics/mod.ts";
@@ -79,6 +80,10 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
       silent: () => this.#phase === "stopping" || this.#phase === "stopped",
       dispatch: (event) => void this.dispatchEvent(event),
     });
+    guardListeners(
+      this,
+      (error, type) => this.#parts.reports.error("error", `a listener of '${type}' failed`, error),
+    );
     this.#keys = new NodeKeys(this.#parts, {
       requireRunning: (action) => this.#requireRunning(action),
       requireMember: (action) => this.#requireMember(action),

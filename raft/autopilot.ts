@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { callGuarded } from "../kit/guard.ts";
 import { type Clock, systemClock } from "../kit/clock.ts";
 import { harmless, type LogFields, type Logger, logtape } from "../kit/logger.ts";
 import type { MemberChange } from "./core/contract.ts";
@@ -213,7 +214,7 @@ export class Autopilot implements AsyncDisposable {
     } catch (error) {
       failure = error; // the next look sees what became of it
     }
-    onChange?.(changes, failure);
+    callGuarded(() => onChange?.(changes, failure), (error) => this.#complain(error));
   }
 
   /** Looks no more. A change under way goes on. Idempotent. */
@@ -231,7 +232,7 @@ export class Autopilot implements AsyncDisposable {
   #arm(): void {
     if (this.#closed) return;
     this.#cancel = this.#clock.setTimer(this.#options.intervalMs ?? 1_000, () => {
-      // What throws is the caller's, `zoneOf` or `onChange`; the group is looked after all the same.
+      // What throws is the caller's, `zoneOf` or `mayVote`; the group is looked after all the same.
       this.#looking = this.look().catch((error) => this.#complain(error)).then(() => this.#arm());
     });
   }

@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import { type LogFields, type Logger, logtape } from "../kit/logger.ts";
+import { harmless, type LogFields, type Logger, logtape } from "../kit/logger.ts";
 import { decodeConfig, encodeConfig, membersOf } from "./core/group/config.ts";
 import { givenUp } from "./driver/member_storages.ts";
 import type { ClusterConfig, Entry, Index, NodeId, Term } from "./core/entry.ts";
@@ -113,6 +113,6 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
 
 /** Logs; without a logger of the caller's also to standard error, as LogTape is silent until somebody configures it. */
 function warn(logger: Logger | undefined, message: string, fields: LogFields): void {
-  (logger ?? logtape()).warn(message, fields);
+  harmless(logger ?? logtape()).warn(message, fields);
   if (logger === undefined) process.emitWarning(`${message}: ${JSON.stringify(fields)}`);
 }

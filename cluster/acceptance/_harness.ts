@@ -11,7 +11,7 @@ import { coordination } from "../coordination.ts";
 import type { ClusterOptions } from "../options.ts";
 import { RaftStrategy, type RaftStrategyOptions } from "../raft/raft_strategy.ts";
 import { MemoryStores } from "../raft/stores.ts";
-import type { ClusterEventMap } from "../seen/events.ts";
+import { EVENT_TYPES } from "../seen/events.ts";
 import { SimNetwork } from "../world/network.ts";
 import { SimProcess } from "../world/process.ts";
 import { VirtualTime } from "../world/virtual_time.ts";
@@ -37,18 +37,6 @@ export interface Running {
   readonly events: string[];
   readonly strategy: RaftStrategy;
 }
-
-const EVENTS: readonly (keyof ClusterEventMap)[] = [
-  "join",
-  "leave",
-  "down",
-  "up",
-  "partitionChange",
-  "partitionLost",
-  "rebalanceStart",
-  "rebalanceComplete",
-  "healthChange",
-];
 
 export const addrOf = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:1`;
 export const namesOf = (members: Cluster["members"]): string =>
@@ -185,7 +173,7 @@ export class Machines {
       }),
       ...own,
     });
-    for (const type of EVENTS) {
+    for (const type of EVENT_TYPES) {
       cluster.addEventListener(type, ({ detail }) => {
         const about = "member" in detail
           ? detail.member.name

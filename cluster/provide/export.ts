@@ -1,4 +1,8 @@
+import { callGuarded } from "../../kit/guard.ts";
+import { callbackAbortController } from "../callback_signal.ts";
+import { detached } from "../../kit/context.ts";
 import type { Clock } from "../../kit/clock.ts";
+import type { Logger } from "../../kit/logger.ts";
 import type { PartitionId } from "../../partition/mod.ts";
 import { checksumOf, type Page, type WireEntry, wireOf } from "./entries.ts";
 import type { Pace } from "./pace.ts";
@@ -9,6 +13,7 @@ export interface ExportOptions {
   readonly provider: DataProvider;
   readonly partition: number;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly pace: Pace;
   /** A page is answered after so long, with what there is by then. */
   readonly pageMs: number;
@@ -33,7 +38,7 @@ interface Ready {
 /** What one member gives another of one partition: one run through the user's `export()`, in numbered pages. */
 export class Export {
   readonly #options: ExportOptions;
-  readonly #abort = new AbortController();
+  readonly #abort: AbortController;
   #iterator: Iterator<DataEntry> | AsyncIterator<DataEntry> | undefined;
   #next: Promise<IteratorResult<DataEntry>> | undefined;
   #nextSinceMs = 0;
@@ -49,6 +54,7 @@ export class Export {
 
   constructor(options: ExportOptions) {
     this.#options = options;
+    this.#abort = callbackAbortController(options.logger, options.partition);
   }
 
   /** The next page, or the last one again; `undefined`: it is neither. @throws What the user's `export()` throws. */
@@ -56,11 +62,11 @@ export class Export {
     if (number === this.#number) return this.#page;
     if (number !== this.#number + 1 || (number > 0 && this.#ahead === undefined)) return undefined;
     this.#number = number;
-    const page = this.#page = this.#ahead ?? this.#collect();
+    const page = this.#page = this.#ahead ?? detached(() => this.#collect());
     this.#ahead = undefined;
     page.then(({ isLast }) => {
       if (isLast) return;
-      this.#ahead = this.#collect();
+      this.#ahead = detached(() => this.#collect());
       this.#ahead.catch(() => {}); // heard of when it is asked for
     }, () => {});
     return page;
@@ -70,11 +76,11 @@ export class Export {
   end(): void {
     if (this.#abort.signal.aborted || this.#done) return;
     this.#abort.abort(new Error("Nobody takes the rest of the partition"));
-    try {
-      Promise.resolve(this.#iterator?.return?.()).catch(() => {});
-    } catch {
-      // nobody waits for it any more
-    }
+    const { logger, partition } = this.#options;
+    callGuarded(
+      () => detached(() => this.#iterator?.return?.()),
+      (error) => logger.warn("export() failed while it was being cancelled", { partition, error }),
+    );
   }
 
   async #collect(): Promise<Page> {
@@ -136,7 +142,11 @@ export class Export {
       | Partial<Iterable<DataEntry> & AsyncIterable<DataEntry>>
       | undefined;
     const iterator = entries?.[Symbol.asyncIterator]?.() ?? entries?.[Symbol.iterator]?.();
-    if (iterator === undefined) throw new TypeError("export() returned nothing to loop over");
-    return iterator;
+    return iterator ?? {
+      async next(): Promise<never> {
+        await entries; // an `async export()` may reject
+        throw new TypeError("export() returned nothing to loop over");
+      },
+    };
   }
 }

@@ -114,11 +114,12 @@ export class Giving {
     { partition, to, attempt }: Pick<Receiver, "partition" | "to" | "attempt">,
   ): Receiver {
     this.#end(key);
-    const { clock, leaseMs } = this.#options;
+    const { clock, logger, leaseMs } = this.#options;
     const entries = new Export({
       provider,
       partition,
       clock,
+      logger,
       pace: this.pace,
       pageMs: leaseMs / 4,
     });

@@ -51,6 +51,23 @@ export interface ClusterEventMap {
   readonly healthChange: ClusterHealth;
 }
 
+/** Event listeners by event type, for the option `listeners`. */
+export type ClusterListeners = {
+  readonly [Type in keyof ClusterEventMap]?: (event: CustomEvent<ClusterEventMap[Type]>) => unknown;
+};
+
+export const EVENT_TYPES: readonly (keyof ClusterEventMap)[] = [
+  "join",
+  "leave",
+  "down",
+  "up",
+  "partitionChange",
+  "partitionLost",
+  "rebalanceStart",
+  "rebalanceComplete",
+  "healthChange",
+];
+
 /** One event. */
 export type ClusterEvent = {
   [Type in keyof ClusterEventMap]: { readonly type: Type; readonly detail: ClusterEventMap[Type] };

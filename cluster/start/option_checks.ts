@@ -10,17 +10,27 @@ import type { Inside } from "../coordination.ts";
 import type { Hooks } from "../hooks.ts";
 import type { ClusterOptions, MemberOptions } from "../options.ts";
 import type { DataProvider } from "../provide/provider.ts";
+import { type ClusterListeners, EVENT_TYPES } from "../seen/events.ts";
 
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
 
-/** The hooks, which virtual time waits for where there is one. */
-export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Inside): Hooks {
-  for (const [name, hook] of Object.entries(record("hooks", hooks))) {
-    if (!HOOKS.includes(name)) fail("hooks", `must be of ${HOOKS.join(", ")}`, name);
-    if (hook !== undefined && typeof hook !== "function") {
-      fail(`hooks.${name}`, "must be a function", hook);
+function assertCallbacks(option: string, callbacks: object, names: readonly string[]): void {
+  for (const [name, callback] of Object.entries(record(option, callbacks))) {
+    if (!names.includes(name)) fail(option, `must be of ${names.join(", ")}`, name);
+    if (callback !== undefined && typeof callback !== "function") {
+      fail(`${option}.${name}`, "must be a function", callback);
     }
   }
+}
+
+export function listenersOf({ listeners = {} }: ClusterOptions): ClusterListeners {
+  assertCallbacks("listeners", listeners, EVENT_TYPES);
+  return listeners;
+}
+
+/** The hooks, which virtual time waits for where there is one. */
+export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Inside): Hooks {
+  assertCallbacks("hooks", hooks, HOOKS);
   if (hold === undefined) return hooks;
   const { partitionAssigned, partitionUnassigned, leaderElected } = hooks;
   return {

@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { guardListeners } from "../../kit/guard.ts";
 import { TypedEventTarget } from "../../kit/typed_event_target.ts";
-import { type LogFields, LogThrottle } from "../../kit/logger.ts";
+import { lastResort, type LogFields, LogThrottle } from "../../kit/logger.ts";
 import { Tally } from "../../kit/pure/tally.ts";
 import { Watchers } from "../../kit/watch.ts";
 import { UnreachableError } from "../../transport/transport.ts";
@@ -15,6 +16,11 @@ import type { ResolvedRaftNodeOptions } from "../node/node_options.ts";
 /** One line a reason and period. */
 const LOG_PERIOD_MS = 10_000;
 
+type AnnouncerOptions = Pick<
+  ResolvedRaftNodeOptions<never>,
+  "id" | "clock" | "logger" | "usesConsole"
+>;
+
 /** The voice of one node. */
 export class Announcer {
   readonly events: TypedEventTarget<RaftNodeEventMap> = new TypedEventTarget();
@@ -22,12 +28,20 @@ export class Announcer {
   readonly watchers: Watchers = new Watchers();
   /** What was refused, by reason. */
   readonly refusals: Tally = new Tally();
-  readonly #options: Pick<ResolvedRaftNodeOptions<never>, "id" | "clock" | "logger">;
+  readonly #options: AnnouncerOptions;
   readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
   #ended = false;
 
-  constructor(options: Pick<ResolvedRaftNodeOptions<never>, "id" | "clock" | "logger">) {
+  constructor(options: AnnouncerOptions) {
     this.#options = options;
+    guardListeners(this.events, (error, event) => {
+      const { clock, logger, id, usesConsole } = options;
+      const held = this.#throttle.pass(`listener ${event}`, clock.now());
+      if (held === undefined) return;
+      const fields = { id, event, error, held };
+      logger.error("an event listener failed", fields);
+      if (usesConsole) lastResort("error", "an event listener failed", fields);
+    });
   }
 
   /** Dispatches an event, and wakes who watches. */

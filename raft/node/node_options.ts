@@ -166,6 +166,7 @@ export type RaftNodeNumbers = Required<
 export type ResolvedRaftNodeOptions<Result> =
   & RaftNodeOptions<Result>
   & RaftNodeNumbers
+  & { readonly usesConsole: boolean }
   & Required<
     Pick<
       RaftNodeOptions<Result>,
@@ -316,6 +317,7 @@ export function resolveRaftNodeOptions<Result>(
     random: options.random ?? cryptoRandom(),
     defer: options.defer ?? defer,
     logger: harmless(options.logger ?? logtape()),
+    usesConsole: options.logger === undefined,
     forwardProposals: options.forwardProposals ?? false,
     leaseReads: options.leaseReads ?? false,
     maxClockDrift: options.maxClockDrift ?? DEFAULT_MAX_CLOCK_DRIFT,

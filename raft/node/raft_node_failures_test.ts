@@ -48,6 +48,27 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
+  it("of listeners and of the logger do not end a node", async () => {
+    const group = new Group();
+    const errors = new Set<unknown>();
+    const write = (_: string, fields?: LogFields) => {
+      errors.add(fields?.error);
+      return Promise.reject(new Error("the log is full"));
+    };
+    const logger = { debug: write, info: write, warn: write, error: write };
+    for (const id of abc) {
+      await group.start(id, { bootstrap: founders(abc), logger });
+      const { events } = group.members.get(id)!.node!;
+      events.addEventListener("role", () => {
+        if (id === "a") return Promise.reject("rejected");
+        throw "thrown";
+      });
+    }
+    await group.time.value((await group.leader()).propose(line("x")));
+    assert(errors.has("thrown") && errors.has("rejected"));
+    await group.close();
+  });
+
   it("end a node whose state machine throws", async () => {
     const group = new Group();
     await group.found(["a"]);

@@ -4,6 +4,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { notify } from "../../kit/logger.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type { SnapshotOrigin, SnapshotSink, SnapshotSource, SnapshotStore } from "../log_store.ts";
 import { SnapshotCorruptError, StorageUnusableError } from "../storage_error.ts";
@@ -258,7 +259,7 @@ export class FileSnapshotStore implements SnapshotStore {
       }
     } catch (error) {
       if (!(error instanceof SnapshotCorruptError)) throw error;
-      this.#onCorrupt?.(name, error);
+      notify("onCorrupt", () => this.#onCorrupt?.(name, error));
     }
   }
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { clearTimeout, setImmediate, setTimeout } from "node:timers";
+import { notify } from "../../kit/logger.ts";
 import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type {
@@ -327,7 +328,8 @@ export class FileLogStore implements LogStore {
       if (isSmall) this.#inline.took(ended - begun, inline, ended);
     }
     this.#step({ type: "done", operation: job.operation });
-    if (syncs) onSync?.(this.#counts.lastSyncMs, this.#counts.batches - waited);
+    const { lastSyncMs, batches } = this.#counts;
+    if (syncs && onSync) notify("onSync", () => onSync(lastSyncMs, batches - waited));
   }
 
   #answer(token: number): void {

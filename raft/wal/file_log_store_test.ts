@@ -54,6 +54,20 @@ describe("FileLogStore", () => {
     await store.close();
   });
 
+  it("keeps writing when onSync throws or rejects", async () => {
+    let calls = 0;
+    const store = onDisk(newDisk(), {
+      onSync() {
+        if (++calls === 1) throw "an expected error";
+        return calls === 2 && Promise.reject("an expected error");
+      },
+    });
+    await store.open();
+    for (const i of [1, 2, 3]) await store.persist(persistOf({ entries: entriesFrom(i, 1, 1) }));
+    await store.close();
+    assert(calls >= 3);
+  });
+
   it("refuses a second start, and takes over from a process that is gone", async () => {
     const disk = newDisk();
     const machine = new Machine();
