@@ -1,7 +1,8 @@
 import { assert } from "@std/assert";
 import { coordination, insideOf } from "../../cluster/coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
-import { Cluster, memory, type MemoryCoordination } from "../../cluster/mod.ts";
+import { Cluster, type JoinOptions, memory, type MemoryCoordination } from "../../cluster/mod.ts";
+import type { LogFields } from "../../kit/logger.ts";
 import { participantOf } from "./participant.ts";
 
 /** For tests of whole members on a slow machine. */
@@ -15,6 +16,12 @@ export class Members {
   readonly aheadMs: Map<string, number> = new Map();
   /** Warnings and errors, as `member: message`. */
   readonly logged: string[] = [];
+  readonly #names: unknown[] = [];
+  readonly #options: JoinOptions;
+
+  constructor(options: JoinOptions = {}) {
+    this.#options = options;
+  }
 
   /** Members named by the letters of a text, once partitions are spread. */
   static async of(names: string, partitions = 8): Promise<Members> {
@@ -38,15 +45,23 @@ export class Members {
         return { ...place, wallMs, during: (promise) => promise };
       },
     });
-    const log = (message: string) => void this.logged.push(`${name}: ${message}`);
+    const log = (message: string, fields?: LogFields) => {
+      this.logged.push(`${name}: ${message}`);
+      this.#names.push(fields?.name);
+    };
     const logger = { debug() {}, info() {}, warn: log, error: log };
     await inside.load(); // takes real time
     const cluster = await this.finish(
-      Cluster.join({ name, partitions, coordination: own, logger }),
+      Cluster.join({ ...this.#options, name, partitions, coordination: own, logger }),
     );
     internalsOf(cluster, "join").withEngine(participantOf); // so would loading it when asked
     this.living.set(name, cluster);
     return cluster;
+  }
+
+  /** The field `name` of each warning or error that contains a string. */
+  namesLogged(part: string): readonly unknown[] {
+    return this.#names.filter((_, index) => this.logged[index]!.includes(part));
   }
 
   crash({ self: { name } }: Cluster): void {

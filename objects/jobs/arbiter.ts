@@ -5,7 +5,7 @@ import { Claims } from "./core/claims.ts";
 import type { Assignments } from "./core/declarations.ts";
 import { Duties } from "./core/duties.ts";
 import { Locks } from "./core/locks.ts";
-import { Runs } from "./core/runs.ts";
+import { Runs, type RunsOptions } from "./core/runs.ts";
 import type { AnyTurn, Effect, Reply, Saved } from "./core/turn.ts";
 import { scheduleOf } from "./cron.ts";
 import type { Ledger } from "./ledger.ts";
@@ -13,7 +13,7 @@ import type { Line } from "./line.ts";
 import { backoffMs, type LeaderRequest, pause } from "./questions.ts";
 
 /** Options of {@link Arbiter}. */
-export interface ArbiterOptions {
+export interface ArbiterOptions extends Pick<RunsOptions, "isStaying"> {
   readonly engine: Engine;
   readonly line: Line;
   readonly ledger: Ledger;
@@ -40,10 +40,11 @@ export class Arbiter {
   readonly #timer: DeadlineTimer;
 
   constructor(options: ArbiterOptions) {
-    const { engine: { clock, strategy }, saved, reign, signal } = this.#options = options;
+    const { engine: { clock, strategy }, saved, reign, signal, isStaying } = this.#options =
+      options;
     this.#locks = new Locks(saved, reign);
     this.#duties = new Duties(saved, reign, strategy.session);
-    this.#runs = new Runs(saved, { reign, graceMs: 2 * strategy.leaseMs, scheduleOf });
+    this.#runs = new Runs(saved, { reign, graceMs: 2 * strategy.leaseMs, scheduleOf, isStaying });
     this.#claims = new Claims(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#time(), fired: () => {} });
     signal.addEventListener("abort", () => this.#timer.cancel());

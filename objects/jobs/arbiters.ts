@@ -134,10 +134,15 @@ export class Arbiters {
     };
     const place = { ...this.#options, partition, reign: held.token };
     const ledger = reign.ledger = new Ledger({ ...place, failed });
+    const isStaying = (number: number) =>
+      reign.declared.has(number) &&
+      engine.seen.state.members.some(({ session, leaving }) =>
+        session?.number === number && leaving === undefined
+      );
     try {
       const saved = await abortable(ledger.read(), signal);
       if (saved === undefined || signal.aborted) end();
-      else reign.arbiter = new Arbiter({ ...place, ledger, saved, signal });
+      else reign.arbiter = new Arbiter({ ...place, ledger, saved, signal, isStaying });
       this.#assign(reign);
     } catch (error) {
       if (!signal.aborted) warn("jobs and locks cannot be read", { name: `${partition}`, error });

@@ -110,6 +110,8 @@ export class Courier {
     this.#standing = standing;
     // Also for waiters alone: a leader that never used a lock looks at none until it is asked.
     this.#mustDeclare ||= this.#declarations.size + this.#waiters.size > 0;
+    // An empty list tells the leader that a member which disposed of its jobs is still running.
+    this.#mustDeclare ||= this.#hadJobs && this.#declarations.size === 0;
     void this.#send();
   }
 

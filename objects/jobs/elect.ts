@@ -35,5 +35,5 @@ const ACTION = "stand for a duty";
  */
 export function elect(cluster: Cluster, name: string, duty: (lead: Held) => unknown): Disposable {
   assertFunction(ACTION, "duty", duty);
-  return declare(cluster, ACTION, { kind: "duty", name }, (held) => duty(held));
+  return declare(cluster, ACTION, { kind: "duty", name }, { run: (held) => duty(held) });
 }

@@ -9,7 +9,8 @@ const ACTION = "take a lock";
 
 /**
  * Runs `work` while nobody else in the cluster runs work of this name. First come, first served. The lock ends when `work` does, or when this
- * member loses touch with the cluster: then `lock.signal` aborts. It is not reentrant. `close()` waits for work under way.
+ * member loses touch with the cluster: then `lock.signal` aborts and a warning is logged. It is not reentrant: a nested call waits forever,
+ * with a warning after 5 s. `work` runs in the async context of the caller. `close()` waits for work under way.
  *
  * @example Usage
  * ```ts

@@ -42,12 +42,11 @@ describe("once() when runs are held up", () => {
 
   it("makes up only for the latest after more than two leases", SLOW, async () => {
     const { members, dues, declare, gaps } = await ticking();
-    const [leader] = members.around("tick");
-    const job = declare(leader);
+    const [leader, worker] = members.around("tick");
+    declare(worker);
     await members.until(() => dues.length === 2);
-    job[Symbol.dispose]();
-    await members.world.advance(8_500);
-    declare(leader);
+    await members.finish(Promise.all([worker.close(), elapse(leader, 8_500)]));
+    const job = declare(leader);
     await members.until(() => dues.length >= 5);
     assertEquals(gaps(), [1_000, 8_000]);
     assertEquals((await members.finish(job.stats())).missed, 7);

@@ -1,7 +1,10 @@
 import type { Engine } from "../../cluster/engine.ts";
 import { ClusterError } from "../../cluster/errors.ts";
 import type { Held } from "../../cluster/leaderships.ts";
-import type { Ending, Reply, Turn } from "./core/turn.ts";
+import { detached } from "../../kit/context.ts";
+import type { ArbiterOptions } from "./arbiter.ts";
+import type { AnyTurn, Ending, Reply } from "./core/turn.ts";
+import { guardSignal } from "./guarded_signal.ts";
 
 /** Names the data of a partition: another text when what was stored may be gone. */
 export function epochOf({ seen: { state } }: Engine, partition: number): string {
@@ -11,7 +14,7 @@ export function epochOf({ seen: { state } }: Engine, partition: number): string 
 /** A turn that this member took. */
 export class Hold {
   readonly held: Held;
-  readonly session: number;
+  readonly turn: AnyTurn;
   readonly partition: number;
   readonly epoch: string;
   readonly #engine: Engine;
@@ -22,13 +25,17 @@ export class Hold {
   /** Whether a leader has been told of its end. */
   isTold: boolean = false;
 
-  constructor(engine: Engine, partition: number, { token, session }: Turn) {
+  constructor(engine: Engine, partition: number, turn: AnyTurn) {
+    const { kind, name, token } = turn;
     this.#engine = engine;
     this.#begunMs = engine.clock.now();
-    this.session = session;
+    this.turn = turn;
     this.partition = partition;
     this.epoch = epochOf(engine, partition);
-    this.held = Object.freeze({ token, signal: this.#abort.signal });
+    const { signal } = this.#abort;
+    const failed = (error: unknown) =>
+      engine.options.logger.error(`an abort listener of a ${kind} failed`, { name, error });
+    this.held = Object.freeze({ token, signal: guardSignal(signal, failed) });
   }
 
   get hasEnded(): boolean {
@@ -37,7 +44,7 @@ export class Hold {
 
   /** Asks the work to stop. */
   abort(reason: Error): void {
-    this.#abort.abort(reason);
+    detached(() => this.#abort.abort(reason));
   }
 
   /** The work has settled. */
@@ -77,16 +84,20 @@ export class Hold {
 
 /** A machine that slept shows it only by its wall clock, which no timer follows. */
 const LOOK_MS = 100;
+const LOCK_LOST =
+  "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";
 
 /** The turns under way on this member. Aborts each before its session can be over. */
 export class Holds {
   readonly #engine: Engine;
+  readonly #warn: ArbiterOptions["warn"];
   readonly #holds = new Set<Hold>();
   /** One for all: the stack of an error costs more than a lock. */
   readonly #ended = new ClusterError("gone", "The work has ended");
   #cancel: (() => void) | undefined;
 
-  constructor(engine: Engine) {
+  constructor(engine: Engine, warn: ArbiterOptions["warn"]) {
+    this.#warn = warn;
     this.#engine = engine;
   }
 
@@ -100,7 +111,7 @@ export class Holds {
     return strategy.session === session && strategy.holds;
   }
 
-  take(partition: number, turn: Turn): Hold {
+  take(partition: number, turn: AnyTurn): Hold {
     const hold = new Hold(this.#engine, partition, turn);
     this.#holds.add(hold);
     this.#watch();
@@ -108,28 +119,37 @@ export class Holds {
   }
 
   release(hold: Hold, outcome: Ending): void {
+    this.#check(hold); // work that blocked the thread ends before any timer fires
     this.#holds.delete(hold);
     hold.end(outcome, this.#ended);
   }
 
   /** Aborts what another member may be given soon. */
   update(): void {
-    for (const hold of this.#holds) {
-      if (hold.held.signal.aborted) continue;
-      if (!this.lives(hold.session)) {
-        hold.abort(new ClusterError("gone", "This member has lost touch with the cluster"));
-      } else if (hold.epoch !== epochOf(this.#engine, hold.partition)) {
-        hold.abort(new ClusterError("gone", "All members that knew of this work are gone"));
-      }
-    }
+    for (const hold of this.#holds) this.#check(hold);
   }
 
   close(reason: Error): void {
     this.#cancel?.();
     for (const hold of this.#holds) {
-      hold.abort(reason);
+      if (!hold.held.signal.aborted) this.#lose(hold, reason);
       hold.answerNow();
     }
+  }
+
+  #check(hold: Hold): void {
+    if (hold.held.signal.aborted) return;
+    if (!this.lives(hold.turn.session)) {
+      this.#lose(hold, new ClusterError("gone", "This member has lost touch with the cluster"));
+    } else if (hold.epoch !== epochOf(this.#engine, hold.partition)) {
+      this.#lose(hold, new ClusterError("gone", "All members that knew of this work are gone"));
+    }
+  }
+
+  #lose(hold: Hold, reason: Error): void {
+    const { kind, name, token } = hold.turn;
+    if (kind === "lock") this.#warn(LOCK_LOST, { name, token, reason: reason.message });
+    hold.abort(reason);
   }
 
   #watch(): void {

@@ -1,14 +1,16 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../cluster/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { misuse, settle } from "../../kit/pure/options.ts";
+import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
 import { askAbout, assertFunction, declare } from "./calling.ts";
+import { cronProblem, normalizeCron, zoneProblem } from "./core/cron_syntax.ts";
 import type { Plan } from "./core/declarations.ts";
 import type { JobStats } from "./core/runs.ts";
 import type { RunTurn } from "./core/turn.ts";
 import { scheduleOf } from "./cron.ts";
+import type { Work } from "./runner.ts";
 
-/** One run of a job. `signal` aborts when its member loses touch with the cluster, and after the run. Frozen. */
+/** One run of a job. `signal` aborts when its member loses touch with the cluster, at `timeoutMs`, and after the run. Frozen. */
 export interface JobRun extends Held {
   /** The planned instant. It names the run: all attempts have the same. */
   readonly due: Date;
@@ -18,7 +20,7 @@ export interface JobRun extends Held {
 
 /** Options of {@link once}. */
 export interface OnceOptions {
-  /** Whose hours the expression means, such as `Europe/Berlin`. @default {"UTC"} */
+  /** The IANA zone of the expression, such as `Europe/Berlin`. Ambiguous abbreviations such as `BST` are rejected. @default {"UTC"} */
   readonly timeZone?: string;
   /**
    * Runs that are held up for at most two leases all take place. After a longer outage the latest is made up for; with `skip` only if it is
@@ -29,15 +31,31 @@ export interface OnceOptions {
   readonly missed?: "latest" | "skip";
   /** Whether a run whose member died or was cut off is begun again. One that throws is not. @default {false} */
   readonly retry?: boolean;
+  /**
+   * The time limit of a run in milliseconds, 1 to 2 ** 31. Then its `signal` aborts with a `TimeoutError`, it counts as failed, and the next
+   * run may start, even if this one ignores the signal.
+   *
+   * @default {undefined} no limit
+   */
+  readonly timeoutMs?: number;
 }
 
-/** A job that this member has declared. Once it is disposed of, this member begins no more runs; one under way goes on. */
+/**
+ * A job that this member has declared. Once it is disposed of, this member begins no more runs; one under way goes on.
+ * Declared again, it waits for its next time.
+ */
 export interface Job extends Disposable {
   /** What became of its runs, on all members. @throws {ClusterError} `noMajority` after 30 s without a leader. */
   stats(options?: CallOptions): Promise<JobStats>;
 }
 
 const ACTION = "schedule a job";
+const DEFAULTS: Omit<Plan, "cron"> & Pick<Work, "timeoutMs"> = Object.freeze({
+  timeZone: "UTC",
+  missed: "latest",
+  retry: false,
+  timeoutMs: undefined,
+});
 
 /**
  * Runs a job by the clock, once in the cluster each time, on one of the members that declare it. The start of a run is stored before the job
@@ -62,8 +80,8 @@ const ACTION = "schedule a job";
  *
  * @param name The same on all members. 1 to 512 characters.
  * @param cron Minute, hour, day, month and weekday; with six fields the first is the second.
- * @throws {TypeError} When an argument or an option is wrong.
- * @throws {RangeError} When the expression names a day that does not exist.
+ * @throws {TypeError} When an argument or an option is wrong or ambiguous.
+ * @throws {RangeError} When the expression names a day that does not exist, or `timeoutMs` is out of range.
  * @throws {Error} When this member has a job of that name.
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
@@ -74,12 +92,15 @@ export function once(
   job: (run: JobRun) => unknown,
   options: OnceOptions = {},
 ): Job {
-  const plan = planOf(cron, options);
+  const { timeoutMs, ...settings } = settle(ACTION, options, DEFAULTS);
+  if (timeoutMs !== undefined) assertInteger(ACTION, "timeoutMs", timeoutMs, 2 ** 31);
+  const plan = planOf(cron, settings);
   assertFunction(ACTION, "job", job);
-  const declared = declare(cluster, ACTION, { kind: "job", name, plan }, (held, turn) => {
+  const run: Work["run"] = (held, turn) => {
     const { dueMs, attempt } = turn as RunTurn;
     return job(Object.freeze({ ...held, due: new Date(dueMs), attempt }));
-  });
+  };
+  const declared = declare(cluster, ACTION, { kind: "job", name, plan }, { run, timeoutMs });
   const stats = async (options: CallOptions = {}) =>
     Object.freeze(
       await askAbout<JobStats>(cluster, "count runs", { type: "stats", name }, options),
@@ -87,10 +108,15 @@ export function once(
   return Object.freeze({ ...declared, stats });
 }
 
-function planOf(cron: string, options: OnceOptions): Plan {
-  const defaults: Required<OnceOptions> = { timeZone: "UTC", missed: "latest", retry: false };
-  const plan = { cron, ...settle(ACTION, options, defaults) };
-  if (typeof cron !== "string") throw new TypeError(misuse(ACTION, "'cron' must be a text", cron));
+function planOf(cron: string, settings: Omit<Plan, "cron">): Plan {
+  if (typeof cron !== "string") {
+    throw new TypeError(misuse(ACTION, "'cron' must be a string", cron));
+  }
+  const cronRule = cronProblem(normalizeCron(cron));
+  if (cronRule !== undefined) throw new TypeError(misuse(ACTION, cronRule, cron));
+  const zoneRule = zoneProblem(String(settings.timeZone));
+  if (zoneRule !== undefined) throw new TypeError(misuse(ACTION, zoneRule, settings.timeZone));
+  const plan = { cron: normalizeCron(cron), ...settings };
   if (plan.missed !== "latest" && plan.missed !== "skip") {
     throw new TypeError(misuse(ACTION, `'missed' must be "latest" or "skip"`, plan.missed));
   }

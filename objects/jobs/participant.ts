@@ -4,6 +4,7 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
+import { insideOf } from "../../cluster/coordination.ts";
 import { memberOf } from "../../cluster/core/state.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import { ClusterError } from "../../cluster/errors.ts";
@@ -12,11 +13,13 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import type { ArbiterOptions } from "./arbiter.ts";
 import { Arbiters } from "./arbiters.ts";
 import { watchClockSkew } from "./clock_skew.ts";
-import type { Declaration } from "./core/declarations.ts";
+import { scheduleWarnings } from "./core/cron_syntax.ts";
+import type { Declaration, Plan } from "./core/declarations.ts";
 import type { AnyTurn, Reply } from "./core/turn.ts";
 import { Courier } from "./courier.ts";
 import { type Hold, Holds } from "./holds.ts";
 import { Line, TOPIC } from "./line.ts";
+import { LockWaits } from "./lock_waits.ts";
 import { backoffMs, type LeaderRequest, pause, type Question, within } from "./questions.ts";
 import { Runner, type Work } from "./runner.ts";
 
@@ -47,6 +50,8 @@ export class Participant {
   readonly #arbiters: Arbiters;
   readonly #couriers = new Map<number, Courier>();
   readonly #locks = new Map<number, Hold>();
+  readonly #locksByName = new Map<string, Hold>();
+  readonly #lockWaits: LockWaits;
   readonly #withdrawals = new Set<() => void>();
   readonly #closed = new AbortController();
   readonly #throttle = new LogThrottle(WARN_EVERY_MS);
@@ -55,12 +60,14 @@ export class Participant {
   #lastId = 0;
   #waiters = 0;
   #isRetired = false;
+  #hasCheckedPersistence = false;
 
   constructor(engine: Engine) {
     this.#engine = engine;
     setMaxListeners(0, this.#closed.signal);
     this.#line = new Line(engine, (question) => this.answer(question));
-    this.#holds = new Holds(engine);
+    this.#holds = new Holds(engine, this.#warn);
+    this.#lockWaits = new LockWaits({ engine, warn: this.#warn, signal: this.#closed.signal });
     this.#runner = new Runner(engine, this.#holds);
     this.#arbiters = new Arbiters({
       engine,
@@ -92,7 +99,10 @@ export class Participant {
   /** Says that this member can run a job or a duty. @returns What takes that back. */
   declare(partition: number, declaration: Declaration, work: Work): () => void {
     if (this.#isRetired) return () => {};
-    if (declaration.kind === "job") this.#watchSkew();
+    if (declaration.kind === "job") {
+      this.#watchSkew();
+      this.#checkPlan(declaration.name, declaration.plan);
+    }
     const undo = [
       this.#courier(partition).declare(declaration),
       this.#runner.add(declaration, work),
@@ -117,12 +127,14 @@ export class Participant {
     const abort = () => courier.cancel(id, signal!.reason);
     signal?.addEventListener("abort", abort);
     this.#waiters++;
+    const unwatch = this.#lockWaits.add(name, this.#locksByName.get(name));
     try {
       return await new Promise((resolve, fail) =>
         courier.wait(id, { name, fail, grant: (turn) => resolve(this.#take(partition, id, turn)) })
       );
     } finally {
       this.#waiters--;
+      unwatch();
       signal?.removeEventListener("abort", abort);
     }
   }
@@ -150,8 +162,10 @@ export class Participant {
   #take(partition: number, id: number, turn: AnyTurn): Lock {
     const hold = this.#holds.take(partition, turn);
     this.#locks.set(id, hold);
+    this.#locksByName.set(turn.name, hold);
     const release = () => {
       this.#locks.delete(id);
+      if (this.#locksByName.get(turn.name) === hold) this.#locksByName.delete(turn.name);
       this.#holds.release(hold, "done");
     };
     return { held: hold.held, release };
@@ -177,6 +191,19 @@ export class Participant {
     const heldBack = this.#throttle.pass(message + fields.name, this.#engine.clock.now());
     if (heldBack !== undefined) this.#engine.options.logger.warn(message, { ...fields, heldBack });
   };
+
+  #checkPlan(name: string, plan: Plan): void {
+    for (const message of scheduleWarnings(plan)) this.#warn(message, { name });
+    if (plan.missed === "skip" || this.#hasCheckedPersistence) return;
+    this.#hasCheckedPersistence = true;
+    const { options: { coordination, logger }, seen: { state } } = this.#engine;
+    const { dir, place } = insideOf(coordination)!;
+    if (dir !== undefined || place !== undefined || state.members.some(({ disk }) => disk)) return;
+    logger.warn(
+      `jobs are not persisted, so a run that is due while all members are down is lost: set 'dir' in ${coordination.name}(), or accept it with missed: "skip"`,
+      { name },
+    );
+  }
 
   #watchSkew(): void {
     const { signal } = this.#closed;
@@ -225,6 +252,7 @@ export class Participant {
   #close(): void {
     this.#closed.abort();
     this.#retire();
+    this.#runner.close();
     this.#holds.close(new StoppedError("go on"));
   }
 }

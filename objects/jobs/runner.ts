@@ -1,13 +1,18 @@
 import type { Engine } from "../../cluster/engine.ts";
 import { ClusterError } from "../../cluster/errors.ts";
 import type { Held } from "../../cluster/leaderships.ts";
+import { detached } from "../../kit/context.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { DutyTurn, Ending, Reply, RunTurn } from "./core/turn.ts";
 import type { Hold, Holds } from "./holds.ts";
 import { pause } from "./questions.ts";
 
 /** The code of a job or a duty. */
-export type Work = (held: Held, turn: DutyTurn | RunTurn) => unknown;
+export interface Work {
+  readonly run: (held: Held, turn: DutyTurn | RunTurn) => unknown;
+  /** After this long the turn fails, whether or not `run` has settled. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+}
 
 /** The last turn of a name that was offered here: none is begun twice. */
 interface Taken {
@@ -21,6 +26,15 @@ interface Taken {
 /** After a duty has thrown, its next term begins so much later. */
 const RESTART_MS = 1_000;
 
+/** Named like the reason of `AbortSignal.timeout()`. */
+class RunTimeout extends Error {
+  override readonly name = "TimeoutError";
+
+  constructor(job: string, timeoutMs: number) {
+    super(`Job "${job}" timed out after ${timeoutMs} ms: find what hangs, or raise 'timeoutMs'`);
+  }
+}
+
 /** Names a job or a duty among all of both kinds. */
 export function keyOf({ kind, name }: Pick<Declaration, "kind" | "name">): string {
   return `${kind} ${name}`;
@@ -32,6 +46,7 @@ export class Runner {
   readonly #holds: Holds;
   readonly #works = new Map<string, Work>();
   readonly #taken = new Map<string, Taken>();
+  readonly #cancelTimeouts = new Set<() => void>();
 
   constructor(engine: Engine, holds: Holds) {
     this.#engine = engine;
@@ -84,6 +99,27 @@ export class Runner {
     return Promise.all(duties.map(({ ended }) => ended));
   }
 
+  /** Cancels the timers, which would keep the process alive. */
+  close(): void {
+    for (const cancel of this.#cancelTimeouts) cancel();
+  }
+
+  #call({ run, timeoutMs }: Work, held: Held, turn: DutyTurn | RunTurn): unknown {
+    const call = () => detached(async () => await run(held, turn));
+    if (timeoutMs === undefined) return call();
+    const { promise, resolve, reject } = Promise.withResolvers();
+    const cancel = this.#engine.clock.setTimer(
+      timeoutMs,
+      () => reject(new RunTimeout(turn.name, timeoutMs)),
+    );
+    this.#cancelTimeouts.add(cancel);
+    call().then(resolve, reject);
+    return promise.finally(() => {
+      cancel();
+      this.#cancelTimeouts.delete(cancel);
+    });
+  }
+
   async #run(turn: DutyTurn | RunTurn, hold: Hold, stopped: AbortSignal): Promise<Ending> {
     await undefined; // the turn is noted before its code can dispose of it
     const { kind, name } = turn;
@@ -91,7 +127,7 @@ export class Runner {
     const work = this.#works.get(keyOf(turn));
     if (work === undefined || signal.aborted || !this.#holds.lives(turn.session)) return "declined";
     try {
-      await work(hold.held, turn);
+      await this.#call(work, hold.held, turn);
       if (kind === "duty" && !signal.aborted) {
         await new Promise((resolve) => signal.addEventListener("abort", resolve));
       }
@@ -101,7 +137,8 @@ export class Runner {
         (error === signal.reason || (error as Error | undefined)?.name === "AbortError");
       if (!wasAsked) this.#engine.options.logger.error(`a ${kind} failed`, { name, error });
       if (signal.aborted) return "lost";
-      hold.abort(new ClusterError("gone", `The ${kind} has failed`, { cause: error }));
+      if (error instanceof RunTimeout) hold.abort(error);
+      else hold.abort(new ClusterError("gone", `The ${kind} has failed`, { cause: error }));
       if (kind === "duty") await pause(this.#engine, RESTART_MS, stopped);
       return "failed";
     }

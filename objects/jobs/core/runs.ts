@@ -1,4 +1,4 @@
-import type { Assignment, Plan } from "./declarations.ts";
+import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
 import { duesBetween, type Schedule } from "./schedule.ts";
 import { type Effect, type Replied, type RunTurn, type Saved, savedBelow } from "./turn.ts";
 
@@ -6,7 +6,7 @@ import { type Effect, type Replied, type RunTurn, type Saved, savedBelow } from 
 export interface JobStats {
   /** The job returned. */
   readonly done: number;
-  /** The job threw. */
+  /** The job threw, or exceeded `timeoutMs`. */
   readonly failed: number;
   /** Its member died or was cut off before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
   readonly lost: number;
@@ -18,6 +18,16 @@ export interface JobStats {
   readonly running: number;
 }
 
+/** The last declaration of a job was withdrawn. A member also does that when it shuts down, so it counts only if the member stays. */
+interface Disposal {
+  readonly session: number;
+  readonly atMs: number;
+  /** The job's token then. Older versions keep this record without reading it; a run under one of them invalidates it. */
+  readonly token: number;
+  /** The member has stayed for {@link SHUTDOWN_WINDOW_MS}. */
+  readonly isFinal?: true;
+}
+
 /** What is stored of a job. */
 interface JobRecord {
   plan: Plan;
@@ -27,6 +37,7 @@ interface JobRecord {
   turn?: RunTurn | undefined;
   /** A run that is to be given again. */
   again?: Pick<RunTurn, "dueMs" | "attempt"> | undefined;
+  disposal?: Disposal | undefined;
   readonly counts: Record<Exclude<keyof JobStats, "running">, number>;
 }
 
@@ -42,9 +53,13 @@ export interface RunsOptions {
   /** A run that is no later than this has not fallen into an outage. */
   readonly graceMs: number;
   readonly scheduleOf: (plan: Plan) => Schedule;
+  /** Whether a session has reported to this leader, is alive and is not shutting down. */
+  readonly isStaying: (session: number) => boolean;
 }
 
 const PREFIX = "job ";
+/** A disposal that precedes the end of its member by less than this is part of a restart. */
+const SHUTDOWN_WINDOW_MS = 60_000;
 const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });
 const WARNINGS = Object.freeze({
   lost: "a run of a job was lost with its member; 'retry: true' would begin it again",
@@ -89,8 +104,12 @@ export class Runs {
     switch (input.type) {
       case "begin":
         for (const { turn } of this.#records.values()) if (turn !== undefined) this.#offer(turn);
+        this.#settleDisposals(now);
         break;
       case "assigned":
+        for (const [name, { session }] of this.#assigned) {
+          if (!input.jobs.has(name)) this.#dispose(name, session, now);
+        }
         this.#assigned = input.jobs;
         for (const [name, { plan }] of input.jobs) this.#declare(name, plan, now);
         break;
@@ -98,6 +117,7 @@ export class Runs {
         if (now < this.#deadline) break;
         this.#deadline = Infinity;
         for (const name of [...this.#nextMs.keys()]) this.#look(name, now);
+        this.#settleDisposals(now);
         break;
       case "replied":
         this.#replied(input, now);
@@ -105,15 +125,52 @@ export class Runs {
     return this.#effects;
   }
 
+  #dispose(name: string, session: number, now: number): void {
+    if (!this.#options.isStaying(session)) return;
+    const record = this.#records.get(name)!;
+    record.disposal = { session, atMs: now, token: record.token };
+    this.#deadline = Math.min(this.#deadline, now + SHUTDOWN_WINDOW_MS);
+    this.#save(name);
+  }
+
+  #settleDisposals(now: number): void {
+    for (const [name, record] of this.#records) {
+      const { disposal } = record;
+      if (disposal === undefined || disposal.isFinal) continue;
+      const finalMs = disposal.atMs + SHUTDOWN_WINDOW_MS;
+      if (now < finalMs) this.#deadline = Math.min(this.#deadline, finalMs);
+      else if (this.#options.isStaying(disposal.session)) {
+        record.disposal = { ...disposal, isFinal: true };
+        this.#save(name);
+      }
+    }
+  }
+
+  /** A job that was switched off is owed no runs for that time. */
+  #resume(name: string, { session, token, isFinal }: Disposal, now: number): void {
+    const record = this.#records.get(name)!;
+    record.disposal = undefined;
+    if (token === record.token && (isFinal || this.#options.isStaying(session))) {
+      record.handledMs = Math.max(record.handledMs, now);
+      this.#nextMs.delete(name);
+      if (record.again?.attempt === 1) {
+        record.again = undefined;
+        this.#count(name, "missed", 1);
+      }
+    }
+    this.#save(name);
+  }
+
   #declare(name: string, plan: Plan, now: number): void {
     const { graceMs, scheduleOf } = this.#options;
     const record = this.#records.get(name);
+    if (record?.disposal !== undefined) this.#resume(name, record.disposal, now);
     if (record === undefined) {
       this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
       this.#save(name);
     } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
       // Another schedule has missed nothing.
-      if (plan.cron !== record.plan.cron || plan.timeZone !== record.plan.timeZone) {
+      if (!isSameSchedule(plan, record.plan)) {
         const { latestMs } = duesBetween(scheduleOf(plan), now - graceMs, now);
         record.handledMs = Math.max(record.handledMs, latestMs - 1);
       }
