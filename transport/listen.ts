@@ -5,6 +5,7 @@
  */
 import { hostPort } from "../kit/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
+import { guarded } from "./_guard.ts";
 import type { TlsCredentials } from "./http2/options.ts";
 import { websocket } from "./websocket/bun.ts";
 
@@ -27,7 +28,10 @@ export interface ServerTlsOptions extends TlsCredentials {
 
 /** Options of {@link listen}. */
 export interface ListenOptions {
-  /** Answers requests. `env` is what the runtime's server has to say beside them; pass it on to Hono. */
+  /**
+   * Answers requests. `env` is the second argument of the runtime's server; pass it on to Hono. What this throws is logged, and the client
+   * gets an empty 500 (504 for a `TimeoutError`).
+   */
   readonly fetch: (request: Request, env?: unknown) => Response | Promise<Response>;
   /**
    * Address to listen on; `0.0.0.0` or `::` to be reached from other machines.
@@ -107,8 +111,9 @@ export async function listen(options: ListenOptions): Promise<Listener> {
   check(options);
   options.signal?.throwIfAborted();
   const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // as URLs have IPv6
+  const fetch = guarded((request, env) => options.fetch(request, env));
   try {
-    return await listenHere({ ...options, hostname });
+    return await listenHere({ ...options, hostname, fetch });
   } catch (cause) {
     options.signal?.throwIfAborted();
     if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // misuse says what is wrong

@@ -5,6 +5,7 @@
  */
 import type { X509Certificate } from "node:crypto";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
+import { reportHandshake } from "../_guard.ts";
 import type { ServerTlsOptions } from "../listen.ts";
 import type { ClientTlsOptions, TlsCredentials } from "./options.ts";
 
@@ -79,7 +80,7 @@ export class ServerCertificates {
       use(next);
       this.#current = next;
     } catch (error) {
-      this.#tls.onHandshakeFailed?.(error as Error);
+      reportHandshake(this.#tls, error as Error);
     }
   }
 

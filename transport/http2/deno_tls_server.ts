@@ -10,6 +10,7 @@
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { createServer, type TLSSocket } from "node:tls";
 import { hostPort } from "../../kit/ip.ts";
+import { reportHandshake } from "../_guard.ts";
 import type { Listener, ListenOptions, ServerTlsOptions } from "../listen.ts";
 import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
@@ -86,7 +87,7 @@ export async function listenDenoTls(
     ...clientsAsked(tls),
   }, relayed);
   server.on("tlsClientError", (error: Error) => {
-    tls.onHandshakeFailed?.(withOwnFault(error, certificates.current.cert));
+    reportHandshake(tls, withOwnFault(error, certificates.current.cert));
   });
   server.prependListener("connection", (socket: Socket) => {
     hold(socket, sockets);

@@ -23,6 +23,7 @@ import {
 import type { TLSSocket } from "node:tls";
 import { getRequestListener } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
+import { logFailure, reportHandshake } from "../_guard.ts";
 import type { Listener, ListenOptions, ServerTlsOptions } from "../listen.ts";
 import { upgrade } from "../websocket/node.ts";
 import { refusalOf, withOwnFault } from "./certificate_fault.ts";
@@ -64,10 +65,16 @@ export function hold(socket: Socket, sockets: Set<Socket>): void {
 /** Listens with `node:http2`. Not on Deno, where it does not survive clients that say GOAWAY (denoland/deno#36788). */
 export async function listenNode(options: ListenOptions): Promise<Listener> {
   options.signal?.throwIfAborted();
-  const answer = getRequestListener(
+  const respond = getRequestListener(
     (request, env) => options.fetch(isPeers(env) ? request : plainRequest(request), env),
     { overrideGlobalObjects: false },
   );
+  // It rejects when Node refuses a header, because it sends its error response with the same headers.
+  const answer: RequestListener = (incoming, outgoing) =>
+    respond(incoming, outgoing).catch((error) => {
+      logFailure("a response could not be sent", error);
+      outgoing.destroy(error);
+    });
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
     ? cleartext(answer, options)
@@ -182,7 +189,7 @@ export function isAdmitted(socket: TLSSocket, tls: ServerTlsOptions): boolean {
   if (refusal === undefined) return true;
   socket.on("error", () => {});
   socket.destroy();
-  tls.onHandshakeFailed?.(refusal);
+  reportHandshake(tls, refusal);
   return false;
 }
 
@@ -196,7 +203,7 @@ function secure(answer: RequestListener, tls: ServerTlsOptions): Http2SecureServ
   }, answer);
   server.on("sessionError", () => {});
   server.on("tlsClientError", (error: Error) => {
-    tls.onHandshakeFailed?.(withOwnFault(error, certificates.current.cert));
+    reportHandshake(tls, withOwnFault(error, certificates.current.cert));
   });
   if (tls.requestClientCert) {
     // The server's own, which begin to read requests.

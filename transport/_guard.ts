@@ -1,0 +1,52 @@
+/**
+ * Keeps the faults of a server's callbacks away from the process and from clients.
+ *
+ * @module
+ */
+import { harmless, lastResort, logtape } from "../kit/logger.ts";
+import { assertSendable, hasHopByHop, isDecoded, relayedHeaders } from "./_headers.ts";
+import { httpVersionMajor } from "./http2/http_version.ts";
+
+/** A server's request handler. */
+export type Handler = (request: Request, env?: unknown) => Response | Promise<Response>;
+
+/** Logs to LogTape if the application has it, and otherwise to the console. */
+export function logFailure(message: string, error: unknown): void {
+  harmless(logtape()).error(message, { error });
+  lastResort("error", message, { error });
+}
+
+/** Wraps a handler so that it always gives a response that can be sent. By itself Bun shows clients an error's stack, and Node logs nothing. */
+export function guarded(handler: Handler): Handler {
+  return async (request, env) => {
+    try {
+      return sendable(await handler(request, env), request, env);
+    } catch (error) {
+      if (!request.signal.aborted) logFailure("a request handler failed", error);
+      const isTimeout = error instanceof Error && error.name === "TimeoutError";
+      return new Response(null, { status: isTimeout ? 504 : 500 });
+    }
+  };
+}
+
+function sendable(response: Response, request: Request, env: unknown): Response {
+  // Not by `instanceof`: servers on Node replace the global class.
+  if (typeof response?.headers?.has !== "function" || !response.status || response.bodyUsed) {
+    throw new TypeError("Cannot respond as 'fetch' must return an unread Response");
+  }
+  const { status, statusText, headers } = response;
+  assertSendable(headers);
+  if (status === 101) return response;
+  const isMalformed = hasHopByHop(headers) && httpVersionMajor(request, env) === 2;
+  if (!isMalformed && !isDecoded(response)) return response;
+  return new Response(response.body, { status, statusText, headers: relayedHeaders(response) });
+}
+
+/** Calls `tls.onHandshakeFailed`, and logs what it throws or rejects with. */
+export function reportHandshake(
+  tls: { readonly onHandshakeFailed?: (error: Error) => void },
+  error: Error,
+): void {
+  new Promise((resolve) => resolve(tls.onHandshakeFailed?.(error)))
+    .catch((thrown) => logFailure("'onHandshakeFailed' threw", thrown));
+}

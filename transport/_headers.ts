@@ -1,0 +1,65 @@
+/**
+ * Which headers stay valid when a message is relayed to another connection.
+ *
+ * @module
+ */
+
+/** RFC 9110, 7.6.1. HTTP/2 forbids them (RFC 9113, 8.2.2). `trailer` announces fields that a `Response` cannot carry. */
+const HOP_BY_HOP: readonly string[] = [
+  "connection",
+  "http2-settings",
+  "keep-alive",
+  "proxy-connection",
+  "te",
+  "trailer",
+  "transfer-encoding",
+  "upgrade",
+];
+
+/** The values of `content-encoding` that this runtime's `fetch` decodes. It leaves the header in place. */
+const DECODED_BY_FETCH = "Deno" in globalThis
+  ? /^(gzip|br)$/i
+  : "Bun" in globalThis
+  ? /^((x-)?gzip|deflate|br|zstd)$/i
+  : parseInt(globalThis.process?.versions.undici ?? "") < 7
+  ? /^(((x-)?gzip|deflate|br)(\s*,\s*|$))+$/i
+  : /^(((x-)?gzip|deflate|br|zstd)(\s*,\s*|$))+$/i;
+
+/** Whether any header describes a single connection. */
+export function hasHopByHop(headers: Headers): boolean {
+  return HOP_BY_HOP.some((name) => headers.has(name));
+}
+
+/** A copy without the headers that describe a single connection. */
+export function endToEnd(all: Headers): Headers {
+  const headers = new Headers(all);
+  const listed = all.get("connection")?.match(/[\w-]+/g) ?? [];
+  for (const name of [...HOP_BY_HOP, ...listed]) headers.delete(name);
+  return headers;
+}
+
+/** Whether a response came from `fetch`, which decompressed its body. */
+export function isDecoded(response: Response): boolean {
+  return response.url !== "" &&
+    DECODED_BY_FETCH.test(response.headers.get("content-encoding") ?? "");
+}
+
+/** A response's end-to-end headers, without an encoding and a length that its body no longer has. */
+export function relayedHeaders(response: Response): Headers {
+  const headers = endToEnd(response.headers);
+  if (isDecoded(response)) {
+    headers.delete("content-encoding");
+    headers.delete("content-length");
+  }
+  return headers;
+}
+
+/** `Headers` allows control characters that HTTP forbids, and `Deno.serve` aborts the process on them. @throws {TypeError} On the first. */
+export function assertSendable(headers: Headers): void {
+  for (const [name, value] of headers) {
+    if (!/[^\t\x20-\x7e\x80-\uffff]/.test(value)) continue;
+    throw new TypeError(
+      `Cannot respond as the header '${name}' has a control character: encode its value`,
+    );
+  }
+}
