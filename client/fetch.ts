@@ -1,6 +1,6 @@
+import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { fetchOnce } from "../cluster/http/fetch_once.ts";
 import { isSafe, outcomeOf } from "../cluster/http/retry.ts";
-import { tlsFetch } from "../cluster/http/tls_fetch.ts";
 import type { Member } from "../cluster/seen/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { PartitionId } from "../partition/partition_id.ts";
@@ -35,10 +35,8 @@ export async function routedFetch(
     init.signal = signal ? AbortSignal.any([signal, attempt.signal]) : attempt.signal;
     // After a redirect, a refused connection would not prove that nothing was done.
     if (!idempotent) init.redirect ??= "manual";
-    return (tls ? tlsFetch(tls) : idempotent ? fetch : fetchOnce)(
-      `${scheme}://${addr}${path}`,
-      init,
-    );
+    const url = `${scheme}://${addr}${path}`;
+    return tls ? directFetch(url, init, tls) : (idempotent ? fetch : fetchOnce)(url, init);
   };
   const { to, retries, timeoutMs } = options;
   const route = { to, idempotent, retries, timeoutMs, signal } as RouteOptions;

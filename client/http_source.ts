@@ -4,7 +4,7 @@
  * @module
  */
 import { backoffMs, pause, wordsOf } from "../cluster/http/retry.ts";
-import { tlsFetch } from "../cluster/http/tls_fetch.ts";
+import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { HEARTBEAT_MS } from "../cluster/http/topology.ts";
 import { abortable } from "../kit/abortable.ts";
 import type { Cache, Source } from "./cache.ts";
@@ -124,10 +124,9 @@ export class HttpSource implements Source {
     const { tls, headers = {} } = this.#settings;
     let view = this.#cache.told?.view;
     let isFirst = true;
-    const response = await (tls ? tlsFetch(tls) : fetch)(
-      `${url}/v1/${route}?epoch=${view?.version ?? 0}`,
-      { headers, signal },
-    );
+    const target = `${url}/v1/${route}?epoch=${view?.version ?? 0}`;
+    const init = { headers, signal };
+    const response = await (tls ? directFetch(target, init, tls) : fetch(target, init));
     await readMessages(response, heard, (message) => {
       signal.throwIfAborted();
       const topology = applied(view, message);

@@ -4,28 +4,16 @@
  * @module
  */
 import { abortable } from "../../kit/abortable.ts";
+import { endToEnd } from "../../transport/_headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import type { ClusterView, Member } from "../seen/view.ts";
 import type { Forwarding } from "./counts.ts";
-import { fetchOnce } from "./fetch_once.ts";
+import { directFetch } from "./direct_fetch.ts";
 import { KeptBody } from "./kept_body.ts";
 import { backoffMs, EPOCH_HEADER, isSafe, outcomeOf, pause, refusedAt, wordsOf } from "./retry.ts";
-import { tlsFetch } from "./tls_fetch.ts";
 
 /** Says that a request was passed on already. */
 const PASSED_ON = "x-cluster-forwarded";
-/** What belongs to one connection (RFC 9110, 7.6.1), and what `fetch` sets by itself or refuses. */
-const OF_THE_CONNECTION = [
-  "connection",
-  "expect",
-  "host",
-  "keep-alive",
-  "proxy-connection",
-  "te",
-  "trailer",
-  "transfer-encoding",
-  "upgrade",
-];
 
 /** What {@link forwarded} needs. */
 export interface ForwardOptions {
@@ -109,7 +97,7 @@ async function attempt(
     timer ??= setTimeout(() => abort.abort(new Error("it is down")), graceMs);
   });
   try {
-    const init = { body: await body.copy(), signal, redirect: "manual", duplex: "half" } as const;
+    const init = { body: await body.copy(), signal };
     const to = leader.services.http ?? leader.addr;
     return await abortable(send(request, init, to, to === leader.addr ? tls : undefined), signal);
   } finally {
@@ -128,27 +116,15 @@ async function send(
   const { host, protocol, pathname, search } = new URL(request.url);
   const headers = endToEnd(request.headers);
   headers.set(PASSED_ON, "1");
+  // The caller and its middleware may read the response.
   headers.set("accept-encoding", "identity");
-  if (init.body === null) headers.delete("content-length");
+  headers.delete("expect"); // this member's server has answered it
+  if (!headers.has("host")) headers.set("host", host);
   if (!headers.has("x-forwarded-host")) headers.set("x-forwarded-host", host);
   if (!headers.has("x-forwarded-proto")) headers.set("x-forwarded-proto", protocol.slice(0, -1));
   const url = `${tls ? "https" : "http"}://${to}${pathname}${search}`;
   const { method } = request;
-  const response = await (tls ? tlsFetch(tls) : fetchOnce)(url, { ...init, method, headers });
-  const answer = endToEnd(response.headers);
-  // What was packed against our wish, Node and Bun have unpacked.
-  const unpacks = tls === undefined && !("Deno" in globalThis);
-  if (unpacks && /^(gzip|deflate|br|zstd)$/.test(answer.get("content-encoding") ?? "")) {
-    answer.delete("content-encoding");
-    answer.delete("content-length");
-  }
+  const response = await directFetch(url, { ...init, method, headers }, tls);
   const { status, statusText } = response;
-  return new Response(response.body, { status, statusText, headers: answer });
-}
-
-function endToEnd(all: Headers): Headers {
-  const headers = new Headers(all);
-  const listed = all.get("connection")?.match(/[\w-]+/g) ?? [];
-  for (const name of [...OF_THE_CONNECTION, ...listed]) headers.delete(name);
-  return headers;
+  return new Response(response.body, { status, statusText, headers: endToEnd(response.headers) });
 }

@@ -1,9 +1,13 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Hono } from "hono";
+import { execFile } from "node:child_process";
 import type { RequestListener } from "node:http";
+import process from "node:process";
 import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
-import { gunzipSync, gzipSync } from "node:zlib";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { gzipSync } from "node:zlib";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/mod.ts";
 import { served, settled, testTls } from "./_harness.ts";
@@ -40,7 +44,7 @@ async function three(answer: RequestListener) {
   };
 }
 
-describe("M117 cluster.forward()", needs("net", "read", "sys", "env"), () => {
+describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
   it("passes on what belongs to the request and to the answer, also after close()", async () => {
     await using world = await three(async (request, response) => {
       const { url, headers } = request;
@@ -68,18 +72,85 @@ describe("M117 cluster.forward()", needs("net", "read", "sys", "env"), () => {
     }
   });
 
-  it("an answer that was packed all the same can be read", async () => {
-    await using world = await three((_, response) =>
-      response.writeHead(200, { "content-encoding": "gzip" }).end(gzipSync("packed"))
+  it("relays a compressed response byte for byte", async () => {
+    const bytes = new Uint8Array(gzipSync("packed"));
+    await using world = await three(({ headers }, response) =>
+      response.writeHead(200, { "content-encoding": String(headers["x-coding"]) }).end(bytes)
     );
-    const response = await world.send();
-    const bytes = await response.bytes();
-    assertEquals(
-      new TextDecoder().decode(
-        response.headers.has("content-encoding") ? gunzipSync(bytes) : bytes,
-      ),
-      "packed",
+    for (const coding of ["x-gzip", "gzip", "GZIP"]) {
+      const response = await world.send({ headers: { "x-coding": coding } });
+      assertEquals([response.headers.get("content-encoding"), await response.bytes()], [
+        coding,
+        bytes,
+      ]);
+    }
+  });
+
+  it("keeps Host, and adds only the documented headers", async () => {
+    await using world = await three(({ headers }, response) =>
+      response.end(JSON.stringify({ ...headers, connection: undefined }))
     );
+    const headers = { "if-none-match": '"1"', "sec-fetch-mode": "navigate", "content-length": "2" };
+    const response = await world.send({ method: "PUT", headers, body: new Uint8Array(2) });
+    assertEquals(await response.json(), {
+      ...headers,
+      host: "shop.test",
+      "accept-encoding": "identity",
+      "x-cluster-forwarded": "1",
+      "x-forwarded-host": "shop.test",
+      "x-forwarded-proto": "https",
+    });
+  });
+
+  it("sends a body once and relays the status, whatever the method and status", async () => {
+    const bodies: string[] = [];
+    await using world = await three(async (request, response) => {
+      bodies.push(await text(request));
+      response.writeHead(Number(request.headers["x-status"]), "Own Text").end();
+    });
+    for (const status of [421, 401, 407, 307, 204, 304]) {
+      for (const method of ["POST", "DELETE"]) {
+        for (const length of [{ "content-length": "3" }, {}]) {
+          const headers = { "x-status": String(status), ...length };
+          const response = await world.send({ method, headers, body: "pay" });
+          assertEquals(
+            [response.status, response.statusText, await response.text(), bodies.splice(0)],
+            [status, "Own Text", "", ["pay"]],
+          );
+        }
+      }
+    }
+  });
+
+  it("never passes a truncated body off as complete, and hangs up when the reader does", async () => {
+    const closed = Promise.withResolvers();
+    await using world = await three((request, response) => {
+      request.on("error", () => {}).socket.on("close", closed.resolve);
+      request.resume().on("end", () => response.write("part"));
+    });
+    await (await world.send()).body!.cancel();
+    await closed.promise;
+    const truncated = await world.send();
+    world.first.cut();
+    await assertRejects(() => truncated.text());
+    for (const length of [5, 2_000_001]) {
+      const headers = { "content-length": "2000000" };
+      const response = await world.send({ method: "POST", headers, body: "x".repeat(length) });
+      assertEquals(response.status, 502);
+    }
+  });
+
+  it("ignores HTTP_PROXY", { ...needs("run"), timeout: 60_000 }, async () => {
+    await using leader = await served((_, response) => response.end("leader"));
+    await using proxy = await served((_, response) => response.end("proxy"));
+    const url = `http://${proxy.addr}`;
+    const env = { HTTP_PROXY: url, http_proxy: url, NO_PROXY: "", no_proxy: "" };
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      ..."Deno" in globalThis ? ["run", "-A", "--no-check"] : [],
+      fileURLToPath(new URL("./testdata/forward_main.ts", import.meta.url)),
+      leader.addr,
+    ], { env: { ...process.env, ...env, NODE_USE_ENV_PROXY: "1" } });
+    assertEquals(stdout.trim(), "leader");
   });
 
   it("waits for the next leader when the port is closed, and gives it the whole body", async () => {
