@@ -1,5 +1,6 @@
 import { ClusterError } from "../../cluster/errors.ts";
 import { detached } from "../../kit/context.ts";
+import { guardedAbortController } from "../../kit/guard.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import { chains } from "../chain.ts";
 import { type Failure, labelOf } from "../failures.ts";
@@ -63,7 +64,9 @@ export class Life {
   }
 
   get signal(): AbortSignal {
-    this.#abort ??= new AbortController();
+    this.#abort ??= guardedAbortController((error) =>
+      this.slot.warn("a listener of self.signal failed", { error })
+    );
     if (this.#isAborted) this.abort();
     return this.#abort.signal;
   }

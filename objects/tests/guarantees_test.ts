@@ -92,6 +92,15 @@ describe("objects: guarantees", () => {
     assertEquals(await team.k.count(), 1);
   });
 
+  it("a listener of self.signal that throws is logged", async () => {
+    const team = await new Team(({ signal }) => ({
+      listen: () => signal.addEventListener("abort", () => JSON.parse("")),
+    }), { idleMs: 100 }).start(1);
+    await team.k.listen();
+    await team.pass(1_000);
+    assert(team.warnings.some((line) => line.startsWith("a listener of self.signal failed")));
+  });
+
   it("kind and key are told apart wherever the one ends", () => {
     assert(idOf({ kind: "user", key: "s1" }) !== idOf({ kind: "users", key: "1" }));
   });
