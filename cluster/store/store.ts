@@ -13,7 +13,7 @@ import type { Write } from "./requests.ts";
 export interface WriteOptions extends CallOptions {
   /** Names the write for 5 minutes, so that a repetition does nothing. 1 to 200 characters. @default {undefined} only the library repeats it */
   readonly id?: string;
-  /** `leader`: resolves at once; a crash may lose it. @default {"all"} */
+  /** `leader`: resolves before the write is replicated and visible to reads; it may be lost if the leader fails. @default {"all"} */
   readonly confirm?: "all" | "leader";
 }
 
@@ -25,7 +25,7 @@ export interface ReadOptions extends CallOptions {
 
 /** Options of {@link Store.entries}. */
 export interface EntriesOptions extends CallOptions {
-  /** Only what this member leads: so each entry is worked on by one member. @default {false} */
+  /** Only entries whose key this member leads at the moment they are yielded. @default {false} */
   readonly led?: boolean;
 }
 
@@ -84,6 +84,14 @@ export function storeOf<V>(name: string, { engine, partition, waiting }: StoreOp
     if (confirm !== "all" && confirm !== "leader") fail("'confirm' must be all or leader", confirm);
     return { key: keyOf(key), partition: partition(key), id, hurry: confirm === "leader", signal };
   };
+  const ledCopy = async (at: number, signal: AbortSignal | undefined) => {
+    const { data, leaderships, requests } = engine("read");
+    if (leaderships.of(at) !== undefined && data.leading(at) === undefined) {
+      // A read waits until the new leader knows what its predecessors committed.
+      await waiting(requests.get(at, prefix, signal));
+    }
+    return data.leading(at)?.copy;
+  };
   return Object.freeze({
     get: async (key: string, { from = "leader", signal }: ReadOptions = {}) => {
       if (from !== "leader" && from !== "nearest") fail("'from' must be leader or nearest", from);
@@ -117,15 +125,14 @@ export function storeOf<V>(name: string, { engine, partition, waiting }: StoreOp
     > {
       const { length } = engine("read").seen.state.partitions;
       for (let at = 0; at < length; at++) {
-        const { data, leaderships, requests } = engine("read");
-        if (led && leaderships.of(at) !== undefined && data.leading(at) === undefined) {
-          // It has just begun: soon it knows what was confirmed before.
-          await waiting(requests.get(at, prefix, signal));
-        }
-        const entries = (led ? data.leading(at)?.copy : data.copy(at))?.entries;
-        for (const key of entries?.keys() ?? []) {
+        const { data } = engine("read");
+        const copy = led ? await ledCopy(at, signal) : data.copy(at);
+        for (const key of copy?.keys() ?? []) {
           signal?.throwIfAborted();
-          const entry = key.startsWith(prefix) ? entries!.get(key) : undefined;
+          if (!key.startsWith(prefix)) continue;
+          // The leadership may have moved while the caller worked on the previous entry.
+          if (led && (data.leading(at)?.copy ?? await ledCopy(at, signal)) !== copy) break;
+          const entry = copy!.entries.get(key);
           if (entry !== undefined) yield [key.slice(prefix.length), read(entry.text) as V];
         }
       }

@@ -131,6 +131,12 @@ describe("Reign", () => {
     });
   });
 
+  it("commits nothing with fewer in-sync replicas than the minimum", () => {
+    const alone = { number: 1, reign: 1, leader: "a#1", synced: ["a#1"], behind: [], down: [] };
+    const commits = (floor: number) => new Reign(new Copy(true), { ...alone, floor }, 0, 100).ready;
+    assertEquals([commits(1), commits(2)], [true, false]);
+  });
+
   it("a later leader is followed, an earlier one refused", () => {
     const copy = new Copy(true);
     const message = (reign: number) =>

@@ -3,6 +3,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
+import { nameOf } from "../../core/state.ts";
 import { Cluster, ClusterError, type ClusterOptions, raft } from "../../mod.ts";
 import { engineIn, withDisks } from "./_harness.ts";
 
@@ -34,6 +35,53 @@ describe("stores on disks", () => {
       assertEquals([await read(again!), await add(again!)], [[1], 1]);
     });
   }
+
+  for (const role of ["leader", "follower"]) {
+    it(`a write is not acknowledged before the ${role} has synced it`, async () => {
+      const { world, a, b, c } = await three({ partitions: 1 });
+      const member = [a, b, c].find((one) => one.isLeader("") === (role === "leader"))!;
+      await world.advance(1_000);
+      const { keeping, clock } = engineIn(member);
+      let isSynced = false;
+      keeping.copies.journal!.synced = () =>
+        new Promise((resolve) => clock.setTimer(500, () => (isSynced = true, resolve())));
+      await write(a, 2);
+      assert(isSynced);
+    });
+  }
+
+  it("close() keeps a member's replicas, and leave() gives them away", async () => {
+    const { world, join, a, c } = await three({ replicas: 1 });
+    const held = () =>
+      engineIn(a).seen.state.partitions.filter(({ synced }) => nameOf(synced[0]!.member) === "c")
+        .length;
+    await c.close();
+    assertEquals(held(), 2);
+    await (await join("c")).leave();
+    await world.advance(1_000);
+    assertEquals([held(), await read(a)], [0, [1]]);
+  });
+
+  it("remove() gives up the data of the last replica", async () => {
+    const { world, a, said } = await three({ replicas: 1 });
+    world.crash("c");
+    await world.advance(5_000);
+    await a.remove("c");
+    assertEquals([(await read(a)).toSorted(), said.includes("partitionLost")], [
+      [1, undefined],
+      true,
+    ]);
+  });
+
+  it("a member gets a snapshot if the leader no longer has the changes that it missed", async () => {
+    const { world, join, a, b } = await three({ partitions: 1 });
+    world.crash("c");
+    await write(a, 2);
+    for (const one of [a, b]) engineIn(one).data.copy(0)!.forget({ bytes: 0, changes: 0 });
+    const c = await join("c");
+    await world.advance(5_000);
+    assertEquals([await read(c, "nearest"), engineIn(c).data.copy(0)?.attempt[1]], [[2], 1]);
+  });
 
   it("who comes back gets only what it lacks", async () => {
     const { world, join, a, said } = await three();
@@ -80,6 +128,15 @@ describe("stores on disks", () => {
     const c = await join("c");
     await world.advance(8_000);
     assertEquals([await read(c, "nearest"), c.health.ready], [[1], true]);
+  });
+
+  it("the last replica reports the loss when its data was deleted", async () => {
+    const { world, disks, join, said } = await three({ replicas: 1 });
+    world.crash("c");
+    disks.get("c")!.data.empty();
+    await join("c");
+    await world.advance(8_000);
+    assert(said.includes("partitionLost"));
   });
 
   it("the others go on without a full disk, and it catches up when there is room", async () => {
