@@ -6,7 +6,7 @@
  */
 import { parseArgs } from "node:util";
 import process from "node:process";
-import { joinedClusters } from "../sim/cluster/campaign.ts";
+import { describeCoverage, joinedClusters } from "../sim/cluster/campaign.ts";
 import { scenarioNamed } from "../sim/cluster/scenario.ts";
 import { clusterBugOf, clusterJobs, clusterPlayer, type Job } from "./sim_jobs.ts";
 import { doRest } from "./sim_kept.ts";
@@ -72,10 +72,13 @@ async function campaign(): Promise<number> {
   const began = performance.now();
   const say = (line: string) => console.log(line);
   const results = await doRest(clusterJobs(from, count, values.scenario), { ...options, say });
-  const { seeds, broken, tookMs, counts } = joinedClusters(results.map((one) => one.clusters!));
+  const all = joinedClusters(results.map((one) => one.clusters!));
+  const { seeds, broken, tookMs, counts } = all;
   for (const [what, [times, inSeeds]] of Object.entries(counts).sort()) {
     console.log(`${what.padEnd(12)} ${String(times).padStart(8)} times in ${inSeeds} seeds`);
   }
+  const coverage = describeCoverage(all);
+  if (coverage !== undefined) console.log(coverage);
   const cpuMs = results.reduce((sum, one) => sum + one.cpuMs, 0);
   const seconds = (ms: number) => (ms / 1_000).toFixed(0);
   console.log(

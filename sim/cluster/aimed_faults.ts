@@ -87,7 +87,8 @@ function controllerOf(world: ClusterWorld): Process | undefined {
   );
 }
 
-function restart(world: ClusterWorld, process: Process): void {
+/** Kills a process, and starts the next one within 300 ms. */
+export function restart(world: ClusterWorld, process: Process): void {
   world.kill(process);
   world.after(1 + 300 * world.random(), () => {
     if (!world.living.has(process.addr)) world.start(process);

@@ -68,3 +68,18 @@ export function joinedClusters(all: readonly ClusterCampaign[]): ClusterCampaign
     counts,
   };
 }
+
+/** The smallest share of completed operations that a campaign is meant to check. */
+const MIN_CHECKED_SHARE = 0.95;
+
+/** A line that says how many completed operations were checked; `undefined` if no workload counts them. */
+export function describeCoverage({ counts }: ClusterCampaign): string | undefined {
+  const [operations = 0] = counts["operations"] ?? [];
+  const [checked = 0] = counts["checked"] ?? [];
+  if (operations === 0) return undefined;
+  const percent = (Math.floor(1_000 * checked / operations) / 10).toFixed(1);
+  const warning = checked < MIN_CHECKED_SHARE * operations
+    ? `, BELOW the target of ${100 * MIN_CHECKED_SHARE} %`
+    : "";
+  return `checked ${checked} of ${operations} operations (${percent} %)${warning}`;
+}

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { playClusters } from "./campaign.ts";
+import { describeCoverage, playClusters } from "./campaign.ts";
 import { playCluster } from "./play.ts";
 
 async function logged(seed: number) {
@@ -40,5 +40,19 @@ describe("playClusters()", () => {
       "FAIL seed=5 at 1000 ms: two lead",
       "  replay: deno task sim:cluster --seed 5",
     ]);
+  });
+});
+
+describe("describeCoverage()", () => {
+  it("gives the share of checked operations, and warns below 95 %", () => {
+    const line = (checked: number) =>
+      describeCoverage({
+        seeds: 1,
+        broken: [],
+        tookMs: 0,
+        counts: { operations: [200, 1], checked: [checked, 1] },
+      });
+    assertEquals(line(190), "checked 190 of 200 operations (95.0 %)");
+    assertEquals(line(189), "checked 189 of 200 operations (94.5 %), BELOW the target of 95 %");
   });
 });

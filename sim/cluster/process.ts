@@ -1,7 +1,11 @@
 import type { State } from "../../cluster/core/state.ts";
+import type { Engine } from "../../cluster/engine.ts";
+import { internalsOf } from "../../cluster/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
+import type { HeldCopy } from "../../cluster/store/copies.ts";
 import type { Strategy } from "../../cluster/strategy.ts";
 import type { SimProcess } from "../../cluster/world/process.ts";
+import { partitioner } from "../../partition/mod.ts";
 
 /** One process that is, or was, a member. */
 export interface Process {
@@ -43,3 +47,31 @@ export const TIMES = Object.freeze({ leaseMs: 1_000, evictAfterMs: 4_000, drainT
 export const PARTITIONS = 8;
 /** Copies of each. */
 export const REPLICAS = 3;
+
+/** The partition of a key. */
+export const partitionOf: (key: string) => number = partitioner(PARTITIONS, "xxh64");
+
+/** A key of a partition that begins with `prefix`. */
+export function keyIn(partition: number, prefix = ""): string {
+  let suffix = 0;
+  while (partitionOf(prefix + suffix) !== partition) suffix++;
+  return prefix + suffix;
+}
+
+/** Waits on the clock of a process: for ever, if that is killed. */
+export function sleep({ sim }: Process, ms: number): Promise<void> {
+  return new Promise((resolve) => void sim.clock.setTimer(ms, resolve));
+}
+
+/** `undefined` before the member starts. */
+export function engineOf({ cluster }: Process): Engine | undefined {
+  let found: Engine | undefined;
+  internalsOf(cluster, "look").withEngine((engine) => found = engine);
+  return found;
+}
+
+/** The replica of a partition in a process, unless its snapshot transfer is unfinished. */
+export function replicaOf(process: Process, partition: number): HeldCopy | undefined {
+  const held = engineOf(process)?.keeping.copies.get(partition);
+  return held?.copy.whole === true ? held : undefined;
+}

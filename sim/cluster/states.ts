@@ -1,6 +1,5 @@
-import { memberOf, type State } from "../../cluster/core/state.ts";
-import { internalsOf } from "../../cluster/internals.ts";
-import type { Process } from "./process.ts";
+import { memberOf, type PartitionRecord, type State } from "../../cluster/core/state.ts";
+import { type Process, replicaOf } from "./process.ts";
 
 /** Ten times what a busy seed has. */
 const MOST_STATES = 3_000;
@@ -62,13 +61,24 @@ export class States {
 
   #noteCopies(process: Process, { cluster, partitions }: State): void {
     partitions.forEach(({ doubt, stored }, partition) => {
-      if (doubt === undefined) return;
-      internalsOf(process.cluster, "look").withEngine(({ keeping, strategy }) => {
-        const held = keeping.copies.get(partition);
-        if (held?.copy.whole !== true || held.stored !== stored) return;
-        this.#copies.add(`${cluster} ${partition} ${stored} ${strategy.member}`);
-      });
+      if (doubt === undefined || replicaOf(process, partition)?.stored !== stored) return;
+      this.#copies.add(`${cluster} ${partition} ${stored} ${process.strategy?.member}`);
     });
+  }
+
+  /** The replica chosen after a re-bootstrap has all that the other replicas know to be committed. */
+  #checkChoice(partition: number, before: PartitionRecord, chosen: string): string | undefined {
+    const markOf = (member: string, end: "last" | "done") => {
+      const process = this.#living().find(({ strategy }) => strategy?.member === member);
+      const held = process && replicaOf(process, partition);
+      return held?.stored === before.stored ? held?.copy.markAt(held.copy[end]) : undefined;
+    };
+    const last = markOf(chosen, "last");
+    const newer = last && [...before.synced, ...before.behind].find(({ member }) => {
+      const done = markOf(member, "done");
+      return done !== undefined && (done.reign - last.reign || done.position - last.position) > 0;
+    });
+    return newer && `${chosen} is chosen though ${newer.member} has newer committed writes`;
   }
 
   #change(partition: number, { cluster, members, partitions }: State, next: State) {
@@ -86,13 +96,17 @@ export class States {
       if (believer !== undefined) return `it is free while ${believer.name} believes that it leads`;
     }
     // After a founding anew the table may be older than the copies, which decide.
-    if (before.doubt && after.chosen === after.number && after.synced.length > 0) return undefined;
+    if (before.doubt && after.chosen === after.number && after.synced.length > 0) {
+      return this.#checkChoice(partition, before, after.synced[0]!.member);
+    }
     // And it may name a holder that never heard of the store in the lost cluster, and so made no copy.
     const holders = before.synced.map(({ member }) => member).filter((member) =>
       !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
     );
     if (after.lost !== before.lost && holders.length > 0) {
-      return `it is given up though ${holders} has everything`;
+      return `it is given up${
+        before.doubt ? " after a re-bootstrap" : ""
+      } though ${holders} has everything`;
     }
     // With etcd one step may hold several commands, such as the end of a session and the eviction.
     const live = new Set(

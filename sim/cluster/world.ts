@@ -118,9 +118,13 @@ export class ClusterWorld {
 
   /** Tells what happens; the first word is counted. */
   say(text: string): void {
-    const kind = text.split(/[ :]/, 1)[0]!;
-    this.counts[kind] = (this.counts[kind] ?? 0) + 1;
+    this.count(text.split(/[ :]/, 1)[0]!);
     this.log(text);
+  }
+
+  /** Adds to a counter of the run. */
+  count(kind: string, times = 1): void {
+    this.counts[kind] = (this.counts[kind] ?? 0) + times;
   }
 
   /** What is not yet as it is to be. */

@@ -1,5 +1,6 @@
+import type { ClusterWorld } from "../cluster/world.ts";
 import type { Client } from "./client.ts";
-import type { Ledger } from "./ledger.ts";
+import type { Entry, Ledger } from "./ledger.ts";
 
 /** A WebSocket client of a ledger. */
 export interface Visitor {
@@ -24,19 +25,25 @@ export class Account {
   token: number = 0;
   /** The first time that it had two owners. */
   overlap: string | undefined;
+  /** Whether its partition was lost: later responses are not audited. */
+  isRetired: boolean = false;
   readonly #acknowledged = new Map<number, string>();
-  readonly #nowMs: () => number;
+  readonly #texts = new Set<string>();
+  readonly #world: ClusterWorld;
+  /** The memory of the latest activation. */
+  #entries: readonly Entry[] = [];
   #wrong: string | undefined;
   #lives = 0;
 
-  constructor(key: string, kind: Account["kind"], nowMs: () => number) {
+  constructor(key: string, kind: Account["kind"], world: ClusterWorld) {
     this.key = key;
     this.kind = kind;
-    this.#nowMs = nowMs;
+    this.#world = world;
   }
 
   /** An object of this key starts. Returns what it calls at each event. */
-  starts(token: number): () => void {
+  starts(token: number, entries: readonly Entry[]): () => void {
+    this.#entries = entries;
     const life = ++this.#lives;
     return () => {
       if (life === this.#lives && token >= this.token) return;
@@ -52,6 +59,8 @@ export class Account {
     const known = this.#acknowledged.get(position) ?? text;
     if (known !== text) this.wrong(`${known} and ${text} were both acknowledged at ${position}`);
     this.#acknowledged.set(position, text);
+    if (!this.#texts.has(text)) this.#world.count("operations");
+    this.#texts.add(text);
   }
 
   heard(visitor: Visitor, [position, text]: readonly [number, string?]): void {
@@ -81,6 +90,12 @@ export class Account {
     return deaf && this.#said(`${deaf.name} heard nothing after ${deaf.position}`);
   }
 
+  /** Its partition was lost. @returns What the last activation before the loss cannot explain. */
+  retire(): string | undefined {
+    this.isRetired = true;
+    return this.violation({ entries: this.#entries, clients: [] });
+  }
+
   /** What cannot be explained by the ledger as it is in the end. */
   violation({ entries }: ReturnType<Ledger["read"]>): string | undefined {
     const texts = entries.map(([text]) => text);
@@ -103,10 +118,11 @@ export class Account {
       const arrived = [...new Set(texts)].filter((text) => sent.includes(text));
       if (arrived.some((text, at) => text !== sent[at])) this.wrong(`of ${sent} came ${arrived}`);
     }
+    if (!this.#world.excused) this.#world.count("checked", this.#texts.size);
     return this.#wrong;
   }
 
   #said(what: string): string {
-    return `${this.kind} ${this.key} at ${Math.round(this.#nowMs())} ms: ${what}`;
+    return `${this.kind} ${this.key} at ${Math.round(this.#world.time.nowMs)} ms: ${what}`;
   }
 }

@@ -26,7 +26,7 @@ export interface Site {
 export function ledgerOf(self: Self, account: Account, site: Site): Ledger {
   const { storage, sockets, token } = self;
   const entries = [...storage.entries<Entry>("#")].map(([, entry]) => entry);
-  const enter = account.starts(token);
+  const enter = account.starts(token, entries);
   if ((storage.get("count") ?? 0) !== entries.length) account.wrong("half a turn was stored");
   const add = (text: string) => {
     storage.append([text, token]);

@@ -4,7 +4,7 @@ import { GATES_MS } from "../../objects/limits.ts";
 import { objects } from "../../objects/objects.ts";
 import { objectsPart } from "../../objects/part.ts";
 import type { Objects, Remote } from "../../objects/types.ts";
-import type { Process } from "../cluster/process.ts";
+import { engineOf, partitionOf, type Process, sleep, TIMES } from "../cluster/process.ts";
 import type { ClusterWorld } from "../cluster/world.ts";
 import type { Account, Visitor } from "./account.ts";
 import { Client } from "./client.ts";
@@ -14,6 +14,8 @@ import { type Ledger, ledgerOf, type Site } from "./ledger.ts";
 export interface Stage {
   readonly world: ClusterWorld;
   readonly accounts: readonly Account[];
+  /** The accounts that are not retired. */
+  readonly active: readonly Account[];
   readonly users: ReadonlyMap<Process, User>;
   readonly idleMs: number;
   readonly isCalm: boolean;
@@ -44,7 +46,7 @@ export class User implements Site {
   }
 
   sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#process.sim.clock.setTimer(ms, resolve));
+    return sleep(this.#process, ms);
   }
 
   wallMs(): number {
@@ -62,15 +64,17 @@ export class User implements Site {
   /** Acts in bursts, so that moves and faults meet much that is under way. */
   async run(): Promise<void> {
     const random = this.#random;
-    let account = this.#pick(this.#stage.accounts)!;
+    let account = this.#pick(this.#stage.active)!;
     this.#hasStarted = true;
     while (this.#runs) {
+      if (account.isRetired) account = this.#pick(this.#stage.active)!;
       const draw = random();
       if (draw < 0.08) await this.#trouble(account);
       else if (draw < 0.45) this.#write(account);
+      else if (draw < 0.53 && this.#mayStrand(account)) await this.#strandWrite(account);
       else this.#visit(account);
       const rests = random() < 0.25;
-      if (rests) account = this.#pick(this.#stage.accounts)!;
+      if (rests) account = this.#pick(this.#stage.active)!;
       await this.sleep(random() * (rests ? 2_000 : 2 * this.#stage.world.network.latencyMs()));
     }
   }
@@ -83,7 +87,8 @@ export class User implements Site {
     const ways = {
       call: () => ledger.add(text, 0),
       slow: () => ledger.add(text, this.#random() * 500),
-      relay: () => this.ledger(this.#pick(accounts)!).relay(accounts.indexOf(account), text),
+      relay: () =>
+        this.ledger(this.#pick(this.#stage.active)!).relay(accounts.indexOf(account), text),
       alarm: () =>
         ledger.plan(text, this.#random() * 3_000).then(() => void account.planned.push(text)),
       async post() {
@@ -159,6 +164,28 @@ export class User implements Site {
       void this.sleep(200).then(() => giveUp.abort());
       cluster.transferLeadership(key, to, { signal: giveUp.signal }).catch(() => {});
     }
+  }
+
+  #mayStrand({ key }: Account): boolean {
+    return this.#stage.world.counts["strands"] === undefined &&
+      engineOf(this.#process)!.data.leading(partitionOf(key)) !== undefined;
+  }
+
+  /**
+   * The owner's lease expires with writes that no replica has received, and the store's heartbeat notices it before the object does. Left to
+   * the timers, that order is rare.
+   */
+  async #strandWrite(account: Account): Promise<void> {
+    const { world } = this.#stage;
+    const process = this.#process;
+    world.say(`strands a write to ${account.key} on ${process.name}`);
+    world.isolate(process);
+    world.after(3 * TIMES.leaseMs, () => world.heal());
+    for (let writes = 0; writes < 3; writes++) this.#write(account);
+    await this.sleep(0.01);
+    const leading = engineOf(process)!.data.leading(partitionOf(account.key));
+    process.sim.setWall(TIMES.leaseMs);
+    leading?.replication.beat();
   }
 
   /** Keeps this gate from the next owner until that has written without it, but not until the gate gives its sockets up. */

@@ -1,7 +1,10 @@
 import type { PlantedBug } from "./patch.ts";
 
-/** A bug in whole clusters: whatever the judge says of it, it is found. */
-export type ClusterBug = Omit<PlantedBug, "caughtBy">;
+/** A bug in whole clusters. */
+export interface ClusterBug extends Omit<PlantedBug, "caughtBy"> {
+  /** Only a violation that contains this string counts: the bug tests one particular check. @default {any violation counts} */
+  readonly trips?: string;
+}
 
 /** The bugs of `Cluster` that the simulator must find. */
 export const clusterBugs: readonly ClusterBug[] = Object.freeze([
@@ -247,6 +250,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "lost-while-one-is-left",
     what: "A partition is given up while somebody has everything, but is silent.",
+    trips: "it is given up though",
     patches: [{
       file: "core/control.ts",
       search: "for (const partition of lost) {",
@@ -254,6 +258,16 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
         "    const gone = state.partitions.flatMap(({ synced }, id) =>\n" +
         "      synced.some(({ member }) => live.has(member)) ? [] : id);\n" +
         "    for (const partition of [...lost, ...gone]) {",
+    }],
+  },
+  {
+    name: "eviction-drops-all-replicas",
+    what: "Removing a member also removes the other replicas of its partitions.",
+    trips: "keeps it, though they live",
+    patches: [{
+      file: "core/draft.ts",
+      search: "this.setPartition(partition, { synced, behind });",
+      replace: "this.setPartition(partition, { synced: record.data ? [] : synced, behind });",
     }],
   },
   // Settings

@@ -43,7 +43,7 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
 
 /** Plants a bug into whole clusters. @returns What plays them. @throws {RangeError} When a patch does not fit the source any more. */
 export async function plantInCluster(
-  { name, patches }: ClusterBug,
+  { name, patches, trips = "" }: ClusterBug,
   scenarioName: string = DEFAULT_SCENARIO,
 ): Promise<typeof playCluster> {
   const folder = await patchedSources(`${scenarioName}-${name}`, patches, {
@@ -58,7 +58,10 @@ export async function plantInCluster(
   const { scenario } = await import(
     new URL(`sim/cluster/scenarios/${scenarioName}.ts`, folder).href
   );
-  return (seed, options) => module.playCluster(seed, { ...options, scenario });
+  return async (seed, options) => {
+    const played = await module.playCluster(seed, { ...options, scenario });
+    return played.violation?.includes(trips) ? played : { ...played, violation: undefined };
+  };
 }
 
 /** Which sources are copied, and in which of them the patches' files are. */

@@ -1,38 +1,40 @@
 import type { State } from "../../../cluster/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { partitioner } from "../../../partition/mod.ts";
 import { Account } from "../../objects/account.ts";
 import { objectBugs } from "../../objects/bugs.ts";
 import { type Stage, User } from "../../objects/user.ts";
-import { PARTITIONS, type Process } from "../process.ts";
+import { Losses } from "../losses.ts";
+import { keyIn, partitionOf, type Process } from "../process.ts";
 import type { Scenario, Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
 /** Objects with calls, requests, sockets and alarms: one owner at a time, and nothing acknowledged is lost, doubled or out of order. */
 export const scenario: Scenario = { workloads: (world) => [new Ledgers(world)], bugs: objectBugs };
 
-const partitionOf = partitioner(PARTITIONS, "xxh64");
-
 /** Alarms wait for clocks that were set back, and lost sockets close over 5 s. */
 const SETTLE_MS = 45_000;
 
 class Ledgers implements Workload, Stage {
   readonly world: ClusterWorld;
-  readonly accounts: readonly Account[];
+  readonly accounts: Account[];
   readonly idleMs: number;
   isCalm = false;
   readonly users: Map<Process, User> = new Map();
-  /** Partitions that went on without a whole copy: nothing is promised for their data. */
-  readonly #lost = new Set<number>();
-  /** More than one: a majority was lost, and with it what only those had. */
+  readonly #losses: Losses;
+  /** Tokens of different clusters are compared by the judge, which knows when they must grow. */
   readonly #clusters = new Set<string>();
   #texts = 0;
 
   constructor(world: ClusterWorld) {
     this.world = world;
+    this.#losses = new Losses(world.living);
     this.idleMs = world.chance(0.5) ? 300 : 60_000;
     this.accounts = (["close", "close", "resend"] as const)
-      .map((kind, at) => new Account(`key${at}${world.int(10)}`, kind, () => world.time.nowMs));
+      .map((kind, at) => new Account(`key${at}${world.int(10)}`, kind, world));
+  }
+
+  get active(): readonly Account[] {
+    return this.accounts.filter(({ isRetired }) => !isRetired);
   }
 
   text(prefix: string): string {
@@ -47,13 +49,23 @@ class Ledgers implements Workload, Stage {
     return this.users.get(process)!.run();
   }
 
-  committed({ cluster, partitions }: State): void {
+  committed(state: State): void {
+    const { cluster, partitions } = state;
+    for (const partition of this.#losses.committed(state)) this.#replaceAccounts(partition);
     if (cluster !== "") this.#clusters.add(cluster);
     for (const account of this.accounts) {
-      const partition = partitionOf(account.key);
-      const { lost, leader } = partitions[partition] ?? {};
-      if (lost !== undefined) this.#lost.add(partition);
+      const { leader } = partitions[partitionOf(account.key)] ?? {};
       account.token = this.#clusters.size > 1 ? 0 : Math.max(account.token, leader?.token ?? 0);
+    }
+  }
+
+  /** Audits the ledgers of a lost partition up to the loss, and goes on with new ones. */
+  #replaceAccounts(partition: number): void {
+    const { world } = this;
+    for (const account of this.active.filter(({ key }) => partitionOf(key) === partition)) {
+      world.say(`retires ${account.key}: partition ${partition} was lost`);
+      world.fail(account.retire());
+      this.accounts.push(new Account(keyIn(partition, `${account.key}-`), account.kind, world));
     }
   }
 
@@ -73,8 +85,8 @@ class Ledgers implements Workload, Stage {
     const { world } = this;
     const user = this.users.get([...world.living.values()][0]!)!;
     const untilMs = world.time.nowMs + SETTLE_MS;
-    for (const account of this.accounts) {
-      while (this.#clusters.size === 1 && !this.#lost.has(partitionOf(account.key))) {
+    for (const account of this.active) {
+      for (;;) {
         const read = await user.ledger(account).read().catch((error) => String(error));
         const missing = typeof read === "string" ? read : account.missing(read);
         if (missing !== undefined && world.time.nowMs < untilMs) await user.sleep(500);

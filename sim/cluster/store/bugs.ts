@@ -107,4 +107,65 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
       replace: "",
     }],
   },
+  {
+    name: "deposed-leader-reads",
+    what: "A leader serves reads after its lease has expired.",
+    patches: [{ file: "store/leading.ts", search: " && this.#options.holds()", replace: "" }],
+  },
+  {
+    name: "nearest-reads-unfinished",
+    what: "A member reads its own replica before that is in sync.",
+    patches: [{
+      file: "store/data.ts",
+      search: "held?.isSynced === true ? held.copy : undefined",
+      replace: "held?.copy",
+    }],
+  },
+  {
+    name: "id-ignored",
+    what: "A write that is repeated with its `id` is applied again.",
+    patches: [{
+      file: "store/requests.ts",
+      search: "if (id === undefined) return",
+      replace: "if (id !== null) return",
+    }],
+  },
+  {
+    name: "leader-only-write-dropped",
+    what: 'A write with `confirm: "leader"` is acknowledged and dropped.',
+    patches: [{
+      file: "store/leading.ts",
+      search: "this.#requests.add(request);",
+      replace: "if (hurry) return WRITTEN;\n    this.#requests.add(request);",
+    }],
+  },
+  {
+    name: "led-entries-outlive-leadership",
+    what: "`entries({ led: true })` goes on after the leadership has moved.",
+    patches: [{
+      file: "store/store.ts",
+      search: "!== copy) break;",
+      replace: "!== copy) void key;",
+    }],
+  },
+  {
+    name: "survivors-ignored",
+    what: "After a re-bootstrap partitions start empty, though replicas are left.",
+    trips: "given up after a re-bootstrap",
+    patches: [{
+      file: "raft/doubt.ts",
+      search: "if (newest === undefined)",
+      replace: "if (newest === undefined || synced.length > 0)",
+    }],
+  },
+  {
+    name: "oldest-replica-chosen",
+    what: "After a re-bootstrap the oldest replica is chosen.",
+    trips: "has newer committed writes",
+    patches: [{
+      file: "raft/doubt.ts",
+      search: "...others] = copies;",
+      replace: "...others] = copies.reverse();",
+    }],
+  },
 ]);

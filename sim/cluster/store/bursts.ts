@@ -1,4 +1,5 @@
 import type { Cluster } from "../../../cluster/mod.ts";
+import { keyIn } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
@@ -6,10 +7,9 @@ import type { ClusterWorld } from "../world.ts";
 export function bursts(world: ClusterWorld): Workload {
   let left = 3;
   const write = async (cluster: Cluster, partition: number) => {
-    let key = 0;
-    while (cluster.partition(`${key}`) !== partition) key++;
+    const key = keyIn(partition);
     for (let i = 0; i < 40 && cluster.partitions[partition]!.adding?.live; i++) {
-      await cluster.store("bursts").set(`${key}`, i);
+      await cluster.store("bursts").set(key, i);
     }
   };
   return {

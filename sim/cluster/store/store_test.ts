@@ -11,7 +11,7 @@ describe("simulated stores", () => {
   it("keep what was confirmed", { timeout: 300_000 }, async () => {
     const { violation, counts } = await playCluster(2, { scenario });
     assertEquals(violation, undefined, "deno task sim:cluster --scenario store --seed 2");
-    assert(counts["answers"]! > 0);
+    assert(counts["checked"]! > 0);
   });
 
   it("have planted bugs that fit the sources", needs("read"), async () => {

@@ -1,0 +1,54 @@
+import { memberOf, type PartitionRecord, type State } from "../../cluster/core/state.ts";
+import { copyId } from "../../cluster/store/tables.ts";
+import { type Process, replicaOf } from "./process.ts";
+
+/**
+ * Detects the partitions whose acknowledged writes may be gone, because no in-sync replica is left in the cluster. It does not trust
+ * `partitionLost`: after a re-bootstrap the members may know only an outdated table.
+ */
+export class Losses {
+  readonly #living: ReadonlyMap<string, Process>;
+  readonly #clusters = new Set<string>();
+  /** The last record of each partition that was not in doubt. */
+  readonly #records: PartitionRecord[] = [];
+  /** Lost, and without a leader since. */
+  readonly #pending = new Set<number>();
+  #latest: State | undefined;
+
+  constructor(living: ReadonlyMap<string, Process>) {
+    this.#living = living;
+  }
+
+  /** The token of a partition's leader in the latest state. */
+  token(partition: number): number | undefined {
+    return this.#latest?.partitions[partition]?.leader?.token;
+  }
+
+  /** @returns The lost partitions that get a leader again with this state. All responses before it must be correct. */
+  committed(state: State): readonly number[] {
+    const { cluster, version, partitions } = state;
+    const isNewer = !this.#clusters.has(cluster) ||
+      (cluster === this.#latest!.cluster && version > this.#latest!.version);
+    if (cluster === "" || !isNewer) return [];
+    this.#clusters.add(cluster);
+    this.#latest = state;
+    return partitions.flatMap((record, partition) => {
+      if (record.doubt === true) return [];
+      if (this.#isLost(partition, state)) this.#pending.add(partition);
+      this.#records[partition] = record;
+      return record.leader !== undefined && this.#pending.delete(partition) ? partition : [];
+    });
+  }
+
+  #isLost(partition: number, state: State): boolean {
+    const before = this.#records[partition];
+    const { stored, chosen } = state.partitions[partition]!;
+    if (before?.stored === undefined) return false;
+    if (stored !== before.stored) return true;
+    if (chosen === before.chosen) return false;
+    return !before.synced.some((place) =>
+      memberOf(state, place.member) !== undefined &&
+      this.#living.values().some((process) => replicaOf(process, partition)?.id === copyId(place))
+    );
+  }
+}

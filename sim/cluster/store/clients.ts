@@ -1,0 +1,217 @@
+import { nameOf, type State } from "../../../cluster/core/state.ts";
+import type { Store } from "../../../cluster/mod.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { Losses } from "../losses.ts";
+import { engineOf, keyIn, partitionOf, type Process, sleep, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+import { History, type Invocation } from "./history.ts";
+
+/** An `update` with an `id`: one operation, however many members send it. */
+interface IdempotentUpdate {
+  readonly key: string;
+  readonly text: string;
+  readonly invocation: Invocation;
+  response?: string | undefined;
+}
+
+const storeOn = ({ cluster }: Process): Store<string> => cluster.store("texts");
+
+/** A store client on each process. Together they use every call and option, and check its guarantee. */
+export class Clients implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #history: History;
+  readonly #losses: Losses;
+  readonly #written: (process: Process) => void;
+  readonly #updates: IdempotentUpdate[] = [];
+  /** The keys of a lost partition are replaced by unused ones. */
+  #keys: readonly string[] = ["a", "b", "c", "d", "e", "f"];
+  #mayPause = true;
+  #isOver = false;
+  #texts = 0;
+  #checked = 0;
+
+  /** @param written Called after each acknowledged write. */
+  constructor(world: ClusterWorld, written: (process: Process) => void = () => {}) {
+    this.#world = world;
+    this.#history = new History(() => world.time.nowMs);
+    this.#losses = new Losses(world.living);
+    this.#written = written;
+  }
+
+  committed(state: State): void {
+    for (const partition of this.#losses.committed(state)) {
+      this.#keys = this.#keys.map((key) => {
+        if (partitionOf(key) !== partition) return key;
+        this.#world.say(`retires ${key}: partition ${partition} was lost`);
+        this.#history.retire(key);
+        return keyIn(partition, `${key}-`);
+      });
+    }
+  }
+
+  async run(process: Process, random: Prng): Promise<void> {
+    process.cluster.addEventListener("partitionChange", ({ detail: { after } }) => {
+      if (after.adding?.self && random() < 0.3) void this.#readDuringTransfer(process, after.id);
+    });
+    for (;;) {
+      await sleep(process, random() ** 2 * 500);
+      if (process.closing || this.#isOver) return;
+      const key = this.#keys[Math.floor(random() ** 2 * this.#keys.length)]!; // some are contended
+      await this.#operate(process, key, random).catch(this.#rejected);
+    }
+  }
+
+  calm(): void {
+    this.#mayPause = false;
+  }
+
+  async finish(): Promise<string | undefined> {
+    this.#isOver = true;
+    await Promise.all([...this.#world.living.values()].map(async (process) => {
+      for (const key of this.#keys) await this.#get(process, key);
+    }));
+    const violation = this.#history.violation();
+    if (violation === undefined) this.#world.count("checked", this.#checked);
+    return violation;
+  }
+
+  #operate(process: Process, key: string, random: Prng): Promise<void> {
+    const draw = random();
+    const text = `<${++this.#texts}>`;
+    if (draw < 0.02) return this.#getAfterPause(process, key);
+    if (draw < 0.22) return this.#get(process, key);
+    if (draw < 0.29) return this.#get(process, key, "nearest");
+    if (draw < 0.31) return this.#entries(process);
+    if (draw < 0.35) return this.#ledEntries(process, random() < 0.5 ? 0 : 600 * random());
+    if (draw < 0.40) return this.#setOnLeader(process, key, text);
+    if (draw < 0.60) return this.#write(process, "write", key, draw < 0.44 ? null : text);
+    if (draw < 0.85) return this.#write(process, "append", key, text);
+    const earlier = this.#updates.at(-1 - Math.floor(random() ** 2 * this.#updates.length));
+    if (draw < 0.93 && earlier !== undefined && !this.#history.isRetired(earlier.key)) {
+      return this.#updateOnce(process, earlier);
+    }
+    this.#updates.push({ key, text, invocation: this.#history.invoke("append", key, text) });
+    return this.#updateOnce(process, this.#updates.at(-1)!);
+  }
+
+  /** Only an in-sync replica may give a stale response. */
+  async #get(process: Process, key: string, from: "leader" | "nearest" = "leader"): Promise<void> {
+    const mayLag = from === "nearest" && isInSync(process, key);
+    const invocation = this.#history.invoke(mayLag ? "staleRead" : "leaseRead", key);
+    invocation.ok(await storeOn(process).get(key, { from }) ?? null);
+    this.#count(key);
+  }
+
+  async #write(
+    process: Process,
+    kind: "write" | "append",
+    key: string,
+    text: string | null,
+  ): Promise<void> {
+    const store = storeOn(process);
+    const invocation = this.#history.invoke(kind, key, text);
+    try {
+      if (kind === "append") invocation.ok(await store.update(key, (old = "") => old + text));
+      else invocation.ok(void await (text === null ? store.delete(key) : store.set(key, text)));
+    } catch (error) {
+      if ((error as { readonly outcome?: string }).outcome === "not-done") invocation.fail();
+      throw error;
+    }
+    this.#count(key);
+    this.#written(process);
+  }
+
+  /** It may be lost with its leader. Once that leader has committed a later write, it must have taken effect. */
+  async #setOnLeader(process: Process, key: string, text: string): Promise<void> {
+    const token = this.#losses.token(partitionOf(key));
+    const invocation = this.#history.invoke("write", key, text);
+    await storeOn(process).set(key, text, { confirm: "leader" });
+    this.#count(key);
+    await process.cluster.store("barriers").set(key, text);
+    if (token !== undefined && token === this.#losses.token(partitionOf(key))) invocation.ok();
+  }
+
+  async #updateOnce(process: Process, update: IdempotentUpdate): Promise<void> {
+    const { key, text, invocation } = update;
+    const response = await storeOn(process).update(key, (old = "") => old + text, { id: text });
+    if (update.response === undefined) invocation.ok(update.response = response);
+    else if (response !== update.response && !this.#history.isRetired(key)) {
+      this.#world.fail(`the update with id ${text} returned ${update.response}, then ${response}`);
+    }
+    this.#count(key);
+    this.#written(process);
+  }
+
+  /** Yields exactly the entries of the member's in-sync replicas. */
+  async #entries(process: Process): Promise<void> {
+    const held = this.#keys.filter((key) => isInSync(process, key));
+    const reads = held.map((key) => this.#history.invoke("staleRead", key));
+    const found = new Map<string, string>();
+    for await (const [key, value] of storeOn(process).entries()) {
+      if (found.has(key)) this.#world.fail(`entries() yields ${key} twice on ${process.name}`);
+      if (!isInSync(process, key)) {
+        this.#world.fail(`entries() yields ${key} on ${process.name}, which is no in-sync replica`);
+      }
+      found.set(key, value);
+    }
+    held.forEach((key, at) => reads[at]!.ok(found.get(key) ?? null));
+    this.#count(...held);
+  }
+
+  /** Yields current values, each only while the member leads its key, and omits none. */
+  async #ledEntries(process: Process, workMs: number): Promise<void> {
+    const { time } = this.#world;
+    const startMs = time.nowMs;
+    const led = this.#keys.filter((key) => process.cluster.isLeader(key));
+    const reads = new Map(this.#keys.map((key) => [key, this.#history.invoke("leaseRead", key)]));
+    for await (const [key, value] of storeOn(process).entries({ led: true })) {
+      if (engineOf(process)?.leaderships.tokenOf(partitionOf(key)) === undefined) {
+        this.#world.fail(
+          `entries({ led }) yields ${key} on ${process.name}, which is not its leader`,
+        );
+      }
+      reads.get(key)?.ok(value);
+      reads.delete(key);
+      if (workMs > 0) await sleep(process, workMs);
+    }
+    if (time.nowMs === startMs) { for (const key of led) reads.get(key)?.ok(null); }
+    this.#count(...led);
+  }
+
+  /** Once a run: a leader is paused beyond its lease, and reads before any of its timers fires. */
+  #getAfterPause(process: Process, key: string): Promise<void> {
+    if (!this.#mayPause || !process.cluster.isLeader(key)) return this.#get(process, key);
+    this.#mayPause = false;
+    this.#world.say(`pauses ${process.name}, which reads ${key} as soon as it wakes`);
+    this.#world.pause(process, 3 * TIMES.leaseMs, false);
+    return new Promise((resolve) => process.sim.run(() => resolve(this.#get(process, key))));
+  }
+
+  /** A snapshot transfer takes a few round trips, which random reads rarely hit. */
+  async #readDuringTransfer(process: Process, partition: number): Promise<void> {
+    for (let reads = 0; reads < 3; reads++) {
+      await sleep(process, 1.5 * this.#world.network.latencyMs());
+      const key = this.#keys.find((key) => partitionOf(key) === partition);
+      if (key === undefined || process.closing || this.#isOver) return;
+      this.#get(process, key, "nearest").catch(this.#rejected);
+    }
+  }
+
+  /** Counts a call that returned. */
+  #count(...keys: readonly string[]): void {
+    this.#world.count("operations");
+    if (!keys.some((key) => this.#history.isRetired(key))) this.#checked++;
+  }
+
+  readonly #rejected = (error: Error): void => {
+    if (error.name === "ClusterError" || error.name === "StoppedError") return;
+    this.#world.fail(`a store call failed: ${error.stack}`);
+  };
+}
+
+/** According to the member's own table. */
+function isInSync(process: Process, key: string): boolean {
+  const record = engineOf(process)?.seen.state.partitions[partitionOf(key)];
+  return record?.synced.some(({ member }) => nameOf(member) === process.name) === true;
+}

@@ -1,0 +1,31 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "node:test";
+import { History } from "./history.ts";
+
+describe("History", () => {
+  it("reports an exhausted search as a violation", () => {
+    const history = new History(() => 0);
+    for (const value of "123456") {
+      history.invoke("write", "key", value).ok();
+      history.invoke("leaseRead", "key").ok(value);
+    }
+    assertEquals(history.violation(), undefined);
+    assertStringIncludes(history.violation(1)!, "exhausted");
+  });
+
+  it("exempts only the responses for a lost key that come after the loss", () => {
+    const missesWrite = (lostKey: string, isBeforeLoss: boolean) => {
+      const history = new History(() => 0);
+      history.invoke("write", "key", "1").ok();
+      const read = history.invoke("leaseRead", "key");
+      if (isBeforeLoss) read.ok(null);
+      history.retire(lostKey);
+      if (!isBeforeLoss) read.ok(null);
+      return history.violation() !== undefined;
+    };
+    assertEquals(
+      [missesWrite("key", false), missesWrite("key", true), missesWrite("other", false)],
+      [false, true, true],
+    );
+  });
+});
