@@ -58,6 +58,21 @@ describe("elect()", () => {
     assertEquals(duties.wrong, []);
   });
 
+  it("a new leader waits for a duty on another member, and deletes its record", SLOW, async () => {
+    const members = await Members.of("abc", 1);
+    const [leader, worker, next] = members.around("x");
+    const duties = new Duties();
+    duties.declare(worker, "x");
+    await members.until(() => duties.on(worker));
+    await members.finish(leader.transferLeadership("x", next.self.name));
+    duties.declare(next, "x");
+    await members.until(() => duties.on(next));
+    await members.world.advance(500);
+    assertEquals(duties.wrong, []);
+    const keys = internalsOf(next, "look").running("look").data.copy(0)!.keys();
+    assertEquals(keys.filter((key) => key.endsWith("duty x")), []);
+  });
+
   it("one that throws is begun again; one that returns is still held", SLOW, async () => {
     const members = await Members.of("a");
     const terms: Held[] = [];

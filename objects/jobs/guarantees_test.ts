@@ -1,8 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { internalsOf } from "../../cluster/internals.ts";
 import type { Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { coordinator, elect, exclusive, once } from "./mod.ts";
+import { participantOf } from "./participant.ts";
 
 const EACH_SECOND = "* * * * * *";
 const never = () => new Promise<never>(() => {});
@@ -32,6 +34,34 @@ describe("guarantees of jobs, locks and elect()", () => {
     members.crash(leader);
     await members.until(() => dues.length > 1);
     assertEquals(dues[1]! - dues[0]!, 1_000);
+  });
+
+  it("a holder that is unreachable keeps its lock while it has a lease", SLOW, async () => {
+    const members = await Members.of("abc", 1);
+    const [a, b] = members.around("x");
+    const locks: Held[] = [];
+    void exclusive(b, "x", (lock) => (locks.push(lock), never()));
+    await members.until(() => locks.length);
+    participantOf(internalsOf(b, "look").running("look")).answer = () => Promise.resolve(null);
+    void exclusive(a, "x", (lock) => locks.push(lock));
+    await members.world.advance(15_000);
+    assertEquals(locks.map(({ signal }) => signal.aborted), [false]);
+  });
+
+  it('missed: "skip" still runs the latest if it is at most two leases late', SLOW, async () => {
+    const members = await Members.of("ab", 1);
+    const [leader, worker] = members.around("x");
+    const seconds: number[] = [];
+    const declare = (cluster: typeof leader) =>
+      once(cluster, "x", "20,30,40,50 * * * * *", ({ due }) => seconds.push(due.getUTCSeconds()), {
+        missed: "skip",
+      });
+    declare(worker);
+    await members.until(() => seconds.length);
+    await members.finish(Promise.all([worker.leave(), elapse(leader, 22_000)]));
+    declare(leader);
+    await members.until(() => seconds.length === 2);
+    assertEquals(seconds, [20, 40]);
   });
 
   it("tokens grow under one leader and from one leader to the next", SLOW, async () => {

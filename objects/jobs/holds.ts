@@ -2,9 +2,9 @@ import type { Engine } from "../../cluster/engine.ts";
 import { ClusterError } from "../../cluster/errors.ts";
 import type { Held } from "../../cluster/leaderships.ts";
 import { detached } from "../../kit/context.ts";
+import { guardedAbortController } from "../../kit/guard.ts";
 import type { ArbiterOptions } from "./arbiter.ts";
 import type { AnyTurn, Ending, Reply } from "./core/turn.ts";
-import { guardSignal } from "./guarded_signal.ts";
 
 /** Names the data of a partition: another text when what was stored may be gone. */
 export function epochOf({ seen: { state } }: Engine, partition: number): string {
@@ -19,7 +19,7 @@ export class Hold {
   readonly epoch: string;
   readonly #engine: Engine;
   readonly #begunMs: number;
-  readonly #abort = new AbortController();
+  readonly #abort: AbortController;
   readonly #asking = new Set<() => void>();
   #end: { readonly outcome: Ending; readonly atMs: number } | undefined;
   /** Whether a leader has been told of its end. */
@@ -32,10 +32,10 @@ export class Hold {
     this.turn = turn;
     this.partition = partition;
     this.epoch = epochOf(engine, partition);
-    const { signal } = this.#abort;
-    const failed = (error: unknown) =>
-      engine.options.logger.error(`an abort listener of a ${kind} failed`, { name, error });
-    this.held = Object.freeze({ token, signal: guardSignal(signal, failed) });
+    this.#abort = guardedAbortController((error) =>
+      engine.options.logger.error(`an abort listener of a ${kind} failed`, { name, error })
+    );
+    this.held = Object.freeze({ token, signal: this.#abort.signal });
   }
 
   get hasEnded(): boolean {

@@ -54,6 +54,17 @@ describe("a job that is declared again", () => {
     assertEquals(await nextRunOn(third), 0);
   });
 
+  it("makes up for nothing when a rollout changes the schedule", SLOW, async () => {
+    const members = await Members.of("ab", 1);
+    const [old, young] = members.all;
+    const minutes: number[] = [];
+    once(old!, "x", "0 3 * * *", () => {});
+    await members.world.advance(35_000);
+    once(young!, "x", "30 * * * * *", ({ due }) => minutes.push(due.getUTCMinutes()));
+    await members.until(() => minutes.length);
+    assertEquals(minutes, [1]);
+  });
+
   it("runs only on members that declared the newest schedule", SLOW, async () => {
     const members = await Members.of("abc", 1);
     const runs: string[] = [];
