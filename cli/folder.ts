@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { trimSecret } from "../kit/environment.ts";
 import { decodeText } from "../kit/text.ts";
 import { Failure } from "./failure.ts";
 import type { Invocation } from "./invocation.ts";
@@ -27,7 +28,9 @@ export function textAt(path: string): string {
 /** From `--secret-file`, else `CLUSTER_SECRET`, else the file of `up`. @throws {Failure} When there is none. */
 export function secretOf(invocation: Invocation): string {
   const named = invocation.text("secret-file");
-  if (named === undefined && process.env.CLUSTER_SECRET) return process.env.CLUSTER_SECRET;
+  if (named === undefined && process.env.CLUSTER_SECRET) {
+    return oneLine(trimSecret(process.env.CLUSTER_SECRET), "CLUSTER_SECRET");
+  }
   const path = named ?? pathOf(invocation, "secret");
   if (named === undefined && !existsSync(path)) {
     throw new Failure(
@@ -35,9 +38,12 @@ export function secretOf(invocation: Invocation): string {
       "this needs the cluster's secret: set CLUSTER_SECRET, or give --secret-file",
     );
   }
-  const secret = textAt(path).trim();
+  return oneLine(textAt(path).trim(), path);
+}
+
+function oneLine(secret: string, source: string): string {
   if (/^\P{Cc}+$/u.test(secret)) return secret;
-  throw new Failure("usage", `${path} must hold the secret on one line, and nothing else`);
+  throw new Failure("usage", `${source} must hold the secret on one line, and nothing else`);
 }
 
 /** Makes the folder, and a secret unless there is one. @returns Where the secret is. */

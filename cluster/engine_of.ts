@@ -7,6 +7,7 @@ import { Engine, type EngineOptions } from "./engine.ts";
 import { carryByHooks, leadByHook } from "./hooks.ts";
 import { profileOf, type ResolvedOptions } from "./options.ts";
 import { carryByProvider } from "./provide/carry.ts";
+import { warnAboutEnvironment } from "./start/environment_warnings.ts";
 import { Keeping } from "./store/keeping.ts";
 import { secured } from "./wire/secret.ts";
 import { machineSurroundings } from "./surroundings.ts";
@@ -31,6 +32,7 @@ export function engineOf(
 ): Engine {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, logger } = rest;
+  if (place === undefined) warnAboutEnvironment(options(), seeds);
   const name = place?.name ?? rest.name ?? addr;
   const { clock, wallMs, random, defer } = place ?? machineSurroundings();
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;

@@ -11,6 +11,7 @@ import { listen, type Listener, type ServerTlsOptions } from "../transport/liste
 import type { Cluster } from "./cluster.ts";
 import { insideOf } from "./coordination.ts";
 import { type ClusterOptions, resolveOptions, seedsOf } from "./options.ts";
+import { listenHost } from "./start/listen_host.ts";
 import { closeOnSignals } from "./start/signals.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
@@ -19,7 +20,7 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   readonly seeds?: readonly string[];
   /**
    * `host:port` or `:port`; 0 takes a free port. Without a host, other machines reach it only if there is a `secret`, or if seeds or discovery
-   * are on other machines; the log says so. @default {":7946"}
+   * are on other machines; the log says so. It then listens in the address family that it advertises. @default {":7946"}
    */
   readonly listen?: string;
   /** Where others reach it, if not where it listens. */
@@ -125,17 +126,23 @@ async function openPort(
       `Cannot join as 'listen' must be host:port or :port: current value is ${at}`,
     );
   }
+  const servers = insideOf(options.coordination!)?.servers ?? [];
   // Whoever reaches the port can join: without others to be expected it is this machine's alone.
   const isOpen = [...seeds ?? [], advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
-    secret !== undefined || (insideOf(options.coordination!)?.servers?.length ?? 0) > 0;
-  const hostname = host !== "" ? host : isOpen ? "0.0.0.0" : "127.0.0.1";
+    secret !== undefined || servers.length > 0;
+  const hostname = host !== "" ? host : await listenHost({
+    isOpen,
+    advertiseAddr: advertiseAddr || ":1",
+    peers: [...seeds ?? [], ...servers],
+    signal: options.signal,
+  });
   const server = await listen({
     hostname,
     port: Number(port),
     fetch: (request, env) => app.fetch(request, env as object),
     ...(tls !== undefined && { tls: serverTls(tls) }),
   });
-  const ip = parseIp(hostname);
+  const ip = parseIp(splitHostPort(hostname)!.host);
   if (secret === undefined && tls === undefined && !(ip !== undefined && isLoopback(ip))) {
     logger.warn(
       `whoever reaches ${server.addr} can join, as there is neither a secret nor tls: give all members one 'secret'`,

@@ -29,13 +29,13 @@ export interface ReadAddressOptions {
 const INVISIBLE = /[\u200b-\u200f\u2060\ufeff]/g;
 /** `#` ends a line anywhere, `//` where it is in no URL, `;` and the fences of Markdown at the beginning. */
 const COMMENT = /#.*|(?:^|[\s,;])\/\/.*|^\s*(?:;|```).*/;
-/** A bracket also begins an IPv6 address; that of a list is followed by a quote, a new line or its end. */
-const LIST = /^\s*\[[^\S\r\n]*(?:["'\]\r\n]|$)/;
+/** An opening bracket, perhaps after a quote, that does not begin an IPv6 address. */
+const LIST = /^\s*["'`\u2018-\u201f]?\s*\[(?![\da-f]*:[\da-f]*:)/i;
 const QUOTES = /^["'`\u2018-\u201f]+|["'`\u2018-\u201f]+$/g;
 
 /**
  * The entries of a typed list: one a line, or with commas, semicolons or spaces between them; with quotes or without, in brackets as JSON
- * has them, or after `- ` as in YAML. `#` begins a comment, and so does `//` where it belongs to no URL.
+ * and YAML have them, or after `- ` as in YAML. `#` begins a comment, and so does `//` where it belongs to no URL.
  *
  * @throws {SyntaxError} When a list in brackets does not end, or is JSON of other things than strings.
  */
@@ -112,6 +112,8 @@ function withoutBrackets(text: string): string {
     throw new SyntaxError("Cannot read addresses as the JSON must be an array of strings");
   }
   const end = text.lastIndexOf("]");
-  if (end === -1) throw new SyntaxError("Cannot read addresses as their list must end with ]");
+  if (text.split("[").length > text.split("]").length) {
+    throw new SyntaxError("Cannot read addresses as their list must end with ]");
+  }
   return `${text.slice(0, end)} ${text.slice(end + 1)}`.replace("[", " ");
 }

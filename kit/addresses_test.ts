@@ -1,5 +1,6 @@
 import { describe, it } from "node:test";
 import { assertEquals, assertThrows } from "@std/assert";
+import fc from "fast-check";
 import { addressEntries, addressTexts, readAddress } from "./addresses.ts";
 import { hostPort } from "./ip.ts";
 import { decodeText } from "./text.ts";
@@ -30,6 +31,9 @@ describe("addressEntries()", () => {
     ["JSON that somebody edited", '[\n  "a:1", // rack 1\n  "b:2",\n]\n'],
     ["JSON from a page, fences and all", '```json\n# seeds\n["a:1", "b:2"]\n```\n'],
     ["single quotes in brackets", "['a:1', 'b:2']"],
+    ["a YAML flow list", "[a:1, b:2]\n"],
+    ["a YAML flow list in quotes", '"[ a:1,b:2 ]"'],
+    ["JSON in quotes", `'["a:1","b:2"]'`],
     ["URLs", "http://a:1/ https://b:2"],
     ["characters of full width", "a\uff1a1\uff0cb\uff1a\uff12"],
     ["what nobody sees", "\u200ba:1\u200b\nb:2\u2060"],
@@ -49,6 +53,22 @@ describe("addressEntries()", () => {
   it("tells a list in brackets from an address", () => {
     assertEquals(read("[::1]:2\n[2001:db8::1]"), ["[::1]:2", "2001:db8::1"]);
     for (const nobody of ["[]", "", "# nobody", "[\n]"]) assertEquals(addressEntries(nobody), []);
+  });
+
+  it("reads any mix of address families, with or without brackets and quotes", () => {
+    const address = fc.constantFrom("a:1", "db:80", "10.0.0.1:2", "[::1]:3", "[fd00::a]:4", "cafe");
+    const list = fc.array(address, { minLength: 1 });
+    const form = fc.constantFrom("_", "[_]", "[ _ ]", '"_"', "'[_]'", "# seeds\n[_]\r\n");
+    const law = fc.property(
+      list,
+      form,
+      fc.constantFrom(",", ", ", " ", ",\n"),
+      (list, form, gap) => {
+        assertEquals(read(form.replace("_", list.join(gap))), list);
+      },
+    );
+    fc.assert(law, { seed: 1, numRuns: 500 });
+    assertThrows(() => addressEntries("[a:1, [::1]:2"), SyntaxError, "must end with ]");
   });
 
   it("refuses half a list, and one of other things", () => {

@@ -42,7 +42,7 @@ export interface SecuredOptions {
   readonly secret: string | undefined;
   /** Fills bytes with random numbers that nobody can guess. @default {crypto.getRandomValues} */
   readonly fill?: (bytes: Uint8Array<ArrayBuffer>) => void;
-  /** Told of everybody who came without the right secret. */
+  /** Called for a peer with a missing or wrong secret; not for a handshake that is interrupted. */
   readonly refused: (from: string) => void;
 }
 
@@ -64,10 +64,7 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
         packet: () => {}, // packets prove nothing, and members send none
         connection: async (conn) => {
           const reader = new Reader(conn);
-          const answer = await accepted(reader, key, nonce).catch((error) => {
-            if (key !== undefined) refused(conn.remoteAddr); // who has another secret hangs up
-            throw error;
-          });
+          const answer = await accepted(reader, key, nonce);
           if (answer !== YES) {
             refused(conn.remoteAddr);
             await conn.write(Uint8Array.of(answer));
@@ -112,6 +109,8 @@ async function proved(reader: Reader, key: Uint8Array | undefined, nonce: Nonce)
   if (answer !== YES) return answer!;
   const other = await reader.take(NONCE_BYTES);
   if (!equal(await reader.take(PROOF_BYTES), proof(key, "accepts", own, other))) {
+    // A blank proof reveals nothing, and lets the other end tell a wrong secret from a peer that shuts down.
+    await conn.write(new Uint8Array(PROOF_BYTES)).then(() => reader.take(1)).catch(() => {});
     return OTHER_SECRET;
   }
   await conn.write(proof(key, "dials", own, other));
@@ -136,7 +135,6 @@ async function accepted(
   const other = await reader.take(NONCE_BYTES);
   const own = nonce();
   await conn.write(Uint8Array.of(YES, ...own, ...proof(key, "accepts", other, own)));
-  // Who has another secret has seen it by now, and hangs up.
   if (!equal(await reader.take(PROOF_BYTES), proof(key, "dials", other, own))) return OTHER_SECRET;
   return YES;
 }

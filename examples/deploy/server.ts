@@ -5,7 +5,7 @@ import { Cluster, listen, raft } from "@ck/cluster";
 import { kubernetesPeers } from "@ck/cluster/discovery";
 import { certificateFiles } from "@ck/cluster/transport";
 
-const { MEMBER, SERVICE, DATA_DIR, TLS_DIR } = process.env; // the library reads POD_IP, CLUSTER_SECRET and CLUSTER_SEEDS
+const { MEMBER, SERVICE, DATA_DIR, TLS_DIR, POD_IP } = process.env; // the library reads POD_IP, CLUSTER_SECRET and CLUSTER_SEEDS
 const certificates = TLS_DIR && certificateFiles({
   ca: `${TLS_DIR}/ca.crt`,
   cert: `${TLS_DIR}/tls.crt`,
@@ -32,7 +32,7 @@ const operations = new Hono()
   .route("/cluster", cluster.api())
   .route("/", cluster.metricsRoutes());
 
-const hostname = "0.0.0.0";
+const hostname = POD_IP?.includes(":") ? "::" : "0.0.0.0"; // the family of the advertised address
 const mutual = certificates && { tls: { certificates, requestClientCert: true } };
 await listen({ hostname, port: 7946, fetch: cluster.routes().fetch, ...mutual });
 await listen({ hostname, port: 8080, fetch: app.fetch });

@@ -4,13 +4,14 @@ import { setTimeout as nextProbe } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";
 import { parse } from "yaml";
 import { FakeApiServer, list, pem, slice } from "../../discovery/kubernetes/_harness.ts";
+import { hostPort } from "../../kit/ip.ts";
 import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
 
 const text = (name: string) => readFileSync(new URL(name, import.meta.url), "utf8");
 
 /** Three pods of a manifest as processes, each with ports of its own on loopback. */
-async function pods(manifest: string) {
+async function pods(manifest: string, ip: string) {
   const [container] = parse(text(manifest)).spec.template.spec.containers;
   const api = new FakeApiServer();
   await api.start();
@@ -22,8 +23,8 @@ async function pods(manifest: string) {
   const portOf = (pod: number, named: string) =>
     free[3 * pod + ports.findIndex(({ name }) => name === named)]!;
   const slices = [0, 1, 2].map((pod) =>
-    slice(`s${pod}`, 1, [], {
-      endpoints: [{ addresses: ["127.0.0.1"], targetRef: { uid: `u${pod}` } }],
+    slice(`s${pod}`, 1, [ip], {
+      endpoints: [{ addresses: [ip], targetRef: { uid: `u${pod}` } }],
       ports: [{ name: "members", port: portOf(pod, "members") }],
     })
   );
@@ -40,12 +41,12 @@ async function pods(manifest: string) {
         KUBERNETES_SERVICE_PORT: String(api.port),
         TLS_DIR: dir,
       };
-      const filled = { MEMBER: `shop-${pod}`, POD_IP: "127.0.0.1", CLUSTER_SECRET: "s".repeat(32) };
+      const filled = { MEMBER: `shop-${pod}`, POD_IP: ip, CLUSTER_SECRET: "s".repeat(32) };
       for (const { name, value = filled[name as "MEMBER"] } of container.env) {
         env[name] = value.replace(/^\/data/, `${dir}/${pod}`);
       }
       const program = text("server.ts")
-        .replace('":7946"', '"127.0.0.1:7946"').replace("0.0.0.0", "127.0.0.1")
+        .replace('"::"', '"::1"').replace("0.0.0.0", "127.0.0.1")
         .replaceAll(
           /\b\d{4}\b/g,
           (port) => String(portOf(pod, ports.find((one) => one.containerPort === +port)!.name)),
@@ -61,7 +62,7 @@ async function pods(manifest: string) {
     async probe(pod: number, kind: string) {
       const { path, port } = container[kind].httpGet;
       for (let tries = 0;; tries++, await nextProbe(50)) {
-        const response = await fetch(`http://127.0.0.1:${portOf(pod, port)}${path}`).catch(
+        const response = await fetch(`http://${hostPort(ip, portOf(pod, port))}${path}`).catch(
           () => {},
         );
         const said = await response?.text();
@@ -70,7 +71,7 @@ async function pods(manifest: string) {
       }
     },
     async visit(pod: number) {
-      const url = `http://127.0.0.1:${portOf(pod, "http")}/visits/home`;
+      const url = `http://${hostPort(ip, portOf(pod, "http"))}/visits/home`;
       return await (await fetch(url, { method: "POST" })).text();
     },
     async [Symbol.asyncDispose]() {
@@ -83,14 +84,18 @@ async function pods(manifest: string) {
 
 describe("examples/deploy", needs("net", "read", "write", "run", "env", "sys"), () => {
   for (
-    const [manifest, replaced] of [["deployment.yaml", [0]], ["statefulset.yaml", [
-      0,
-      1,
-      2,
-    ]]] as const
+    const [manifest, ip, replaced] of [["deployment.yaml", "::1", [0]], [
+      "statefulset.yaml",
+      "127.0.0.1",
+      [
+        0,
+        1,
+        2,
+      ],
+    ]] as const
   ) {
-    it(`${manifest}: pods meet by mutual TLS, pass their probes, and keep data when ${replaced.length} restart`, async () => {
-      await using all = await pods(manifest);
+    it(`${manifest}: pods meet at ${ip} by mutual TLS, pass their probes, and keep data when ${replaced.length} restart`, async () => {
+      await using all = await pods(manifest, ip);
       for (const pod of [0, 1, 2]) all.start(pod);
       for (const pod of [0, 1, 2]) {
         for (const kind of ["startup", "liveness", "readiness"]) {

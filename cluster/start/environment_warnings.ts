@@ -1,0 +1,27 @@
+import { readVariable } from "../../kit/environment.ts";
+import { insideOf } from "../coordination.ts";
+import type { ResolvedOptions } from "../options.ts";
+
+/** Warns where a member starts without a setting that the environment may have been meant to supply. */
+export function warnAboutEnvironment(
+  { secret, discovery, coordination, logger }: ResolvedOptions,
+  seeds: readonly string[],
+): void {
+  const value = secret ?? readVariable("CLUSTER_SECRET");
+  if (value === null) {
+    logger.warn(
+      "CLUSTER_SECRET cannot be read, so this member has no secret: run Deno with --allow-env, or pass 'secret'",
+    );
+  } else if (value === "") {
+    logger.warn(
+      "CLUSTER_SECRET is empty, so this member has no secret: give it a value, or unset it",
+    );
+  }
+  const findsPeers = seeds.length > 0 || discovery !== undefined ||
+    insideOf(coordination)!.servers !== undefined;
+  if (!findsPeers && readVariable("CLUSTER_SEEDS") === null) {
+    logger.warn(
+      "this member has no seeds, and CLUSTER_SEEDS cannot be read: to join a cluster, run Deno with --allow-env, or pass seeds",
+    );
+  }
+}

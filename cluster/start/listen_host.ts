@@ -1,0 +1,48 @@
+import { lookup } from "node:dns/promises";
+import { abortable } from "../../kit/abortable.ts";
+import { parseIp, splitHostPort } from "../../kit/ip.ts";
+import { reachableAt } from "../surroundings.ts";
+
+/** Options of {@link listenHost}. */
+export interface ListenHostOptions {
+  /** Whether other machines must reach the member. */
+  readonly isOpen: boolean;
+  /** `host:port`, or `:port` if the host is to be detected. */
+  readonly advertiseAddr: string;
+  /** Seeds and coordination servers. */
+  readonly peers: readonly string[];
+  readonly signal?: AbortSignal | undefined;
+}
+
+const LOOKUP_TIMEOUT_MS = 2_000;
+
+/**
+ * The wildcard or loopback address of the family that a member advertises.
+ *
+ * @throws {NoAddressError} When no address can be detected.
+ */
+export async function listenHost(
+  { isOpen, advertiseAddr, peers, signal }: ListenHostOptions,
+): Promise<string> {
+  if (isOpen) {
+    return await isIpv6(await reachableAt(advertiseAddr, peers, signal)) ? "::" : "0.0.0.0";
+  }
+  const local = advertiseAddr.startsWith(":") ? peers[0] : advertiseAddr;
+  return local !== undefined && await isIpv6(local) ? "::1" : "127.0.0.1";
+}
+
+/** A name counts if it has only IPv6 addresses. It need not resolve on its own machine. */
+async function isIpv6(addr: string): Promise<boolean> {
+  const { host } = splitHostPort(addr)!;
+  const ip = parseIp(host);
+  if (ip !== undefined || host === "localhost") return ip?.family === 6;
+  try {
+    const found = await abortable(
+      lookup(host, { all: true }),
+      AbortSignal.timeout(LOOKUP_TIMEOUT_MS),
+    );
+    return found.length > 0 && found.every(({ family }) => family === 6);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,44 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { memoryNetwork } from "../../transport/memory.ts";
+import { SecretError, secured } from "./secret.ts";
+
+function member() {
+  const network = memoryNetwork();
+  const refusals: string[] = [];
+  const server = secured(network.transport("b:1"), {
+    secret: "one",
+    refused: (from) => refusals.push(from),
+  });
+  server.serve({ packet() {}, connection() {} });
+  const peer = network.transport("a:1");
+  return { peer, refusals, [Symbol.asyncDispose]: () => peer.close().then(server.close) };
+}
+
+describe("reports of refused streams", () => {
+  for (const end of ["abort", "close"] as const) {
+    it(`none for ${end}() at any step of the handshake`, async () => {
+      await using one = member();
+      for (const length of [0, 1, 17, 20]) {
+        const conn = await one.peer.dial("b:1");
+        if (length > 0) await conn.write(new Uint8Array(length).fill(0xd1));
+        await (length >= 17 ? conn.read() : nextTurn());
+        await conn[end]();
+        await nextTurn();
+      }
+      assertEquals(one.refusals, []);
+    });
+  }
+
+  for (const secret of ["two", undefined]) {
+    it(`one for a ${secret ? "wrong" : "missing"} secret`, async () => {
+      await using one = member();
+      await assertRejects(
+        () => secured(one.peer, { secret, refused() {} }).dial("b:1"),
+        SecretError,
+      );
+      assertEquals(one.refusals.length, 1);
+    });
+  }
+});
