@@ -78,7 +78,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly listeners?: ClusterListeners;
   /** Carries data that lies in your own files or tables. `replicas` must be given beside it; not with `gossip()`. */
   readonly provide?: DataProvider;
-  /** Who does not know it cannot join. @default {CLUSTER_SECRET} or none: whoever reaches the port can join */
+  /** Authenticates members. Line breaks around it are dropped. @default {CLUSTER_SECRET} or none: whoever reaches the port can join */
   readonly secret?: string;
   /** TLS between members: each shows this certificate. */
   readonly tls?: ClientTlsOptions;

@@ -4,6 +4,7 @@
  * @module
  */
 import { addressTexts, readAddress } from "../../kit/addresses.ts";
+import { readVariable, trimSecret } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Inside } from "../coordination.ts";
@@ -44,10 +45,10 @@ export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Inside): Hooks
 
 /** The secret. No message shows it. */
 export function secretOf(
-  { secret = environment("CLUSTER_SECRET") }: ClusterOptions,
+  { secret = readVariable("CLUSTER_SECRET") || undefined }: ClusterOptions,
 ): string | undefined {
   try {
-    return text("secret", secret);
+    return text("secret", typeof secret === "string" ? trimSecret(secret) : secret);
   } catch {
     throw new TypeError(
       "Cannot make a member as 'secret' must be a text of 1 to 200 characters, without a line break",
@@ -114,7 +115,7 @@ export function memberOptions(options: MemberOptions): MemberOptions {
 
 /** Seeds as people type them. @throws {TypeError} When one is no `host:port`. */
 export function seedsOf(seeds: readonly string[] | undefined): readonly string[] {
-  const given = seeds ?? [environment("CLUSTER_SEEDS") ?? ""];
+  const given = seeds ?? [readVariable("CLUSTER_SEEDS") ?? ""];
   if (!Array.isArray(given)) fail("seeds", "must be a list", given);
   const texts = addressTexts(given).filter((text) => text !== "");
   return [
@@ -127,14 +128,6 @@ export function seedsOf(seeds: readonly string[] | undefined): readonly string[]
       return hostPort(parseIp(host)?.text ?? host, port!);
     })),
   ];
-}
-
-function environment(name: string): string | undefined {
-  try {
-    return globalThis.process.env[name] || undefined;
-  } catch {
-    return undefined; // Deno without the permission
-  }
 }
 
 export function text(option: string, value: unknown): string | undefined {
