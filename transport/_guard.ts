@@ -38,8 +38,14 @@ function sendable(response: Response, request: Request, env: unknown): Response 
   assertSendable(headers);
   if (status === 101) return response;
   const isMalformed = hasHopByHop(headers) && httpVersionMajor(request, env) === 2;
-  if (!isMalformed && !isDecoded(response)) return response;
-  return new Response(response.body, { status, statusText, headers: relayedHeaders(response) });
+  // Without a stream, Deno answers HEAD with `content-length: 0`.
+  const needsStream = "Deno" in globalThis && status === 200 && request.method === "HEAD" &&
+    !headers.has("content-length") && response.body === null;
+  if (!isMalformed && !needsStream && !isDecoded(response)) return response;
+  const body = needsStream
+    ? new ReadableStream({ pull: (sink) => sink.close() }, { highWaterMark: 0 })
+    : response.body;
+  return new Response(body, { status, statusText, headers: relayedHeaders(response) });
 }
 
 /** Calls `tls.onHandshakeFailed`, and logs what it throws or rejects with. */

@@ -7,7 +7,7 @@ import { hostPort } from "../kit/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { guarded } from "./_guard.ts";
 import type { TlsCredentials } from "./http2/options.ts";
-import { websocket } from "./websocket/bun.ts";
+import { deferringUpgrades, websocket } from "./websocket/bun.ts";
 
 /** How a server speaks TLS. */
 export interface ServerTlsOptions extends TlsCredentials {
@@ -175,7 +175,7 @@ function listenBun(runtime: BunServe, options: Placed): Listener {
     // A connection between them is one request; by default it ends after 128 MiB.
     maxRequestBodySize: Infinity,
     websocket: websocket(),
-    fetch: (request: Request, env: unknown) => options.fetch(request, env),
+    fetch: deferringUpgrades(options.fetch),
   });
   const { address } = server.address; // `hostname` is as it was given
   return listener(address, server.port, options.signal, () => server.stop(true));

@@ -4,7 +4,11 @@ import type { Link } from "../wire/link.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Target } from "./pending.ts";
 
-/** So far a client may be ahead of its object, or behind it. */
+/** What a client has sent and its object has not finished: the largest message, and others around it. */
+const MAX_UNACKNOWLEDGED_BYTES = MOST_MESSAGE_BYTES + MIB;
+/** Empty messages take memory, too. */
+const MAX_UNACKNOWLEDGED_MESSAGES = 65_536;
+/** How much a client may leave unread. */
 const MOST_BEHIND_BYTES = MIB;
 /** A client that is further behind has this long to take some of it: an object may send its whole state in one turn. */
 const CATCH_UP_MS = 500;
@@ -13,9 +17,8 @@ const MOST_BURST_BYTES = 16 * MIB;
 
 type Sent = Message<"message" | "closed">;
 
-/** Empty messages take memory, too. */
 function bytesOf(message: Sent): number {
-  return 16 + (message.type === "message" ? message.data.length : 0);
+  return message.type === "message" ? message.data.length : 0;
 }
 
 /** A client's WebSocket at its gate. It outlasts owners: what one has not acknowledged goes to the next. */
@@ -62,7 +65,9 @@ export class GateSocket implements SocketListener {
   message(data: string | Uint8Array): void {
     if (this.#isOver) return;
     if (data.length > MOST_MESSAGE_BYTES) return this.close(1009, "");
-    if (this.#unacknowledgedBytes > MOST_BEHIND_BYTES) return this.close(1013, "sends too fast");
+    const isFull = this.#unacknowledgedBytes + data.length > MAX_UNACKNOWLEDGED_BYTES ||
+      this.#unacknowledged.size >= MAX_UNACKNOWLEDGED_MESSAGES;
+    if (isFull) return this.close(1013, "sends too fast");
     this.#pass({ type: "message", socket: this.id, sequence: ++this.#sequence, data });
   }
 

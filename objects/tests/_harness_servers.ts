@@ -107,10 +107,10 @@ export function rawRequest(
   return socket;
 }
 
-/** Reads until a text has come, and hangs up. @throws {Error} When it does not come. */
-export async function readUntil(socket: Socket, wanted: string): Promise<void> {
+/** Reads until a string has arrived, hangs up, and returns all that it read. @throws {Error} When it does not come. */
+export async function readUntil(socket: Socket, wanted: string): Promise<string> {
   let text = "";
   socket.setTimeout(30_000, () => socket.destroy(new Error(`no ${wanted} in ${text}`)));
-  for await (const chunk of socket) if ((text += chunk).includes(wanted)) return;
+  for await (const chunk of socket) if ((text += chunk).includes(wanted)) return text;
   throw new Error(`no ${wanted} in ${text}`);
 }

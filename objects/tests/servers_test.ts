@@ -4,12 +4,13 @@ import { once } from "node:events";
 import { after, before, describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { range } from "./_harness.ts";
+import { CASES } from "./_harness_cases.ts";
 import { Line, rawRequest, readUntil, type Server, startServers } from "./_harness_servers.ts";
 
 const slow = { timeout: 120_000 };
 
 describe(
-  "O11 objects in processes on Deno, Bun and Node",
+  "objects in processes on Deno, Bun and Node",
   needs("net", "run", "read", "env"),
   () => {
     let servers: readonly Server[] = [];
@@ -23,12 +24,12 @@ describe(
     const noted = (id: number, what: string) => servers[0]!.json(`/call/k/noted/${id}-${what}`);
 
     /** Through every server of every member at once. */
-    async function eachGate(test: (url: string, id: number) => Promise<unknown>): Promise<void> {
+    async function eachGate(test: (url: string, id: number, kind: string) => Promise<unknown>): Promise<void> {
       const failures: string[] = [];
       await Promise.all(
         servers.flatMap((gate) =>
           Object.entries(gate.ports).map(([kind, port]) =>
-            test(`http://127.0.0.1:${port}/things/k?id=${++lastId}`, lastId)
+            test(`http://127.0.0.1:${port}/things/k?id=${++lastId}`, lastId, kind)
               .catch((error) => failures.push(`${kind} on ${gate.runtime}: ${error}`))
           )
         ),
@@ -47,7 +48,7 @@ describe(
     }
 
     it(
-      "O1 O3 a request arrives at the owner as it was, and no header changes its address",
+      "a request arrives at the owner as it was, and no header changes its address",
       slow,
       () =>
         eachPair(async (base, _, name) => {
@@ -70,7 +71,22 @@ describe(
         }),
     );
 
-    it("O4 a body longer than its credit flows up and down", slow, () => {
+    it("one table of HTTP and WebSocket cases holds for every server and owner", slow, async () => {
+      const failures: string[] = [];
+      for (const owner of servers) {
+        await owner.json("/take/k");
+        for (const { name, run, expected, except } of CASES) {
+          await eachGate(async (url, _, kind) => {
+            if (kind === except) return;
+            const actual = await run(url);
+            assertEquals(actual, expected, JSON.stringify(actual));
+          }).catch(({ message }) => failures.push(`${name}, owner on ${owner.runtime}: ${message}`));
+        }
+      }
+      assert(failures.length === 0, failures.join("\n"));
+    });
+
+    it("a body longer than its credit flows up and down", slow, () => {
       const body = randomBytes(600_000);
       return eachPair(async (url) => {
         assert(
@@ -80,7 +96,7 @@ describe(
     });
 
     it(
-      "O5 an event arrives while its stream is open, and hanging up aborts request.signal",
+      "an event arrives while its stream is open, and hanging up aborts request.signal",
       slow,
       () =>
         eachPair(async (url, id) => {
@@ -89,7 +105,7 @@ describe(
         }),
     );
 
-    it("O5 hanging up before the answer does, too", slow, () =>
+    it("hanging up before the answer does, too", slow, () =>
       eachPair(async (url, id, owner) => {
         const socket = rawRequest(`${url}&does=hang&on=${owner}`, {});
         await noted(id, "began").finally(() => socket.destroy());
@@ -97,7 +113,7 @@ describe(
       }));
 
     it(
-      "O13 text, bytes, order, close code and reason arrive both ways",
+      "text, bytes, order, close code and reason arrive both ways",
       slow,
       () =>
         eachPair(async (url, id, owner) => {
@@ -122,7 +138,7 @@ describe(
     );
 
     it(
-      "O8 O14 sockets and writes go on while their key moves through all members",
+      "sockets and writes go on while their key moves through all members",
       slow,
       async () => {
         const lines: Line[] = [];
@@ -145,7 +161,7 @@ describe(
     );
 
     it(
-      "O18 a client that reads nothing is closed with 1013",
+      "a client that reads nothing is closed with 1013",
       slow,
       () =>
         eachGate(async (url, id) => {
@@ -158,7 +174,7 @@ describe(
     );
 
     it(
-      "O22 on Bun the own sockets work beside ours, and a copied Request says what to pass",
+      "on Bun the own sockets work beside ours, and a copied Request says what to pass",
       slow,
       async (t) => {
         const bun = servers.find(({ runtime }) => runtime === "bun");
@@ -183,7 +199,7 @@ describe(
     });
 
     it(
-      "O10 O16 O23 after SIGKILL a GET is repeated, a POST says unknown, a socket closes, writes are there",
+      "after SIGKILL a GET is repeated, a POST says unknown, a socket closes, writes are there",
       slow,
       async () => {
         const [gate, owner] = [servers[0]!, servers[2]!];

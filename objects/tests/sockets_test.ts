@@ -140,10 +140,18 @@ describe("objects: sockets", () => {
     assertEquals(clients.map(({ closedWith }) => closedWith?.[0]), [1013, undefined]);
   });
 
-  it("a client that is 1 MiB ahead is closed with 1013, and what it sent before arrives", async () => {
+  it("a client that is 17 MiB ahead is closed with 1013, and what it sent before arrives", async () => {
     const { team, client } = await room(1);
-    for (const _ of range(5)) client.send(new Uint8Array(600_000));
+    for (const _ of range(5)) client.send(new Uint8Array(6_000_000));
     assertEquals([client.closedWith?.[0], await team.k.stored()], [1013, 2]);
+  });
+
+  it("a client that is 65,536 messages ahead is closed with 1013", async () => {
+    const { client } = await room(1);
+    for (const _ of range(65_536)) client.send("");
+    assertEquals(client.closedWith, undefined);
+    client.send("");
+    assertEquals(client.closedWith, [1013, "sends too fast"]);
   });
 
   it("O19 O15 an idle object with 1,000 sockets leaves memory, and a message wakes it", async () => {

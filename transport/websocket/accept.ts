@@ -1,10 +1,12 @@
 import { acceptOnBun } from "./bun.ts";
 import { ACCEPT, type Accept, bunServerOf, type Env, type SocketListener } from "./env.ts";
+import { isHandshake, PROTOCOL_HEADER, protocolsOf } from "./handshake.ts";
+import { PING_INTERVAL_MS } from "./heartbeat.ts";
 
 interface DenoSockets {
   upgradeWebSocket(
     request: Request,
-    options: { readonly protocol?: string },
+    options: { readonly protocol: string | undefined; readonly idleTimeout: number },
   ): { readonly socket: WebSocket; readonly response: Response };
 }
 
@@ -14,11 +16,7 @@ interface DenoSockets {
  * @throws {TypeError} When `env` is not that of a server that can.
  */
 export function acceptorOf(request: Request, env: unknown): Accept | undefined {
-  const { method, headers } = request;
-  const isHandshake = method === "GET" && headers.get("sec-websocket-version") === "13" &&
-    /\bupgrade\b/i.test(headers.get("connection") ?? "") &&
-    /^[+/0-9A-Za-z]{22}==$/.test(headers.get("sec-websocket-key") ?? "");
-  if (!isHandshake) return undefined;
+  if (!isHandshake(request)) return undefined;
   const { [ACCEPT]: own, incoming } = (env ?? {}) as Env;
   if (own !== undefined) return own;
   const server = bunServerOf(env);
@@ -32,9 +30,13 @@ export function acceptorOf(request: Request, env: unknown): Accept | undefined {
 }
 
 function acceptOnDeno(runtime: DenoSockets, request: Request, listener: SocketListener): Response {
-  // The first that is offered, as the other servers choose: a browser that offers some gives up without one.
-  const protocol = request.headers.get("sec-websocket-protocol")?.split(",")[0]?.trim();
-  const { socket, response } = runtime.upgradeWebSocket(request, protocol ? { protocol } : {});
+  const [chosen] = protocolsOf(request);
+  // Deno splits the offer only at a comma with a space, and accepts nothing but one of those parts.
+  const protocol = request.headers.get(PROTOCOL_HEADER)?.split(", ")[0];
+  // In seconds. Deno pings after half of it.
+  const idleTimeout = 2 * PING_INTERVAL_MS / 1000;
+  const { socket, response } = runtime.upgradeWebSocket(request, { protocol, idleTimeout });
+  if (chosen !== protocol) response.headers.set(PROTOCOL_HEADER, chosen!);
   socket.binaryType = "arraybuffer";
   socket.onopen = () =>
     listener.opened({

@@ -3,13 +3,18 @@
  *
  * @module
  */
+import type { Handler as RequestHandler } from "../_guard.ts";
 import type { BunServer, SocketListener } from "./env.ts";
+import { handshakeHeaders } from "./handshake.ts";
+import { Heartbeat } from "./heartbeat.ts";
 
 /** Marks the sockets that are not the application's. Shared, as hot reload loads this module again under open sockets. */
 const LISTENER = Symbol.for("@ck/cluster socket");
 
 interface BunSocket {
-  readonly data?: { readonly [LISTENER]?: SocketListener };
+  readonly data?: { readonly [LISTENER]?: SocketListener; heartbeat?: Heartbeat };
+  ping(): void;
+  terminate(): void;
   send(data: string | Uint8Array): number;
   close(code: number, reason: string): void;
   getBufferedAmount(): number;
@@ -17,15 +22,45 @@ interface BunSocket {
 
 type Handler = (socket: BunSocket, ...rest: unknown[]) => unknown;
 
+/** Requests whose upgrade waits for the handler's response, with the listener that accepted each. */
+const deferred = new WeakMap<Request, { listener?: SocketListener }>();
+
+/** Wraps a handler so that the upgrade follows its response, and has its headers. Bun sends the 101 as soon as it is told to upgrade. */
+export function deferringUpgrades(handler: RequestHandler): RequestHandler {
+  const respond = async (request: Request, server: BunServer) => {
+    const accepted: { listener?: SocketListener } = {};
+    deferred.set(request, accepted);
+    const response = await handler(request, server);
+    const { listener } = accepted;
+    if (listener && !(response.ok && upgrade(server, request, listener, response))) {
+      listener.closed(1006, "");
+    }
+    return response;
+  };
+  return (request, env) =>
+    request.headers.has("upgrade") ? respond(request, env as BunServer) : handler(request, env);
+}
+
+function upgrade(server: BunServer, request: Request, listener: SocketListener, response: Response): boolean {
+  const headers = handshakeHeaders(request, response);
+  return server.upgrade(request, { data: { [LISTENER]: listener }, headers });
+}
+
 /** Upgrades a request. @throws {TypeError} When it is a copy, or the server has no handlers. */
 export function acceptOnBun(
   server: BunServer,
   request: Request,
   listener: SocketListener,
 ): Response {
+  const response = new Response(null);
+  const accepted = deferred.get(request);
+  if (accepted !== undefined) {
+    accepted.listener = listener;
+    return response;
+  }
   let cause: unknown;
   try {
-    if (server.upgrade(request, { data: { [LISTENER]: listener } })) return new Response(null);
+    if (upgrade(server, request, listener, response)) return response;
   } catch (error) {
     cause = error;
   }
@@ -69,25 +104,31 @@ export function websocket<H extends object>(yours?: H): H & { message(...of: unk
     // Beyond it Bun drops messages; a gate closes a slow client before.
     backpressureLimit: 128 * 1024 * 1024,
     ...yours as H,
-    open: shared("open", (listener, socket) =>
+    open: shared("open", (listener, socket) => {
+      const bufferedBytes = () => socket.getBufferedAmount();
+      socket.data!.heartbeat = new Heartbeat({
+        ping: () => socket.ping(),
+        terminate: () => socket.terminate(),
+        bufferedBytes,
+      });
       listener.opened({
         send: (data) =>
-          socket.send(data) === 0 && socket.getBufferedAmount() > 0 && data.length > 0 &&
+          socket.send(data) === 0 && bufferedBytes() > 0 && data.length > 0 &&
           socket.close(1013, "reads too slowly"),
         close: (code, reason) => socket.close(code, reason),
-        bufferedBytes: () => socket.getBufferedAmount(),
-      })),
-    message: shared(
-      "message",
-      (listener, _, data) =>
-        listener.message(typeof data === "string" ? data : new Uint8Array(data as Uint8Array)),
-    ) as () => void,
-    close: shared(
-      "close",
-      (listener, _, code, reason) => listener.closed(code as number, reason as string),
-    ),
+        bufferedBytes,
+      });
+    }),
+    message: shared("message", (listener, socket, data) => {
+      socket.data!.heartbeat?.heard();
+      listener.message(typeof data === "string" ? data : new Uint8Array(data as Uint8Array));
+    }) as () => void,
+    close: shared("close", (listener, socket, code, reason) => {
+      socket.data!.heartbeat?.stop();
+      listener.closed(code as number, reason as string);
+    }),
     drain: shared("drain"),
     ping: shared("ping"),
-    pong: shared("pong"),
+    pong: shared("pong", (_, socket) => socket.data!.heartbeat?.heard()),
   };
 }

@@ -6,12 +6,16 @@
 import type { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { lastResort, logtape } from "../../kit/logger.ts";
 import { misuse } from "../../kit/pure/options.ts";
+import { logFailure } from "../_guard.ts";
+import { relayedHeaders } from "../_headers.ts";
 import { ACCEPT, type SocketListener } from "./env.ts";
+import { handshakeHeaders, PROTOCOL_HEADER } from "./handshake.ts";
+import { Heartbeat } from "./heartbeat.ts";
 
 /** What is used of `ws`. */
 interface WsServer {
+  on(event: "headers", listener: (lines: string[], request: IncomingMessage) => void): this;
   handleUpgrade(
     request: IncomingMessage,
     socket: Socket,
@@ -24,12 +28,15 @@ interface WsSocket {
   readonly bufferedAmount: number;
   send(data: string | Uint8Array): void;
   close(code: number, reason: string): void;
+  ping(): void;
+  terminate(): void;
+  on(event: "pong", listener: () => void): void;
   on(event: "message", listener: (data: Buffer, isBinary: boolean) => void): void;
   on(event: "close" | "error", listener: (code: number, reason: Buffer) => void): void;
 }
 
-/** After this much silence the system asks whether a client is still there. */
-const KEEP_ALIVE_MS = 60_000;
+/** What each accepted request adds to its 101 response. */
+const addedHeaders = new WeakMap<IncomingMessage, Headers>();
 
 /**
  * WebSockets of objects on `node:http`, Express and Fastify. Needs the package `ws`.
@@ -68,11 +75,11 @@ export function upgrade(
     try {
       response = await fetch(request, { incoming, [ACCEPT]: accept });
       if (listener !== undefined && response.ok) {
+        addedHeaders.set(incoming, handshakeHeaders(request, response));
         return connect(await (server ??= loadServer()), { incoming, socket, head, listener });
       }
     } catch (error) {
-      logtape().error("a request for a WebSocket failed", { error });
-      lastResort("error", "a request for a WebSocket failed", { error });
+      logFailure("a request for a WebSocket failed", error);
       response = new Response(null, { status: 500 });
     }
     listener?.closed(1006, "");
@@ -89,8 +96,18 @@ async function loadServer(): Promise<WsServer> {
   const { WebSocketServer } = await import("ws").catch((cause) => {
     throw new Error("Cannot accept a WebSocket as a package is missing: npm install ws", { cause });
   });
-  const options = { noServer: true, clientTracking: false, maxPayload: 16 * 1024 * 1024 };
-  return new WebSocketServer(options) as unknown as WsServer;
+  const server = new WebSocketServer({
+    noServer: true,
+    clientTracking: false,
+    maxPayload: 16 * 1024 * 1024,
+    handleProtocols: (_: unknown, incoming: IncomingMessage) =>
+      addedHeaders.get(incoming)!.get(PROTOCOL_HEADER)!,
+  }) as unknown as WsServer;
+  return server.on("headers", (lines, incoming) => {
+    for (const [name, value] of addedHeaders.get(incoming)!) {
+      if (name !== PROTOCOL_HEADER) lines.push(`${name}: ${value}`);
+    }
+  });
 }
 
 interface Handshake {
@@ -103,9 +120,22 @@ interface Handshake {
 function connect(server: WsServer, { incoming, socket, head, listener }: Handshake): void {
   const failed = () => listener.closed(1006, "");
   if (socket.destroyed) return failed();
-  socket.once("close", failed).setKeepAlive(true, KEEP_ALIVE_MS);
+  socket.once("close", failed);
   server.handleUpgrade(incoming, socket, head, (client) => {
     socket.off("close", failed);
+    const bufferedBytes = () => client.bufferedAmount;
+    const heartbeat = new Heartbeat({
+      ping: () => client.ping(),
+      terminate: () => client.terminate(),
+      bufferedBytes,
+    });
+    const heard = () => heartbeat.heard();
+    // Part of a long message counts, too. Bun's `ws` reads below the socket and reports only whole frames.
+    if ("Bun" in globalThis) {
+      client.on("pong", heard);
+      client.on("message", heard);
+    } else socket.on("data", heard);
+    client.on("close", () => heartbeat.stop());
     client.on("error", () => {}); // `close` follows
     client.on("close", (code, reason) => listener.closed(code, String(reason)));
     client.on(
@@ -123,7 +153,7 @@ function connect(server: WsServer, { incoming, socket, head, listener }: Handsha
         client.send(data);
       },
       close: (code, reason) => client.close(code, reason),
-      bufferedBytes: () => client.bufferedAmount,
+      bufferedBytes,
     });
   });
 }
@@ -148,15 +178,10 @@ function requestOf(
 }
 
 /** Answers without an upgrade. The end of the connection is the end of the body. */
-async function respond(
-  socket: Socket,
-  { status, statusText, headers, body }: Response,
-): Promise<void> {
+async function respond(socket: Socket, response: Response): Promise<void> {
   const { pipeline } = await import("node:stream/promises");
-  const lines = [...headers].filter(([name]) =>
-    name !== "connection" && name !== "transfer-encoding"
-  )
-    .map(([name, value]) => `${name}: ${value}\r\n`);
+  const lines = [...relayedHeaders(response)].map(([name, value]) => `${name}: ${value}\r\n`);
+  const { status, statusText, body } = response;
   socket.write(
     `HTTP/1.1 ${status} ${statusText}\r\n${lines.join("")}connection: close\r\n\r\n`,
     "latin1",

@@ -5,6 +5,7 @@ import { Hono } from "hono";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import process from "node:process";
+import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
 import { Cluster } from "../../../cluster/mod.ts";
 import { listen } from "../../../transport/listen.ts";
 import { objects, upgrade, websocket } from "../../mod.ts";
@@ -18,6 +19,22 @@ const cluster = await Cluster.join({
   partitions: 3,
 });
 
+function compressed({ url }: Request): Response {
+  const coding = new URL(url).searchParams.get("coding")!;
+  const compress = { br: brotliCompressSync, deflate: deflateSync }[coding] ?? gzipSync;
+  return new Response(compress("hello"), { headers: { "content-encoding": coding } });
+}
+const upstream = await listen({ fetch: compressed });
+const RESPONSES: Record<string, (request: Request) => Response | Promise<Response>> = {
+  text: () => new Response("hello"),
+  bytes: () => new Response(new TextEncoder().encode("hello")),
+  compress: compressed,
+  relay: ({ url }) => fetch(`http://${upstream.addr}/${new URL(url).search}`),
+  hop: () =>
+    new Response("hello", { headers: { connection: "x-hop", "x-hop": "1", "proxy-connection": "close" } }),
+  control: () => new Response("hello", { headers: { "x-name": "a\x01b" } }),
+};
+
 const things = objects(cluster, "thing", ({ storage, sockets }) => {
   const notes = new Map<string, PromiseWithResolvers<unknown>>();
   const note = (id: string) => notes.get(id) ?? notes.set(id, Promise.withResolvers()).get(id)!;
@@ -30,6 +47,7 @@ const things = objects(cluster, "thing", ({ storage, sockets }) => {
       signal.addEventListener("abort", () => note(`${id}-aborted`).resolve(true));
       note(`${id}-began`).resolve(true);
       if (does === "hang" && on === name) await once(signal, "abort");
+      if (does! in RESPONSES) return RESPONSES[does!]!(request);
       if (does === "echo") return new Response(await request.arrayBuffer());
       if (does === "events") {
         const event = new TextEncoder().encode("data: 1\n\n");
@@ -46,7 +64,7 @@ const things = objects(cluster, "thing", ({ storage, sockets }) => {
     open(socket, { url }) {
       const { does, id } = Object.fromEntries(new URL(url).searchParams);
       if (does === "refuse") throw new Error("not you");
-      socket.data = id;
+      socket.data = does === "measure" ? does : id;
       socket.send(name);
       if (does !== "flood") return;
       let left = 400;
@@ -55,13 +73,23 @@ const things = objects(cluster, "thing", ({ storage, sockets }) => {
         else clearInterval(timer);
       }, 10);
     },
-    message: (socket, data) => data === "bye" ? socket.close(4001, "adé") : socket.send(data),
+    message(socket, data) {
+      if (data === "bye") socket.close(4001, "adé");
+      else socket.send(socket.data === "measure" ? String(data.length) : data);
+    },
     close: ({ data }, code, reason) => note(`${data}-closed`).resolve([code, reason]),
   };
 });
 
 const app = new Hono();
 app.onError(({ message }, c) => c.text(message, 500));
+app.use(async (c, next) => {
+  const after = c.req.query("after");
+  await next();
+  if (after === "protocol") c.header("sec-websocket-protocol", "b");
+  if (after !== "cookies") return;
+  for (const cookie of ["a=1", "b=2"]) c.header("set-cookie", cookie, { append: true });
+});
 app.all("/things/:key", (c) => things.get(c.req.param("key")).fetch(c.req.raw, c.env));
 app.get("/copied/:key", (c) =>
   things.get(c.req.param("key")).fetch(new Request(c.req.url, { headers: c.req.header() }), c.env));

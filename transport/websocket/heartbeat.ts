@@ -1,0 +1,40 @@
+/** Below the idle timeouts of common proxies, which are 30 to 60 s. A client has as long again to answer. */
+export const PING_INTERVAL_MS = 25_000;
+
+/** What a {@link Heartbeat} needs of a socket. */
+export interface Pingable {
+  ping(): void;
+  /** Closes without a closing handshake. */
+  terminate(): void;
+  bufferedBytes(): number;
+}
+
+/** Pings a client, and disconnects it if it shows no sign of life between two pings. */
+export class Heartbeat {
+  readonly #timer: ReturnType<typeof setInterval>;
+  #wasHeard = true;
+  #bufferedBytes = 0;
+
+  constructor(socket: Pingable) {
+    this.#timer = setInterval(() => this.#check(socket), PING_INTERVAL_MS);
+  }
+
+  /** Records a sign of life. */
+  heard(): void {
+    this.#wasHeard = true;
+  }
+
+  /** Call it when the socket has closed. */
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  #check(socket: Pingable): void {
+    // A ping waits behind earlier data, so reading that data counts as well.
+    const bufferedBytes = socket.bufferedBytes();
+    if (!this.#wasHeard && bufferedBytes >= this.#bufferedBytes) return socket.terminate();
+    this.#wasHeard = false;
+    this.#bufferedBytes = bufferedBytes;
+    socket.ping();
+  }
+}
