@@ -33,6 +33,12 @@
 export { Cluster, ClusterError, etcd, gossip, memory, raft } from "./cluster/mod.ts";
 export type { ClusterHealth, ClusterOptions, JoinOptions, MemberOptions } from "./cluster/mod.ts";
 export type { ClusterEventMap, ClusterListeners, PartitionMove, Rebalance } from "./cluster/mod.ts";
+export type {
+  ChangeCause,
+  EventContext,
+  MemberPartitions,
+  MembershipChange,
+} from "./cluster/mod.ts";
 export type { ClusterView, Member, Partition, PartitionId } from "./cluster/mod.ts";
 export type { ApiOptions, Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./cluster/mod.ts";

@@ -12,7 +12,7 @@ import type { Hono } from "../transport/http2.ts";
 import { drain, plannedMoves, rebalance, remove, served, transfer } from "./operations.ts";
 import type { ApiOptions } from "./http/limits.ts";
 import { insideOf } from "./coordination.ts";
-import type { ClusterEventMap, Rebalance } from "./seen/events.ts";
+import type { ClusterEventMap, Rebalance } from "./seen/event_map.ts";
 import type { ClusterHealth } from "./seen/health.ts";
 import { joinBy, type JoinOptions } from "./join.ts";
 import type { Held } from "./leaderships.ts";
@@ -184,7 +184,20 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     });
   }
 
-  /** One small value that every member has at hand: flags, settings. Not with `gossip()`. */
+  /**
+   * A small value that is replicated to every member, such as a feature flag. Not with `gossip()`.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const limit = cluster.setting<number>("limit");
+   * await limit.update((old = 10) => old + 1);
+   * assertEquals(limit.value, 11);
+   * ```
+   */
   setting<V>(name: string): Setting<V> {
     this.#life.assertAgrees("use a setting");
     return settingOf<V>(

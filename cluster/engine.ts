@@ -7,7 +7,9 @@ import { StoppedError } from "../kit/stopped_error.ts";
 import { Watchers } from "../kit/watch.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import { isAwaited, memberOf, NO_STATE, type State } from "./core/state.ts";
-import { type ClusterEvent, eventsBetween, type Seen } from "./seen/events.ts";
+import { confirmedView, downMembers } from "./seen/confirmed.ts";
+import type { ClusterEvent } from "./seen/event_map.ts";
+import { EventFeed, type Seen } from "./seen/events.ts";
 import { type ClusterHealth, healthOf } from "./seen/health.ts";
 import { type HoldingCall, Holdings } from "./holdings.ts";
 import { Leaderships } from "./leaderships.ts";
@@ -48,6 +50,7 @@ export interface EngineOptions extends Surroundings {
 export class Engine {
   readonly #options: EngineOptions;
   readonly #views: Views;
+  readonly #events = new EventFeed();
   readonly strategy: Strategy;
   readonly leaderships: Leaderships;
   readonly holdings: Holdings;
@@ -169,9 +172,16 @@ export class Engine {
   lookAtHealth(): void {
     const before = this.#health;
     this.#health = this.health;
-    if (before.status !== this.#health.status && this.#current) {
-      this.#options.tell({ type: "healthChange", detail: this.#health });
-    }
+    if (before.status === this.#health.status || !this.#current || this.#closed) return;
+    const { members } = confirmedView(this);
+    const detail = Object.freeze({
+      ...this.#health,
+      timestampMs: this.#wallMs,
+      clusterSize: members.length,
+      liveMembers: members.filter(({ live }) => live).length,
+      downMembers: Object.freeze(downMembers(this)),
+    });
+    this.#options.tell({ type: "healthChange", detail });
   }
 
   /** Ends. */
@@ -188,7 +198,12 @@ export class Engine {
     this.watchers.end();
   }
 
+  get #wallMs(): number {
+    return Math.round(this.surroundings.wallMs());
+  }
+
   #changed(state: State): void {
+    this.#events.history.observe(state, this.#wallMs);
     this.#latest = state;
     this.#look();
   }
@@ -209,14 +224,10 @@ export class Engine {
     const state = this.#latest;
     if (this.#closed || strategy === undefined) return;
     const own = memberOf(state, strategy.member)?.session?.number;
-    const wasCurrent = this.#current;
     this.#current ||= own !== undefined && own === strategy.session;
     if (!this.#current || state === this.seen.state) return;
-    const before = this.seen;
     this.seen = { state, view: this.#views.of(this.soleCopies.shown(state)) };
-    if (wasCurrent || before.state !== NO_STATE) {
-      for (const event of eventsBetween(before, this.seen)) this.#options.tell(event);
-    }
+    for (const event of this.#events.next(this.seen, this.#wallMs)) this.#options.tell(event);
     this.leaderships.update(this.soleCopies.led(state));
     this.holdings.update(state);
     this.keeping.update(state, strategy.member);

@@ -24,8 +24,8 @@ export interface HookEvent {
 export interface Hooks {
   /** Get the data of a partition. Begin from nothing: what lies here is old. It counts as a replica once this resolves. */
   partitionAssigned?(event: HookEvent & { readonly from: readonly Member[] }): unknown;
-  /** Others have the data: delete it. */
-  partitionUnassigned?(event: HookEvent): unknown;
+  /** Others have the data: delete it. `to` are the new owners: the in-sync replicas, the leader first. */
+  partitionUnassigned?(event: HookEvent & { readonly to: readonly Member[] }): unknown;
   /**
    * This member leads, until `signal` aborts. You may return at once, or work until then: when a leadership is asked back, the next one
    * begins after your promise has settled.
@@ -41,7 +41,9 @@ export async function carryByHooks(
   { type, from, signal }: HoldingCall,
 ): Promise<void> {
   const event = { cluster, partition, signal };
-  if (type === "unassigned") return void await hooks.partitionUnassigned?.(event);
+  if (type === "unassigned") {
+    return void await hooks.partitionUnassigned?.({ ...event, to: cluster.replicas(partition) });
+  }
   const members = from.flatMap((id) =>
     cluster.members.find(({ name }) => name === nameOf(id)) ?? []
   );

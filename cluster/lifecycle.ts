@@ -13,7 +13,7 @@ import type { Engine } from "./engine.ts";
 import { engineOf } from "./engine_of.ts";
 import { defineInternals } from "./internals.ts";
 import { type ResolvedOptions, seedsOf } from "./options.ts";
-import { EVENT_TYPES } from "./seen/events.ts";
+import { EVENT_TYPES } from "./seen/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { Cluster } from "./cluster.ts";
 

@@ -16,7 +16,18 @@ export type { Setting } from "./setting.ts";
 export type { EntriesOptions, ReadOptions, Store, WriteOptions } from "./store/store.ts";
 export type { Held } from "./leaderships.ts";
 export type { ClusterHealth } from "./seen/health.ts";
-export type { ClusterEventMap, ClusterListeners, PartitionMove, Rebalance } from "./seen/events.ts";
+export type {
+  ClusterEventMap,
+  ClusterListeners,
+  PartitionMove,
+  Rebalance,
+} from "./seen/event_map.ts";
+export type {
+  ChangeCause,
+  EventContext,
+  MemberPartitions,
+  MembershipChange,
+} from "./seen/event_map.ts";
 export type { ClusterView, Member, Partition } from "./seen/view.ts";
 export type { PartitionId } from "../partition/mod.ts";
 export { ClusterError, type ClusterFailure } from "./errors.ts";

@@ -9,7 +9,7 @@ import { canHold } from "./core/planning.ts";
 import { memberNamed, nameOf, type State } from "./core/state.ts";
 import type { Engine } from "./engine.ts";
 import { ClusterError } from "./errors.ts";
-import type { PartitionMove, Rebalance } from "./seen/events.ts";
+import type { PartitionMove, Rebalance } from "./seen/event_map.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);

@@ -14,7 +14,7 @@ import { BALANCE_DELAY_MS } from "./core/control.ts";
 import type { Profile } from "./core/state.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./provide/provider.ts";
-import type { ClusterListeners } from "./seen/events.ts";
+import type { ClusterListeners } from "./seen/event_map.ts";
 import type { Member } from "./seen/view.ts";
 import {
   fail,

@@ -11,7 +11,7 @@ import { coordination } from "../coordination.ts";
 import type { ClusterOptions } from "../options.ts";
 import { RaftStrategy, type RaftStrategyOptions } from "../raft/raft_strategy.ts";
 import { MemoryStores } from "../raft/stores.ts";
-import { EVENT_TYPES } from "../seen/events.ts";
+import { EVENT_TYPES } from "../seen/event_map.ts";
 import { SimNetwork } from "../world/network.ts";
 import { SimProcess } from "../world/process.ts";
 import { VirtualTime } from "../world/virtual_time.ts";

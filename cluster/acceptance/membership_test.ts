@@ -33,9 +33,10 @@ describe("members", () => {
     });
     assertEquals(slow.config.evictAfterMs, 120_000);
     assert(
-      !String(assertThrows(() => new Cluster({ advertiseAddr: ":1", secret: "hush\n" }))).includes(
-        "hush",
-      ),
+      !String(assertThrows(() => new Cluster({ advertiseAddr: ":1", secret: "hush\nmore" })))
+        .includes(
+          "hush",
+        ),
     );
   });
 
@@ -139,7 +140,7 @@ describe("members", () => {
     const c = machines.start("c", { on: "x" });
     await machines.advance(6_000);
     assertEquals([c.events, machines.of("b").cluster.members[2]!.addr], [
-      ["healthChange healthy"],
+      ["up c", "healthChange healthy"],
       addrOf("x"),
     ]);
     machines.kill("a"); // its vote is needed now

@@ -194,6 +194,17 @@ export function isAwaited(state: State, id: MemberId): boolean {
     );
 }
 
+/** Whether a member is leaving for good and holds no replica any more, so that its end costs nothing. */
+export function hasHandedOff({ partitions }: State, { id, leaving }: MemberRecord): boolean {
+  return leaving === "for-good" &&
+    !partitions.some(({ synced }) => synced.some(({ member }) => member === id));
+}
+
+/** The latest departure of a name. It is kept when the member returns. */
+export function departureOf(state: State, name: string): Departed | undefined {
+  return state.departed.findLast((one) => one.name === name);
+}
+
 /** The name in `name~life`. */
 export function nameOf(id: MemberId): string {
   return id.slice(0, id.lastIndexOf("~"));

@@ -139,6 +139,26 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     assertEquals(await b.store("s").get("key"), "kept");
   });
 
+  test("reports no consensus leader while etcd is paused", async () => {
+    const server = await startEtcd();
+    try {
+      await using members = new Members({ endpoints: server.endpoints, leaseMs: 5_000 });
+      const all = [await members.join("a"), await members.join("b")];
+      const answers = (status: number) =>
+        eventually(async () => {
+          for (const one of all) {
+            assertEquals((await one.api().request("/consensus/leader")).status, status);
+          }
+        });
+      await answers(200);
+      server.signal("SIGSTOP");
+      await answers(404).finally(() => server.signal("SIGCONT"));
+      await answers(200);
+    } finally {
+      await server.close();
+    }
+  });
+
   it("a controller that closes hands on, and the last member leaves nobody behind", async (members) => {
     const [a, b] = [await members.join("a"), await members.join("b")];
     await b.setting("stays").set(1);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { downMembers } from "../seen/confirmed.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { FailedReads } from "../../metrics/_failed_reads.ts";
 import { OwnRegistry } from "../../metrics/_own_registry.ts";
@@ -14,7 +15,7 @@ import {
   type Sample,
 } from "../../metrics/_pulled.ts";
 import type { Member, Partition } from "../seen/view.ts";
-import { perMember, wantedReplicas } from "./documents.ts";
+import { countedView, perMember, wantedReplicas } from "./documents.ts";
 import type { Observed } from "./observed.ts";
 
 type Table<Read> = Readonly<Record<string, readonly [help: string, read: Read]>>;
@@ -43,9 +44,10 @@ function by<V>(label: string, values: Iterable<readonly [string, V]> = []): Labe
 
 function gauges(observed: Observed): Table<PulledOptions["read"]> {
   const { cluster, engine, counts } = observed;
-  const members = (counted: (one: Member) => boolean) => cluster.members.filter(counted).length;
+  const members = (counted: (one: Member) => boolean) =>
+    countedView(observed).members.filter(counted).length;
   const partitions = (counted: (one: Partition) => boolean) =>
-    cluster.partitions.filter(counted).length;
+    countedView(observed).partitions.filter(counted).length;
   const decider = () => engine()?.strategy.decider;
   return {
     health_status: ["1 for the status that the cluster has, as this member sees it", () => {
@@ -61,21 +63,23 @@ function gauges(observed: Observed): Table<PulledOptions["read"]> {
     ],
     nodes_total: ["Members", () => cluster.members.length],
     healthy_nodes: ["Members that are heard from", () => members(({ live }) => live)],
-    members_down: ["Members that are silent", () => members(({ live }) => !live)],
+    members_down: ["Members that are silent", () => engine() ? downMembers(engine()!).length : 0],
     partitions_assigned: [
       "Partitions that a member holds",
       () => by("node_id", perMember(cluster, ({ replicas }) => replicas)),
     ],
     partitions_leader: [
       "Partitions that a member leads",
-      () => by("node_id", perMember(cluster, ({ leader }) => [leader])),
+      () => by("node_id", perMember(countedView(observed), ({ leader }) => [leader])),
     ],
     partitions_without_leader: [
       "Partitions that nobody leads",
       () => partitions(({ leader }) => leader === undefined),
     ],
     partitions_under_replicated: ["Partitions with too few copies on live members", () => {
-      const wanted = Math.min(wantedReplicas(observed), members(({ weight }) => weight > 0));
+      const holders = engine()?.seen.state.members
+        .filter(({ weight, isNew, leaving }) => weight > 0 && !isNew && leaving !== "for-good");
+      const wanted = Math.min(wantedReplicas(observed), holders?.length ?? 0);
       return partitions(({ replicas }) => replicas.filter(({ live }) => live).length < wanted);
     }],
     partitions_moving: [

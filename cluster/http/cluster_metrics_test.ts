@@ -3,6 +3,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { Registry } from "prom-client";
+import type { Status } from "../../dashboard/status.ts";
 import { needs } from "../../tests/_needs.ts";
 import type { Cluster } from "../cluster.ts";
 import { settled } from "./_harness.ts";
@@ -46,6 +47,29 @@ describe("cluster.metricsRoutes()", () => {
     await coordination.advance(12_000);
     assert(!(await scrape(a)).includes('node_id="c"'));
     await assertShows(a, "members_down 0", "partitions_under_replicated 0");
+  });
+
+  it("counts only what a member without a majority can confirm, as the API does", async () => {
+    const { a, coordination } = await settled(["a", "b", "c"]);
+    coordination.split(["a"], ["b"], ["c"]);
+    await coordination.advance(8_000);
+    await assertShows(
+      a,
+      "healthy_nodes 1",
+      "members_down 2",
+      "partitions_without_leader 8",
+      "partitions_under_replicated 8",
+      'partitions_leader{node_id="a"} 0',
+    );
+    const get = async (path: string) => await (await a.api().request(path)).json();
+    assertEquals((await get("/ready")).valid_partitions, 0);
+    assertEquals((await get("/partitions/stats")).partitions_per_node, { a: 0, b: 0, c: 0 });
+    const { members, partitions }: Status = await get("/status");
+    assertEquals(members.map(({ state }) => state), ["up", "down", "down"]);
+    assertEquals(partitions.filter(({ leader }) => leader !== undefined), []);
+    coordination.split();
+    await coordination.advance(8_000);
+    await assertShows(a, "healthy_nodes 3", "partitions_without_leader 0");
   });
 
   it("counts what moved, what has no leader and what was lost", async () => {

@@ -5,7 +5,7 @@
  */
 import { Durations } from "../../kit/pure/durations.ts";
 import type { HookEvent, Hooks } from "../hooks.ts";
-import type { ClusterEvent } from "../seen/events.ts";
+import type { ClusterEvent } from "../seen/event_map.ts";
 
 /** From 1 ms to an hour. */
 const BOUNDS_MS = [1, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 600_000, 3_600_000];
@@ -62,7 +62,7 @@ export class ClusterCounts {
       if (had.length > 0) this.moved += replicas.filter(({ name }) => !had.includes(name)).length;
       if (leader !== undefined && leader.name !== detail.before.leader?.name) this.leaderChanges++;
     } else if (type === "partitionLost") this.lost++;
-    else if (type === "down") increment(this.downs, detail.member.name);
+    else if (type === "down" && !detail.planned) increment(this.downs, detail.member.name);
     else if (type === "leave") this.downs.delete(detail.member.name);
     for (const listener of this.listeners) listener(event);
     publish("event", { cluster: this.#cluster, type, detail });

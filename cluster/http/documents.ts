@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { confirmedController, confirmedView } from "../seen/confirmed.ts";
 import { partitionName } from "../../partition/partition_id.ts";
 import type { ClusterView, Member, Partition } from "../seen/view.ts";
 import type { Observed } from "./observed.ts";
@@ -11,6 +12,12 @@ import type { Observed } from "./observed.ts";
 export function wantedReplicas({ engine, options }: Observed): number {
   const wishes = engine()?.seen.state.members.map(({ replicas }) => replicas) ?? [];
   return Math.max(0, ...wishes) || options.replicas;
+}
+
+/** The view from which numbers are reported; see {@link confirmedView}. */
+export function countedView({ cluster, engine }: Observed): ClusterView {
+  const running = engine();
+  return running === undefined ? cluster : confirmedView(running);
 }
 
 /** What the Go clients read to find the leader of a key by themselves. */
@@ -81,7 +88,7 @@ export function perMember(
 
 /** The role of this member, spelt as in Go: `Leader`, `Follower`. */
 export function roleOf({ engine }: Observed): string {
-  const role = engine()?.strategy.decider?.state ?? "unknown";
+  const role = confirmedController(engine())?.state ?? "unknown";
   return role[0]!.toUpperCase() + role.slice(1);
 }
 
@@ -91,7 +98,7 @@ function summary(observed: Observed) {
     epoch: cluster.version,
     node_count: cluster.members.length,
     partition_count: cluster.partitions.length,
-    is_leader: engine()?.strategy.decider?.self === true,
+    is_leader: confirmedController(engine())?.self === true,
     raft_state: roleOf(observed),
     last_sync: new Date(counts.changedMs).toISOString(),
     uptime_seconds: Math.floor((performance.now() - counts.startedMs) / 1_000),

@@ -6,12 +6,14 @@
 import type { Context } from "hono";
 import {
   clusterJson,
+  countedView,
   healthJson,
   nodeJson,
   partitionJson,
   perMember,
   roleOf,
 } from "./documents.ts";
+import { confirmedController } from "../seen/confirmed.ts";
 import type { Observed } from "./observed.ts";
 
 /** Answers one route. */
@@ -25,15 +27,7 @@ export const READS: Readonly<Record<string, Read>> = {
     c.json({ success: true, message: "healthy", epoch: cluster.version }),
   "/health/detailed": (c, observed) =>
     c.json(healthJson(observed), observed.cluster.health.status === "critical" ? 503 : 200),
-  "/ready": (c, { cluster: { health: { ready, reasons }, members, partitions, version } }) =>
-    c.json({
-      epoch: version,
-      ready,
-      nodes: members.length,
-      partitions: partitions.length,
-      valid_partitions: partitions.filter(({ leader }) => leader !== undefined).length,
-      ...(!ready && { message: reasons.join("; "), reasons }),
-    }, ready ? 200 : 503),
+  "/ready": ready,
   "/nodes": nodes,
   "/partitions": (c, { cluster: { partitions, version } }) =>
     tagged(c, version, () => ({
@@ -41,15 +35,7 @@ export const READS: Readonly<Record<string, Read>> = {
       partitions: partitions.map(partitionJson),
       count: partitions.length,
     })),
-  "/partitions/stats": (c, { cluster }) =>
-    c.json({
-      epoch: cluster.version,
-      total_partitions: cluster.partitions.length,
-      partitions_per_node: Object.fromEntries(perMember(cluster, ({ leader }) => [leader])),
-      replicas_per_node: Object.fromEntries(
-        perMember(cluster, ({ leader, replicas }) => replicas.filter((one) => one !== leader)),
-      ),
-    }),
+  "/partitions/stats": partitionStats,
   "/consensus/leader": consensusLeader,
   "/consensus/stats": consensusStats,
   "/where": where,
@@ -81,6 +67,31 @@ function tagged(c: Context, version: number, body: () => object): Response {
   return isKnown ? c.body(null, 304) : c.json(body());
 }
 
+function ready(c: Context, observed: Observed): Response {
+  const { ready, reasons } = observed.cluster.health;
+  const { members, partitions, version } = countedView(observed);
+  return c.json({
+    epoch: version,
+    ready,
+    nodes: members.length,
+    partitions: partitions.length,
+    valid_partitions: partitions.filter(({ leader }) => leader !== undefined).length,
+    ...(!ready && { message: reasons.join("; "), reasons }),
+  }, ready ? 200 : 503);
+}
+
+function partitionStats(c: Context, observed: Observed): Response {
+  const view = countedView(observed);
+  return c.json({
+    epoch: view.version,
+    total_partitions: view.partitions.length,
+    partitions_per_node: Object.fromEntries(perMember(view, ({ leader }) => [leader])),
+    replicas_per_node: Object.fromEntries(
+      perMember(view, ({ leader, replicas }) => replicas.filter((one) => one !== leader)),
+    ),
+  });
+}
+
 function nodes(c: Context, { cluster: { members, version } }: Observed): Response {
   const limit = wholeNumber(c, "limit", 50);
   const offset = wholeNumber(c, "offset", 0);
@@ -100,7 +111,7 @@ function nodes(c: Context, { cluster: { members, version } }: Observed): Respons
 }
 
 function consensusLeader(c: Context, { cluster, engine }: Observed): Response {
-  const leader = engine()?.strategy.decider;
+  const leader = confirmedController(engine());
   if (leader === undefined) return c.json({ error: "nobody decides now" }, 404);
   return c.json({
     epoch: cluster.version,
@@ -113,7 +124,7 @@ function consensusLeader(c: Context, { cluster, engine }: Observed): Response {
 }
 
 function consensusStats(c: Context, observed: Observed): Response {
-  const now = observed.engine()?.strategy.decider;
+  const now = confirmedController(observed.engine());
   return c.json({
     epoch: observed.cluster.version,
     state: roleOf(observed),

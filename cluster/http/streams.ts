@@ -6,7 +6,7 @@
 import type { Context } from "hono";
 import { insideOf } from "../coordination.ts";
 import type { Engine } from "../engine.ts";
-import type { ClusterEvent } from "../seen/events.ts";
+import type { ClusterEvent } from "../seen/event_map.ts";
 import type { ClusterView } from "../seen/view.ts";
 import type { Observed } from "./observed.ts";
 import { wholeNumber } from "./reads.ts";
@@ -169,7 +169,7 @@ export class Streams {
 /** Where an event is not about a member, members go by their names: each may have 4 KiB. */
 function detailOf({ type, detail }: ClusterEvent): object {
   if (type === "partitionChange") {
-    return { before: named(detail.before), after: named(detail.after) };
+    return { ...detail, before: named(detail.before), after: named(detail.after) };
   }
   if (type !== "rebalanceStart" && type !== "rebalanceComplete") return detail;
   const moves = detail.moves.map((move) => ({ ...move, from: move.from?.name, to: move.to.name }));

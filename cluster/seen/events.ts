@@ -1,77 +1,19 @@
 /**
- * What happens in a cluster, as differences of its states.
+ * Derives the events of a cluster from the differences between its states.
  *
  * @module
  */
-import { type Move, nameOf, type State } from "../core/state.ts";
-import type { ClusterHealth } from "./health.ts";
 import type { PartitionId } from "../../partition/mod.ts";
+import { departureOf, memberNamed, type Move, nameOf, type State } from "../core/state.ts";
+import type {
+  ChangeCause,
+  ClusterEvent,
+  ClusterEventMap,
+  EventContext,
+  PartitionMove,
+} from "./event_map.ts";
+import { History, isBootstrapMember } from "./history.ts";
 import type { ClusterView, Member, Partition } from "./view.ts";
-
-/** A copy that moves. Frozen. */
-export interface PartitionMove {
-  /** What moves. */
-  readonly partition: PartitionId;
-  /** Who gives it away; `undefined`: one copy more. */
-  readonly from: Member | undefined;
-  /** Who gets it. */
-  readonly to: Member;
-}
-
-/** What was moved, or would be. Frozen. */
-export interface Rebalance {
-  /** All copies that move. */
-  readonly moves: readonly PartitionMove[];
-  /** From the first to the last, in milliseconds. */
-  readonly durationMs: number;
-}
-
-/**
- * What happens in the cluster: `cluster.addEventListener("join", ({ detail }) => …)`. Every member hears it, nobody waits for you. A
- * membership event comes before what follows from it.
- */
-export interface ClusterEventMap {
-  /** A member is new, or was out of the cluster: then `offlineMs` says how long it was silent. */
-  readonly join: { readonly member: Member; readonly offlineMs: number | undefined };
-  /** A member is none any more: it left, was silent for too long, or was taken out. */
-  readonly leave: { readonly member: Member; readonly reason: "left" | "evicted" | "removed" };
-  /** A member is silent, and what it led and locked is free. */
-  readonly down: { readonly member: Member };
-  /** A member is heard again. */
-  readonly up: { readonly member: Member; readonly offlineMs: number };
-  /** Another leader, or other replicas. */
-  readonly partitionChange: { readonly before: Partition; readonly after: Partition };
-  /** All replicas with everything are gone. The partition goes on with the newest one left, or empty. */
-  readonly partitionLost: { readonly partition: PartitionId };
-  /** Copies begin to move. */
-  readonly rebalanceStart: Pick<Rebalance, "moves">;
-  /** All of them have moved. */
-  readonly rebalanceComplete: Rebalance;
-  /** The status is another one. */
-  readonly healthChange: ClusterHealth;
-}
-
-/** Event listeners by event type, for the option `listeners`. */
-export type ClusterListeners = {
-  readonly [Type in keyof ClusterEventMap]?: (event: CustomEvent<ClusterEventMap[Type]>) => unknown;
-};
-
-export const EVENT_TYPES: readonly (keyof ClusterEventMap)[] = [
-  "join",
-  "leave",
-  "down",
-  "up",
-  "partitionChange",
-  "partitionLost",
-  "rebalanceStart",
-  "rebalanceComplete",
-  "healthChange",
-];
-
-/** One event. */
-export type ClusterEvent = {
-  [Type in keyof ClusterEventMap]: { readonly type: Type; readonly detail: ClusterEventMap[Type] };
-}[keyof ClusterEventMap];
 
 /** A state, and how the application sees it. */
 export interface Seen {
@@ -79,61 +21,129 @@ export interface Seen {
   readonly view: ClusterView;
 }
 
-/** What happened between two states, in the order in which it is told. */
-export function eventsBetween(before: Seen, after: Seen): readonly ClusterEvent[] {
-  if (before.view === after.view) return [];
-  const events: ClusterEvent[] = [];
-  const tell = <Type extends keyof ClusterEventMap>(type: Type, detail: ClusterEventMap[Type]) =>
-    events.push({ type, detail: Object.freeze(detail) } as unknown as ClusterEvent);
-
-  if (before.view.members !== after.view.members) members(before, after, tell);
-  const { rebalance } = after.state;
-  const known = before.state.rebalance;
-  const moves = () => movesOf(rebalance!.moves, before.view, after);
-  if (rebalance !== undefined && rebalance.number !== known?.number) {
-    tell("rebalanceStart", { moves: moves() });
-  }
-  after.view.partitions.forEach((partition, id) => {
-    if (
-      after.state.partitions[id] === before.state.partitions[id] &&
-      partition === before.view.partitions[id]
-    ) return;
-    const old = before.view.partitions[id];
-    const lost = after.state.partitions[id]!.lost;
-    if (lost !== undefined && lost !== before.state.partitions[id]?.lost) {
-      tell("partitionLost", { partition: partition.id });
-    }
-    if (old !== undefined && hasMoved(old, partition)) {
-      tell("partitionChange", { before: old, after: partition });
-    }
-  });
-  if (
-    rebalance?.durationMs !== undefined &&
-    !(known?.number === rebalance.number && known.durationMs !== undefined)
-  ) tell("rebalanceComplete", { moves: moves(), durationMs: rebalance.durationMs });
-  return events;
-}
-
-type Tell = <Type extends keyof ClusterEventMap>(
+type Emit = <Type extends keyof ClusterEventMap>(
   type: Type,
-  detail: ClusterEventMap[Type],
+  detail: Omit<ClusterEventMap[Type], keyof EventContext>,
 ) => void;
+type Tell = (type: "join" | "leave" | "down" | "up", about: { readonly member: Member }) => void;
+
+/** The events of one member. States may be skipped, as when a snapshot is installed. */
+export class EventFeed {
+  readonly history: History = new History();
+  #seen: Seen | undefined;
+  /** The cause of the rebalance whose start was emitted and whose end was not. */
+  #running: ChangeCause | undefined;
+
+  /** The events since the last call, in order. The first call gives the member's own arrival and the start of a running rebalance. */
+  next(after: Seen, timestampMs: number): readonly ClusterEvent[] {
+    const before = this.#seen;
+    this.#seen = after;
+    if (before?.view === after.view) return [];
+    const events: ClusterEvent[] = [];
+    const context = { timestampMs, clusterSize: after.view.members.length };
+    const emit: Emit = (type, detail) =>
+      events.push(
+        { type, detail: Object.freeze({ ...detail, ...context }) } as unknown as ClusterEvent,
+      );
+    const tell = this.#withMemberContext(after.state, emit);
+    if (before === undefined) {
+      const member = after.view.members.find(({ self }) => self)!;
+      tell(this.history.wasOutside(memberNamed(after.state, member.name)!) ? "join" : "up", {
+        member,
+      });
+    } else if (before.view.members !== after.view.members) members(before, after, tell);
+    this.#rebalance(before ?? after, after, emit);
+    return events;
+  }
+
+  #withMemberContext(state: State, emit: Emit): Tell {
+    return (type, { member }) => {
+      const record = memberNamed(state, member.name);
+      const { reason = "evicted" } = departureOf(state, member.name) ?? {};
+      const offlineMs = record?.offlineMs;
+      const detail = { member, partitions: this.history.partitionsOf(member.name) };
+      switch (type) {
+        case "join":
+          return emit(type, { ...detail, offlineMs, bootstrap: isBootstrapMember(state, record!) });
+        case "leave":
+          return emit(type, { ...detail, reason });
+        case "down":
+          return emit(type, {
+            ...detail,
+            planned: record ? record.leaving !== undefined : reason === "left",
+          });
+        case "up":
+          return emit(type, { ...detail, offlineMs: offlineMs ?? 0 });
+      }
+    };
+  }
+
+  /** Emits partition events between the start and the end of their rebalance. */
+  #rebalance(before: Seen, after: Seen, emit: Emit): void {
+    const [old, now] = [before.state.rebalance, after.state.rebalance];
+    const complete = (moves: readonly Move[], durationMs: number) => {
+      if (this.#running === undefined) return;
+      emit("rebalanceComplete", {
+        ...this.#running,
+        moves: movesOf(moves, before.view, after),
+        durationMs,
+      });
+      this.#running = undefined;
+    };
+    const isOther = old?.number !== now?.number;
+    // Its end was skipped; it was over when the next one started.
+    if (old && isOther) complete(old.moves, Math.max(0, (now?.startedMs ?? 0) - old.startedMs));
+    if (now && this.#running === undefined && (isOther || now.durationMs === undefined)) {
+      this.#running = this.history.rebalanceCause;
+      emit("rebalanceStart", { ...this.#running, moves: movesOf(now.moves, before.view, after) });
+    }
+    this.#partitions(before, after, emit);
+    if (now?.durationMs !== undefined) complete(now.moves, now.durationMs);
+  }
+
+  #partitions(before: Seen, after: Seen, emit: Emit): void {
+    after.view.partitions.forEach((partition, id) => {
+      if (
+        after.state.partitions[id] === before.state.partitions[id] &&
+        partition === before.view.partitions[id]
+      ) return;
+      const old = before.view.partitions[id];
+      const lost = after.state.partitions[id]!.lost;
+      if (lost !== undefined && lost !== before.state.partitions[id]?.lost) {
+        emit("partitionLost", { partition: partition.id });
+      }
+      if (old !== undefined && hasMoved(old, partition)) {
+        emit("partitionChange", {
+          before: old,
+          after: partition,
+          ...this.history.partitionCause(id, before.state, after.state),
+        });
+      }
+    });
+  }
+}
 
 function members(before: Seen, after: Seen, tell: Tell): void {
   const old = new Map(before.view.members.map((member) => [member.name, member]));
   const now = new Map(after.view.members.map((member) => [member.name, member]));
+  const differs = (read: (state: State) => unknown) => read(before.state) !== read(after.state);
+  const hasRejoined = (name: string) =>
+    differs((state) => memberNamed(state, name)?.id) &&
+    differs((state) => departureOf(state, name)?.lastSeenMs);
   for (const [name, member] of old) {
-    if (now.has(name)) continue;
-    const reason = after.state.departed.findLast((one) => one.name === name)?.reason ?? "evicted";
+    if (now.get(name) === member || (now.has(name) && !hasRejoined(name))) continue;
     if (member.live) tell("down", { member });
-    tell("leave", { member, reason });
+    tell("leave", { member });
+    old.delete(name);
   }
   for (const [name, member] of now) {
     const was = old.get(name);
-    const offlineMs = after.state.members.find((one) => one.name === name)?.offlineMs;
-    if (was === undefined) tell("join", { member, offlineMs });
+    if (was === undefined) tell("join", { member });
     else if (was.live && !member.live) tell("down", { member });
-    else if (!was.live && member.live) tell("up", { member, offlineMs: offlineMs ?? 0 });
+    else if (was !== member && differs((state) => memberNamed(state, name)?.session?.number)) {
+      if (was.live) tell("down", { member: was });
+      tell("up", { member });
+    }
   }
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { listed } from "../../kit/pure/words.ts";
-import { type MemberId, memberOf, type State } from "../core/state.ts";
+import { hasHandedOff, type MemberId, memberOf, type State } from "../core/state.ts";
 
 /** How the cluster is, as this member sees it. Plain data, for a probe or a status page. Frozen. */
 export interface ClusterHealth {
@@ -36,8 +36,13 @@ export function healthOf(
   { state, member, works, waiting, unheard, stalled }: HealthInput,
 ): ClusterHealth {
   const { members, partitions } = state;
-  const down = members.filter(({ session, isNew }) => session === undefined && isNew === undefined);
-  const live = members.filter(({ session, weight }) => session !== undefined && weight > 0).length;
+  const down = members.filter((one) =>
+    one.session === undefined && one.isNew === undefined && !hasHandedOff(state, one)
+  );
+  const live =
+    members.filter(({ session, weight, leaving }) =>
+      session !== undefined && weight > 0 && leaving !== "for-good"
+    ).length;
   const wanted = Math.min(live, Math.max(1, ...members.map(({ replicas }) => replicas)));
   const own = memberOf(state, member);
   let [free, few, filling] = [0, 0, 0];

@@ -11,7 +11,7 @@ import type { Inside } from "../coordination.ts";
 import type { Hooks } from "../hooks.ts";
 import type { ClusterOptions, MemberOptions } from "../options.ts";
 import type { DataProvider } from "../provide/provider.ts";
-import { type ClusterListeners, EVENT_TYPES } from "../seen/events.ts";
+import { type ClusterListeners, EVENT_TYPES } from "../seen/event_map.ts";
 
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
 

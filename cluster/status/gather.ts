@@ -8,7 +8,9 @@ import { Dashboard } from "../../dashboard/dashboard.ts";
 import { type EventStatus, MOST_EVENTS, type Status } from "../../dashboard/status.ts";
 import { type Round, Survey } from "../../dashboard/survey.ts";
 import type { Cluster } from "../cluster.ts";
-import { NO_STATE } from "../core/state.ts";
+import { nameOf, NO_STATE, type State } from "../core/state.ts";
+import type { Engine } from "../engine.ts";
+import { confirmedController } from "../seen/confirmed.ts";
 import { internalsOf } from "../internals.ts";
 import { type Reporter, type StatusQuestion, TOPIC } from "./reporter.ts";
 import { type Addressed, tablesOf } from "./tables.ts";
@@ -22,6 +24,21 @@ export function dashboardOf(
   const gatherer = new Gatherer(cluster);
   const { waiting } = internalsOf(cluster, "show the status");
   return new Dashboard(() => waiting(gatherer.status(reporter())), ended);
+}
+
+/** Without a majority the state is old: only members that answered are up, and only those that hear a majority can lead. */
+function confirmedState({ seen: { state }, strategy }: Engine, { reports }: Round): State {
+  if (strategy.works) return state;
+  const hearsMajority = new Map(reports.map(({ name, says }) => [name, says.hearsMajority]));
+  return {
+    ...state,
+    members: state.members.map(({ session, ...member }) =>
+      session && hearsMajority.has(member.name) ? { ...member, session } : member
+    ),
+    partitions: state.partitions.map(({ leader, ...partition }) =>
+      leader && hearsMajority.get(nameOf(leader.member)) ? { ...partition, leader } : partition
+    ),
+  };
 }
 
 class Gatherer {
@@ -39,7 +56,7 @@ class Gatherer {
     const { self, config, health } = this.#cluster;
     const engine = reporter?.engine;
     const atMs = Math.round(engine?.surroundings.wallMs() ?? Date.now());
-    const tables = tablesOf(engine?.seen.state ?? NO_STATE, {
+    const tables = tablesOf(engine && round ? confirmedState(engine, round) : NO_STATE, {
       known: this.#known(reporter),
       round: round ?? { reports: [], contacts: new Map() },
       atMs,
@@ -52,9 +69,7 @@ class Gatherer {
       self: self.name,
       atMs,
       coordination: String(config.coordination),
-      controller: reporter?.agrees && engine?.strategy.works
-        ? engine.strategy.decider?.name
-        : undefined,
+      controller: reporter?.agrees ? confirmedController(engine)?.name : undefined,
       health: overallHealth(health, tables.members),
       ...tables,
       events: events.slice(-MOST_EVENTS),

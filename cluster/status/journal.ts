@@ -6,7 +6,7 @@
 import { counted, duration } from "../../dashboard/core/words.ts";
 import { type EventStatus, MOST_EVENTS } from "../../dashboard/status.ts";
 import { listed } from "../../kit/pure/words.ts";
-import type { ClusterEvent } from "../seen/events.ts";
+import type { ClusterEvent } from "../seen/event_map.ts";
 
 /** Changes of partitions that follow each other within this time are one line, or one rebalancing would push all else out. */
 const RUN_MS = 10_000;
@@ -75,7 +75,7 @@ function textOf({ type, detail }: ClusterEvent): string {
     case "leave":
       return `${detail.member.name} ${LEAVING[detail.reason]}`;
     case "down":
-      return `${detail.member.name} is down`;
+      return `${detail.member.name} ${detail.planned ? "shut down" : "is down"}`;
     case "up":
       return `${detail.member.name} is back after ${duration(detail.offlineMs)}`;
     case "partitionLost":

@@ -7,7 +7,7 @@ import type { Outline, Report } from "../../dashboard/core/report.ts";
 import { software } from "../../dashboard/software.ts";
 import { stringKey } from "../../shard/key.ts";
 import type { Engine } from "../engine.ts";
-import type { ClusterEvent } from "../seen/events.ts";
+import type { ClusterEvent } from "../seen/event_map.ts";
 import type { ClusterView } from "../seen/view.ts";
 import { Journal } from "./journal.ts";
 
@@ -46,9 +46,9 @@ export class Reporter {
   /** Notes an event. */
   heard(event: ClusterEvent): void {
     const { seen: { view }, surroundings } = this.engine;
-    // The first state ends the trouble of not having one: that is no news.
-    if (this.firstVersion === 0 && event.type === "healthChange") return this.#look();
-    this.firstVersion ||= view.version - 1;
+    // Events up to the first state come from the journals of other members.
+    this.firstVersion ||= view.version;
+    if (view.version === this.firstVersion && this.#version === 0) return;
     this.journal.add(event, view.version, Math.round(surroundings.wallMs()));
   }
 

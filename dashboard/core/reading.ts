@@ -29,7 +29,10 @@ export function overallHealth(own: Health, members: readonly MemberStatus[]): He
     return names.length === 0 ? [] : [`${what}: ${listed(names, ", ")}`];
   };
   const found = [
-    ...naming("no answer", ({ answers, state }) => answers === false && state !== "down"),
+    ...naming(
+      "no answer",
+      ({ answers, state }) => answers === false && (state !== "down" || own.status === "critical"),
+    ),
     ...naming("another view", ({ differs }) => differs !== undefined),
   ];
   return {

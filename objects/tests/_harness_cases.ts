@@ -88,9 +88,16 @@ export const CASES: readonly Case[] = [
   },
   ...["text", "bytes"].flatMap((does) =>
     ["GET", "HEAD"].map((method): Case => ({
-      name: `${method} of ${does} has the default type${method === "HEAD" ? " and the length" : ""}`,
+      name: `${method} of ${does} has the default type${
+        method === "HEAD" ? " and the length" : ""
+      }`,
       run: (url) =>
-        http(method, `${url}&does=${does}`, "content-type", ...method === "HEAD" ? ["content-length"] : []),
+        http(
+          method,
+          `${url}&does=${does}`,
+          "content-type",
+          ...method === "HEAD" ? ["content-length"] : [],
+        ),
       expected: method === "HEAD" ? [200, "", TEXT, "5"] : [200, "hello", TEXT],
     }))
   ),
@@ -108,6 +115,9 @@ export const CASES: readonly Case[] = [
   {
     name: "a control character in a header is an error of that request",
     run: (url) => http("GET", `${url}&does=control`),
-    expected: [500, "Cannot respond as the header 'x-name' has a control character: encode its value"],
+    expected: [
+      500,
+      "Cannot respond as the header 'x-name' has a control character: encode its value",
+    ],
   },
 ];

@@ -24,7 +24,9 @@ describe(
     const noted = (id: number, what: string) => servers[0]!.json(`/call/k/noted/${id}-${what}`);
 
     /** Through every server of every member at once. */
-    async function eachGate(test: (url: string, id: number, kind: string) => Promise<unknown>): Promise<void> {
+    async function eachGate(
+      test: (url: string, id: number, kind: string) => Promise<unknown>,
+    ): Promise<void> {
       const failures: string[] = [];
       await Promise.all(
         servers.flatMap((gate) =>
@@ -80,7 +82,9 @@ describe(
             if (kind === except) return;
             const actual = await run(url);
             assertEquals(actual, expected, JSON.stringify(actual));
-          }).catch(({ message }) => failures.push(`${name}, owner on ${owner.runtime}: ${message}`));
+          }).catch(({ message }) =>
+            failures.push(`${name}, owner on ${owner.runtime}: ${message}`)
+          );
         }
       }
       assert(failures.length === 0, failures.join("\n"));

@@ -41,7 +41,12 @@ export function deferringUpgrades(handler: RequestHandler): RequestHandler {
     request.headers.has("upgrade") ? respond(request, env as BunServer) : handler(request, env);
 }
 
-function upgrade(server: BunServer, request: Request, listener: SocketListener, response: Response): boolean {
+function upgrade(
+  server: BunServer,
+  request: Request,
+  listener: SocketListener,
+  response: Response,
+): boolean {
   const headers = handshakeHeaders(request, response);
   return server.upgrade(request, { data: { [LISTENER]: listener }, headers });
 }

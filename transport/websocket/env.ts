@@ -29,7 +29,10 @@ export const ACCEPT: unique symbol = Symbol("accept");
 
 /** What is used of `Bun.serve`. */
 export interface BunServer {
-  upgrade(request: Request, options: { readonly data: unknown; readonly headers: Headers }): boolean;
+  upgrade(
+    request: Request,
+    options: { readonly data: unknown; readonly headers: Headers },
+  ): boolean;
   requestIP(request: Request): { readonly address: string } | null;
 }
 

@@ -10,7 +10,12 @@ export const PROTOCOL_HEADER = "sec-websocket-protocol";
 
 const TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 /** The server writes these itself, or they describe a body. */
-const RESERVED = ["content-length", "content-type", "sec-websocket-accept", "sec-websocket-extensions"];
+const RESERVED = [
+  "content-length",
+  "content-type",
+  "sec-websocket-accept",
+  "sec-websocket-extensions",
+];
 
 /** The subprotocols that a client offers. The first is chosen: a browser that offers any gives up without one. */
 export function protocolsOf({ headers }: Request): readonly string[] {
