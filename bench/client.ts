@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { startEtcd } from "../etcd/_harness.ts";
-import { commandOf, goClient, type Moved, startMember } from "../interop/grpc/processes.ts";
+import { startEtcd } from "../coordination/etcd/client/_harness.ts";
+import { commandOf, goClient, type Moved, startMember } from "../tests/interop/grpc/processes.ts";
 import { rootFolder, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";
 import { median } from "./raft/results.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { fromFileUrl } from "../interop/paths.ts";
+import { fromFileUrl } from "../tests/interop/paths.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { freePorts } from "../tasks/free_ports.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { thisRuntime } from "../cluster/store/processes/_harness_remote.ts";
+import { thisRuntime } from "../store/processes/_harness_remote.ts";
 import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import type { Bench, Rows } from "./data/bench.ts";

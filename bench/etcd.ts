@@ -15,8 +15,13 @@ import { createInterface } from "node:readline";
 import { setTimeout as lasting } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { eventually, listenablePorts, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
-import { slowWrites } from "../etcd/_harness_slow.ts";
+import {
+  eventually,
+  listenablePorts,
+  startEtcd,
+  type TestEtcd,
+} from "../coordination/etcd/client/_harness.ts";
+import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
 import type { Report } from "./etcd/member.ts";

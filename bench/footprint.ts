@@ -11,7 +11,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { fromFileUrl } from "../interop/paths.ts";
+import { fromFileUrl } from "../tests/interop/paths.ts";
 import { rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
 import { median } from "./raft/results.ts";

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import process from "node:process";
-import { partitioner, plan } from "../partition/mod.ts";
+import { partitioner, plan } from "../coordination/placement/mod.ts";
 
 const ROUNDS = 8;
 

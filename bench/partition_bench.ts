@@ -1,5 +1,5 @@
 /** `deno bench -A bench/partition_bench.ts`: where keys lie, and planning who holds them. */
-import { type Copies, electLeaders, partitioner, plan } from "../partition/mod.ts";
+import { type Copies, electLeaders, partitioner, plan } from "../coordination/placement/mod.ts";
 import { benchKeys, benchPeers } from "./peers/workload.ts";
 
 const keys = benchKeys();

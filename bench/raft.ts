@@ -11,7 +11,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { goTool, outside } from "../interop/kinds.ts";
+import { goTool, outside } from "../tests/interop/kinds.ts";
 import { keepAwake } from "./raft/awake.ts";
 import { type Contender, VoidError } from "./raft/cluster.ts";
 import { fsyncsPerSecond } from "./raft/floor.ts";

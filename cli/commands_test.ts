@@ -113,7 +113,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
 
   it("shows a certificate where one is asked for", async () => {
     const [ca, cert, key] = ["ca", "node", "node-key"]
-      .map((name) => fileURLToPath(new URL(`../testdata/tls/${name}.pem`, import.meta.url)));
+      .map((name) => fileURLToPath(new URL(`../tests/testdata/tls/${name}.pem`, import.meta.url)));
     const text = (path?: string) => readFileSync(path!, "utf8");
     await using place = await served({
       tls: { ca: text(ca), cert: text(cert), key: text(key), requestClientCert: true },

@@ -8,8 +8,8 @@ import { cors } from "hono/cors";
 import type { Cluster } from "../cluster/cluster.ts";
 import { settled } from "../cluster/http/_harness.ts";
 import type { JoinOptions } from "../cluster/join.ts";
-import type { MemoryCoordination } from "../cluster/memory.ts";
-import type { ClusterView } from "../cluster/seen/view.ts";
+import type { MemoryCoordination } from "../coordination/memory/memory.ts";
+import type { ClusterView } from "../coordination/view.ts";
 import { listen, type Listener } from "../transport/mod.ts";
 import { type ClientOptions, type ClusterClient, createClient } from "./mod.ts";
 

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { ClusterView } from "../cluster/seen/view.ts";
+import type { ClusterView } from "../coordination/view.ts";
 import { shown } from "../kit/pure/words.ts";
 import { Watchers } from "../kit/watch.ts";
-import { partitionAt, type PartitionId } from "../partition/partition_id.ts";
-import { type Partitioner, partitioner } from "../partition/partitioner.ts";
+import { partitionAt, type PartitionId } from "../coordination/placement/partition_id.ts";
+import { type Partitioner, partitioner } from "../coordination/placement/partitioner.ts";
 import { type Topology, Unusable } from "./topology.ts";
 
 /** Where views come from. */

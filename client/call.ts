@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { ClusterError } from "../cluster/errors.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import { backoffMs, outcomeOf, pause, refusedAt, wordsOf } from "../cluster/http/retry.ts";
-import type { Member, Partition } from "../cluster/seen/view.ts";
+import type { Member, Partition } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
-import type { PartitionId } from "../partition/partition_id.ts";
+import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import { type MemberCall, type Parts, Scope, type TimedOptions } from "./scope.ts";
 
 /** Options of `client.call()`. */

@@ -1,6 +1,6 @@
-import type { ClusterView, Member, Partition } from "../cluster/seen/view.ts";
+import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import type { CallOptions } from "../kit/calls.ts";
-import type { PartitionId } from "../partition/partition_id.ts";
+import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { Quorum, QuorumOptions } from "./quorum.ts";

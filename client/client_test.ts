@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { GOSSIP } from "../cluster/coordination.ts";
+import { GOSSIP } from "../coordination/coordination.ts";
 import { served, settled, silent, testTls } from "../cluster/http/_harness.ts";
-import { inMemory } from "../cluster/memory.ts";
+import { inMemory } from "../coordination/memory/memory.ts";
 import { Cluster } from "../cluster/mod.ts";
 import { needs } from "../tests/_needs.ts";
 import { plain, sees, shop } from "./_harness.ts";

@@ -1,4 +1,4 @@
-import { ClusterError } from "../cluster/errors.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
 import { watch } from "../kit/watch.ts";

@@ -1,4 +1,4 @@
-import type { Member } from "../cluster/seen/view.ts";
+import type { Member } from "../coordination/view.ts";
 import type { Settings } from "./options.ts";
 
 /** Whom a client asks, and in which order. */

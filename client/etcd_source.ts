@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { State } from "../cluster/core/state.ts";
-import { Views } from "../cluster/seen/view.ts";
+import type { State } from "../coordination/core/state.ts";
+import { Views } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { Cache, Source } from "./cache.ts";
 import type { Settings } from "./options.ts";

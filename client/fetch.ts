@@ -1,9 +1,9 @@
 import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { fetchOnce } from "../cluster/http/fetch_once.ts";
 import { isSafe, outcomeOf } from "../cluster/http/retry.ts";
-import type { Member } from "../cluster/seen/view.ts";
+import type { Member } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
-import type { PartitionId } from "../partition/partition_id.ts";
+import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import { call, outcomeOfAnyCall, type RouteOptions } from "./call.ts";
 import type { MemberCall, Parts } from "./scope.ts";
 

@@ -16,7 +16,7 @@ export {
   QuorumError,
   type QuorumOptions,
 } from "./quorum.ts";
-export { ClusterError, type ClusterFailure } from "../cluster/errors.ts";
+export { ClusterError, type ClusterFailure } from "../coordination/errors.ts";
 export { StoppedError } from "../kit/stopped_error.ts";
-export type { ClusterView, Member, Partition } from "../cluster/seen/view.ts";
-export type { PartitionId } from "../partition/partition_id.ts";
+export type { ClusterView, Member, Partition } from "../coordination/view.ts";
+export type { PartitionId } from "../coordination/placement/partition_id.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Coordination } from "../cluster/coordination.ts";
+import type { Coordination } from "../coordination/coordination.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { shown } from "../kit/pure/words.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";

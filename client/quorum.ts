@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { ClusterError } from "../cluster/errors.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import { refusedAt, wordsOf } from "../cluster/http/retry.ts";
-import type { Member } from "../cluster/seen/view.ts";
+import type { Member } from "../coordination/view.ts";
 import { assertInteger } from "../kit/pure/options.ts";
-import type { PartitionId } from "../partition/partition_id.ts";
+import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import { type MemberCall, type Parts, Scope, type TimedOptions } from "./scope.ts";
 
 /** Options of `client.quorum()`. */

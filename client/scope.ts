@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { ClusterError } from "../cluster/errors.ts";
-import type { Member } from "../cluster/seen/view.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import type { Member } from "../coordination/view.ts";
 import { assertInteger } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { timeout } from "../kit/timeout.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { named, type NamedPartition, type TopologyMessage } from "../cluster/http/topology.ts";
-import type { ClusterView, Member, Partition } from "../cluster/seen/view.ts";
+import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import { shown } from "../kit/pure/words.ts";
-import { MOST_PARTITIONS, type PartitionId } from "../partition/partition_id.ts";
+import { MAX_PARTITIONS, type PartitionId } from "../coordination/placement/partition_id.ts";
 
 /** A view, and what is needed to use it. */
 export interface Topology extends Pick<TopologyMessage, "cluster" | "hash" | "agreed" | "current"> {
@@ -23,7 +23,7 @@ export function applied(before: ClusterView | undefined, message: TopologyMessag
   expect(typeof cluster === "string" && typeof hash === "string", "names");
   expect([agreed, current, whole].every((flag) => typeof flag === "boolean"), "flags");
   expect(Number.isSafeInteger(epoch) && epoch > 0, "epoch");
-  expect(Number.isInteger(count) && count >= 1 && count <= MOST_PARTITIONS, "partition_count");
+  expect(Number.isInteger(count) && count >= 1 && count <= MAX_PARTITIONS, "partition_count");
   expect([message.members, message.removed, message.partitions].every(Array.isArray), "lists");
   const view = !whole && before?.version === epoch
     ? before

@@ -7,15 +7,20 @@ import { Hono as App } from "hono";
 import type { CallOptions } from "../kit/calls.ts";
 import { TypedEventTarget } from "../kit/typed_event_target.ts";
 import { watch } from "../kit/watch.ts";
-import { partitionAt, type Partitioner, partitioner, type PartitionId } from "../partition/mod.ts";
+import {
+  partitionAt,
+  type Partitioner,
+  partitioner,
+  type PartitionId,
+} from "../coordination/placement/mod.ts";
 import type { Hono } from "../transport/http2.ts";
 import { drain, plannedMoves, rebalance, remove, served, transfer } from "./operations.ts";
 import type { ApiOptions } from "./http/limits.ts";
-import { insideOf } from "./coordination.ts";
-import type { ClusterEventMap, Rebalance } from "./seen/event_map.ts";
-import type { ClusterHealth } from "./seen/health.ts";
+import { backendOf } from "../coordination/coordination.ts";
+import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
+import type { ClusterHealth } from "./observe/health.ts";
 import { joinBy, type JoinOptions } from "./join.ts";
-import type { Held } from "./leaderships.ts";
+import type { Held } from "../coordination/leaderships.ts";
 import {
   type ClusterOptions,
   configOf,
@@ -26,8 +31,8 @@ import {
   restingMember,
 } from "./options.ts";
 import { type Setting, settingOf } from "./setting.ts";
-import { type Store, storeOf } from "./store/store.ts";
-import type { ClusterView, Member, Partition } from "./seen/view.ts";
+import { type Store, storeOf } from "../store/store.ts";
+import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import { Lifecycle } from "./lifecycle.ts";
 
 /**
@@ -99,13 +104,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /** Every option as it holds here, defaults included and secrets left out: for a log line. */
   get config(): Readonly<Record<string, unknown>> {
     const { self: { name, addr }, partitions } = this;
-    const hash = this.#life.engine?.seen.state.hash || undefined;
+    const hash = this.#life.runtime?.state.hash || undefined;
     return configOf(this.#life.options, { name, addr, partitions: partitions.length, hash });
   }
 
   /** How the cluster is, as this member sees it: plain data, for a probe or a status page. */
   get health(): ClusterHealth {
-    return this.#life.engine?.health ??
+    return this.#life.runtime?.health ??
       Object.freeze({ status: "critical", ready: false, reasons: ["was not started yet"] });
   }
 
@@ -136,7 +141,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The own leadership, for work that takes long or reaches other systems; `undefined` when this member does not lead. */
   leadership(of: string | PartitionId): Held | undefined {
-    return this.#life.engine?.leaderships.of(this.#numberOf(of));
+    return this.#life.runtime?.leaderships.of(this.#numberOf(of));
   }
 
   /** Members and partitions as they are now, then the latest after each change. Who is slow skips what was in between. */
@@ -178,7 +183,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   store<V>(name: string): Store<V> {
     this.#life.assertAgrees("use a store");
     return storeOf<V>(name, {
-      engine: (action) => this.#life.running(action),
+      runtime: (action) => this.#life.running(action),
       partition: (key) => this.partition(key),
       waiting: (promise) => this.#life.waiting(promise),
     });
@@ -209,7 +214,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The names of all settings that have a value, sorted. */
   get settings(): readonly string[] {
-    return Object.freeze((this.#life.engine?.seen.state.settings ?? []).map(({ name }) => name));
+    return Object.freeze((this.#life.runtime?.state.settings ?? []).map(({ name }) => name));
   }
 
   /**
@@ -228,7 +233,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * Idempotent.
    */
   close(options: CallOptions = {}): Promise<void> {
-    return this.#life.end(!insideOf(this.#life.options.coordination)!.durable, options);
+    return this.#life.end(!backendOf(this.#life.options.coordination)!.durable, options);
   }
 
   /** Moves all that this member holds to others, leaves for good, and closes. */
@@ -243,7 +248,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Changes what this member says of itself; what is not named stays. @throws {TypeError | RangeError} As the constructor does. */
   async updateSelf(changes: MemberOptions, { signal }: CallOptions = {}): Promise<void> {
-    const engine = this.#life.running("change this member");
+    const runtime = this.#life.running("change this member");
     const member = memberOptions({ ...this.#life.options.member, ...changes });
     const { weight, zone, services, metadata } = profileOf(
       { ...this.#life.options, member },
@@ -251,7 +256,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       false,
     );
     this.#life.options = { ...this.#life.options, member };
-    await this.#life.waiting(engine.send({
+    await this.#life.waiting(runtime.propose({
       type: "update",
       name: this.self.name,
       // A weight that is not named may be that of a drain.
@@ -283,19 +288,19 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     { signal }: CallOptions = {},
   ): Promise<void> {
     this.#life.assertAgrees("choose a leader");
-    const engine = this.#life.running("hand on a leadership");
-    await this.#life.waiting(transfer(engine, { partition: this.#numberOf(of), to }, signal));
+    const runtime = this.#life.running("hand on a leadership");
+    await this.#life.waiting(transfer(runtime, { partition: this.#numberOf(of), to }, signal));
   }
 
   /** Spreads partitions evenly now; happens by itself. `dryRun`: only tells what would move. */
   async rebalance(
     { dryRun = false, signal }: CallOptions & { readonly dryRun?: boolean } = {},
   ): Promise<Rebalance> {
-    const engine = this.#life.running("rebalance");
+    const runtime = this.#life.running("rebalance");
     // Who decides alone moves everything at once: nothing waits.
     if (!this.#life.agrees) return Object.freeze({ moves: Object.freeze([]), durationMs: 0 });
-    if (dryRun) return Object.freeze({ moves: plannedMoves(engine), durationMs: 0 });
-    return await this.#life.waiting(rebalance(engine, signal));
+    if (dryRun) return Object.freeze({ moves: plannedMoves(runtime), durationMs: 0 });
+    return await this.#life.waiting(rebalance(runtime, signal));
   }
 
   /** Moves nothing for so long, except to repair. 0 ends a pause. 0 to 86,400,000 ms. */
@@ -307,7 +312,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     }
     this.#life.assertAgrees("pause rebalancing");
     await this.#life.waiting(
-      this.#life.running("pause").send({ type: "pause", forMs, atMs: 0 }, signal),
+      this.#life.running("pause").propose({ type: "pause", forMs, atMs: 0 }, signal),
     );
   }
 
@@ -316,13 +321,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * member, that with the newest state, while `start()` waits or after a majority was lost; never while the others may come back by themselves.
    */
   async recover({ signal }: CallOptions = {}): Promise<void> {
-    const engine = this.#life.running("recover");
-    await this.#life.waiting(engine.strategy.recover());
-    await this.#life.waiting(served(engine, signal));
+    const runtime = this.#life.running("recover");
+    await this.#life.waiting(runtime.strategy.recover());
+    await this.#life.waiting(served(runtime, signal));
   }
 
   get #view(): ClusterView {
-    return this.#life.engine?.seen.view ?? EMPTY;
+    return this.#life.runtime?.view ?? EMPTY;
   }
 
   #numberOf(of: string | PartitionId): number {
@@ -331,7 +336,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   #findPartitioner(): Partitioner {
-    const { state } = this.#life.engine?.seen ?? {};
+    const { state } = this.#life.runtime?.seen ?? {};
     const count = state?.partitions.length || this.#life.options.partitions;
     if (count === undefined) {
       throw new Error(

@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertLessOrEqual, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "./cluster.ts";
-import { ClusterError } from "./errors.ts";
-import { memory, type MemoryCoordination } from "./memory.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import { memory, type MemoryCoordination } from "../coordination/memory/memory.ts";
 import type { ClusterOptions } from "./options.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

@@ -1,12 +1,12 @@
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
-import type { PartitionId } from "../partition/mod.ts";
+import type { PartitionId } from "../coordination/placement/mod.ts";
 import type { Cluster } from "./cluster.ts";
 import { retryMsAfter } from "./core/hook_queue.ts";
-import { nameOf } from "./core/state.ts";
-import type { HoldingCall } from "./holdings.ts";
-import type { Held, LeaderWork } from "./leaderships.ts";
-import type { Member } from "./seen/view.ts";
+import { nameOf } from "../coordination/core/state.ts";
+import type { HoldingCall } from "./handoff/assignments.ts";
+import type { Held, LeaderWork } from "../coordination/leaderships.ts";
+import type { Member } from "../coordination/view.ts";
 
 /** What every hook is told. */
 export interface HookEvent {

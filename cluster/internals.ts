@@ -5,34 +5,34 @@
  */
 import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
-import type { Engine } from "./engine.ts";
+import type { MemberRuntime } from "./member_runtime.ts";
 
 /** The inside of a `Cluster`. */
 export interface Internals {
   /** Calls back when the member begins to start, before it hears of anybody; at once if it has begun. */
-  readonly withEngine: (attach: (engine: Engine) => void) => void;
+  readonly onStart: (attach: (runtime: MemberRuntime) => void) => void;
   /** @throws {Error} Before the start. @throws {StoppedError} From `close()` on. */
-  readonly running: (action: string) => Engine;
+  readonly running: (action: string) => MemberRuntime;
   /** In a simulated world, time passes while somebody waits for this. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
   /** @throws {ClusterError} `noAgreement`, where each member decides for itself. */
-  readonly assertAgrees: (action: string) => void;
+  readonly assertConsensus: (action: string) => void;
   /** Shows the metrics of a room beside the member's. Returns what takes them out of the user's registry again. */
   readonly addMetrics: (metrics: OwnRegistry) => () => void;
-  /** What a room has once for each member: made when it is first asked for, and found again by `make`. */
-  readonly part: <T>(make: (internals: Internals) => T) => T;
+  /** What a room has once for each member: made when it is first asked for, and found again by `name`. */
+  readonly part: <T>(name: string, make: (internals: Internals) => T) => T;
 }
 
-const INTERNALS = Symbol("internals");
+const INTERNALS = Symbol.for("@ck/cluster/internals");
 
 /** Gives a member its inside. */
 export function defineInternals(cluster: object, own: Omit<Internals, "part">): void {
-  const parts = new Map<unknown, unknown>();
+  const parts = new Map<string, unknown>();
   const internals: Internals = {
     ...own,
-    part<T>(make: (internals: Internals) => T): T {
-      if (!parts.has(make)) parts.set(make, make(internals));
-      return parts.get(make) as T;
+    part<T>(name: string, make: (internals: Internals) => T): T {
+      if (!parts.has(name)) parts.set(name, make(internals));
+      return parts.get(name) as T;
     },
   };
   Object.defineProperty(cluster, INTERNALS, { value: internals });

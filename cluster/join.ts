@@ -9,7 +9,7 @@ import type { Logger } from "../kit/logger.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { listen, type Listener, type ServerTlsOptions } from "../transport/listen.ts";
 import type { Cluster } from "./cluster.ts";
-import { insideOf } from "./coordination.ts";
+import { backendOf } from "../coordination/coordination.ts";
 import { type ClusterOptions, resolveOptions, seedsOf } from "./options.ts";
 import { listenHost } from "./start/listen_host.ts";
 import { closeOnSignals } from "./start/signals.ts";
@@ -64,7 +64,7 @@ export async function joinBy(
   const { signal, ...own } = rest;
   const callOptions = signal === undefined ? {} : { signal };
   signal?.throwIfAborted();
-  if (own.coordination !== undefined && insideOf(own.coordination)?.place !== undefined) {
+  if (own.coordination !== undefined && backendOf(own.coordination)?.simulatedHost !== undefined) {
     const cluster = make({ ...own, advertiseAddr }, () => Promise.resolve());
     await cluster.start(seeds, callOptions);
     return cluster;
@@ -126,7 +126,7 @@ async function openPort(
       `Cannot join as 'listen' must be host:port or :port: current value is ${at}`,
     );
   }
-  const servers = insideOf(options.coordination!)?.servers ?? [];
+  const servers = backendOf(options.coordination!)?.servers ?? [];
   // Whoever reaches the port can join: without others to be expected it is this machine's alone.
   const isOpen = [...seeds ?? [], advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
     secret !== undefined || servers.length > 0;

@@ -4,27 +4,27 @@ import type { CallOptions } from "../kit/calls.ts";
 import { systemClock } from "../kit/clock.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
-import { handOn } from "./hand_on.ts";
-import { reachableAt } from "./surroundings.ts";
+import { handOn } from "./handoff/shutdown.ts";
+import { reachableAt } from "../coordination/environment.ts";
 import { served } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
-import { assertAgrees, insideOf, type Place } from "./coordination.ts";
-import type { Engine } from "./engine.ts";
-import { engineOf } from "./engine_of.ts";
+import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
+import type { MemberRuntime } from "./member_runtime.ts";
+import { createRuntime } from "./create_runtime.ts";
 import { defineInternals } from "./internals.ts";
 import { type ResolvedOptions, seedsOf } from "./options.ts";
-import { EVENT_TYPES } from "./seen/event_map.ts";
+import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Behind a `Cluster`: what it is made of at rest, while it runs, and while it closes. */
 export class Lifecycle {
   options: ResolvedOptions;
-  readonly place: Place | undefined;
+  readonly place: SimulatedHost | undefined;
   readonly transport: Http2Transport | undefined;
   addr: string;
-  engine: Engine | undefined;
-  readonly #attaching: ((engine: Engine) => void)[] = [];
+  runtime: MemberRuntime | undefined;
+  readonly #attaching: ((runtime: MemberRuntime) => void)[] = [];
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   readonly http: MemberHttp;
@@ -45,14 +45,14 @@ export class Lifecycle {
       const listener = listeners[type] as EventListener | undefined;
       if (listener !== undefined) cluster.addEventListener(type, listener.bind(listeners));
     }
-    this.place = insideOf(coordination)!.place?.(name);
+    this.place = backendOf(coordination)!.simulatedHost?.(name);
     this.transport = this.place === undefined ? http2(tls === undefined ? {} : { tls }) : undefined;
     this.addr = this.place?.addr ?? this.options.advertiseAddr;
     defineInternals(this.#cluster, {
-      withEngine: (attach) => this.engine ? attach(this.engine) : void this.#attaching.push(attach),
+      onStart: (attach) => this.runtime ? attach(this.runtime) : void this.#attaching.push(attach),
       running: (action) => this.running(action),
       waiting: (promise) => this.waiting(promise),
-      assertAgrees: (action) => this.assertAgrees(action),
+      assertConsensus: (action) => this.assertAgrees(action),
       addMetrics: (metrics) => {
         const forget = metrics.registerIn(this.http.registry, "metrics");
         const { registry } = this.options;
@@ -69,11 +69,11 @@ export class Lifecycle {
   }
 
   get agrees(): boolean {
-    return insideOf(this.options.coordination)!.agrees !== false;
+    return backendOf(this.options.coordination)!.hasConsensus !== false;
   }
 
   assertAgrees(action: string): void {
-    assertAgrees(this.options.coordination, action);
+    assertConsensus(this.options.coordination, action);
   }
 
   /** In a simulated world, time passes while somebody waits. */
@@ -81,21 +81,21 @@ export class Lifecycle {
     return this.place === undefined ? promise : this.place.during(promise);
   }
 
-  running(action: string): Engine {
+  running(action: string): MemberRuntime {
     if (this.#closing !== undefined) throw new StoppedError(action);
-    if (this.engine !== undefined) return this.engine;
+    if (this.runtime !== undefined) return this.runtime;
     throw new Error(`Cannot ${action} as the member must be started first`);
   }
 
   async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
     const { advertiseAddr, coordination } = this.options;
     const place = this.place;
-    const others = [...seeds, ...insideOf(coordination)!.servers ?? []];
+    const others = [...seeds, ...backendOf(coordination)!.servers ?? []];
     if (place === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
-    const create = await insideOf(coordination)!.load();
+    const create = await backendOf(coordination)!.load();
     if (this.#closing !== undefined) throw new StoppedError("start");
     const monitor = monitorOf(this.#cluster);
-    const engine = this.engine = engineOf(this.#cluster, {
+    const runtime = this.runtime = createRuntime(this.#cluster, {
       options: () => this.options,
       addr: this.addr,
       place,
@@ -109,13 +109,13 @@ export class Lifecycle {
           this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
         }),
     });
-    monitor.attach(engine, this.agrees, () => this.#cluster.self.name);
+    monitor.attach(runtime, this.agrees, () => this.#cluster.self.name);
     try {
-      for (const attach of this.#attaching.splice(0)) attach(engine);
-      await engine.start(signal);
-      await served(engine, signal);
+      for (const attach of this.#attaching.splice(0)) attach(runtime);
+      await runtime.start(signal);
+      await served(runtime, signal);
     } catch (error) {
-      this.#closing ??= engine.close(false).finally(() => this.#closed());
+      this.#closing ??= runtime.close(false).finally(() => this.#closed());
       await this.#closing;
       throw error;
     }
@@ -132,15 +132,15 @@ export class Lifecycle {
   }
 
   async #handOn(forGood: boolean, signal: AbortSignal | undefined): Promise<void> {
-    const engine = this.engine;
-    if (engine === undefined) {
+    const runtime = this.runtime;
+    if (runtime === undefined) {
       this.http.forget();
       await this.transport?.close();
       await this.place?.transport.close();
       return;
     }
     const clock = this.place?.clock ?? systemClock();
-    await handOn(engine, { ...this.options, forGood, clock, signal });
-    await engine.close(!forGood);
+    await handOn(runtime, { ...this.options, forGood, clock, signal });
+    await runtime.close(!forGood);
   }
 }

@@ -3,45 +3,53 @@
  *
  * @module
  */
-import type { PartitionId } from "../partition/mod.ts";
-import { Control, isMoving } from "./core/control.ts";
-import { canHold } from "./core/planning.ts";
-import { memberNamed, nameOf, type State } from "./core/state.ts";
-import type { Engine } from "./engine.ts";
-import { ClusterError } from "./errors.ts";
-import type { PartitionMove, Rebalance } from "./seen/event_map.ts";
+import type { PartitionId } from "../coordination/placement/mod.ts";
+import { Control, isMoving } from "../coordination/core/control.ts";
+import { canHostReplicas } from "../coordination/core/planning.ts";
+import { memberNamed, nameOf, type State } from "../coordination/core/state.ts";
+import type { MemberRuntime } from "./member_runtime.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);
 }
 
 /** Empties a member. */
-export async function drain(engine: Engine, name: string, signal?: AbortSignal): Promise<void> {
-  const { members } = engine.seen.state;
+export async function drain(
+  runtime: MemberRuntime,
+  name: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const { members } = runtime.state;
   if (members.length > 0 && members.every((one) => (one.name === name) === (one.weight > 0))) {
     throw new ClusterError(
       "lastHolder",
       `Cannot drain ${name} as another member must take what it holds: start one first`,
     );
   }
-  const outcome = await engine.send({ type: "update", name, profile: { weight: 0 } }, signal);
+  const outcome = await runtime.propose({ type: "update", name, profile: { weight: 0 } }, signal);
   if (!outcome.done) throw noMember(name);
   const holds = ({ partitions }: State) =>
     partitions.some(({ synced, behind }) =>
       [...synced, ...behind].some(({ member }) => nameOf(member) === name)
     );
   const isDraining = (state: State) => (memberNamed(state, name)?.weight ?? 0) === 0;
-  await engine.until((state) => !holds(state) || !isDraining(state), "drain a member", signal);
-  if (!isDraining(engine.seen.state)) {
+  await runtime.until((state) => !holds(state) || !isDraining(state), "drain a member", signal);
+  if (!isDraining(runtime.state)) {
     throw new ClusterError("gone", `Cannot drain ${name} as it was started anew meanwhile`);
   }
 }
 
 /** Takes out a member that is down. */
-export async function remove(engine: Engine, name: string, signal?: AbortSignal): Promise<void> {
-  const known = memberNamed(engine.seen.state, name);
+export async function remove(
+  runtime: MemberRuntime,
+  name: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const known = memberNamed(runtime.state, name);
   if (known === undefined) throw noMember(name);
-  const outcome = await engine.send(
+  const outcome = await runtime.propose(
     { type: "evict", member: known.id, reason: "removed", atMs: 0 },
     signal,
   );
@@ -53,13 +61,13 @@ export async function remove(engine: Engine, name: string, signal?: AbortSignal)
 
 /** Has a certain replica lead. */
 export async function transfer(
-  engine: Engine,
+  runtime: MemberRuntime,
   { partition, to }: { readonly partition: number; readonly to: string },
   signal?: AbortSignal,
 ): Promise<void> {
-  const isLeader = () => engine.seen.view.partitions[partition]?.leader?.name === to;
+  const isLeader = () => runtime.view.partitions[partition]?.leader?.name === to;
   for (let isPinned = false; !isPinned || !isLeader();) {
-    const { members, partitions } = engine.seen.state;
+    const { members, partitions } = runtime.state;
     const record = partitions[partition]!;
     const target = members.find(({ name, session }) => name === to && session !== undefined);
     if (target === undefined || !record.synced.some(({ member }) => member === target.id)) {
@@ -70,7 +78,7 @@ export async function transfer(
         }`,
       );
     }
-    if (!canHold(target)) {
+    if (!canHostReplicas(target)) {
       throw new ClusterError(
         "notReplica",
         `Cannot hand on partition ${partition} as ${to} is giving away what it has`,
@@ -78,9 +86,12 @@ export async function transfer(
     }
     const change = { partition, on: record.number, next: target.id, lead: target.id };
     const pin = [partition, target.id] as const;
-    const { done } = await engine.send({ type: "assign", changes: [change], pin, atMs: 0 }, signal);
+    const { done } = await runtime.propose(
+      { type: "assign", changes: [change], pin, atMs: 0 },
+      signal,
+    );
     isPinned = done;
-    await engine.until(
+    await runtime.until(
       ({ partitions: { [partition]: now } }) =>
         now !== record && (!done || now!.next !== target.id),
       "hand on a leadership",
@@ -90,7 +101,7 @@ export async function transfer(
 }
 
 /** What would move now. */
-export function plannedMoves({ seen }: Engine): readonly PartitionMove[] {
+export function plannedMoves({ seen }: MemberRuntime): readonly PartitionMove[] {
   const named = (id: string | undefined) =>
     id === undefined ? undefined : seen.view.members.find(({ name }) => name === nameOf(id));
   return Object.freeze(
@@ -101,27 +112,27 @@ export function plannedMoves({ seen }: Engine): readonly PartitionMove[] {
 }
 
 /** Ends a pause, and waits until everything is where it belongs. */
-export async function rebalance(engine: Engine, signal?: AbortSignal): Promise<Rebalance> {
-  const moves = plannedMoves(engine);
-  await engine.send({ type: "pause", forMs: 0, atMs: 0 }, signal);
-  if (moves.length === 0 && !isMoving(engine.seen.state)) {
+export async function rebalance(runtime: MemberRuntime, signal?: AbortSignal): Promise<Rebalance> {
+  const moves = plannedMoves(runtime);
+  await runtime.propose({ type: "pause", forMs: 0, atMs: 0 }, signal);
+  if (moves.length === 0 && !isMoving(runtime.state)) {
     return Object.freeze({ moves, durationMs: 0 });
   }
   const control = new Control();
-  await engine.until(
+  await runtime.until(
     (state) => !isMoving(state) && control.planned(state).length === 0,
     "rebalance",
     signal,
   );
-  return Object.freeze({ moves, durationMs: engine.seen.state.rebalance?.durationMs ?? 0 });
+  return Object.freeze({ moves, durationMs: runtime.state.rebalance?.durationMs ?? 0 });
 }
 
 /** Waits until all partitions have leaders, as far as somebody who lives can be one. */
-export async function served(engine: Engine, signal?: AbortSignal): Promise<void> {
-  await engine.until(
+export async function served(runtime: MemberRuntime, signal?: AbortSignal): Promise<void> {
+  await runtime.until(
     ({ members, partitions }) => {
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
-      const anyHolds = members.some(canHold);
+      const anyHolds = members.some(canHostReplicas);
       return partitions.length > 0 && partitions.every(({ leader, synced, behind }) => {
         const holders = [...synced, ...behind];
         return leader !== undefined ||

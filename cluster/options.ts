@@ -9,13 +9,13 @@ import { harmless, lastResort, type LogFields, type Logger, logtape } from "../k
 import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
-import { type Coordination, insideOf, raft } from "./coordination.ts";
-import { BALANCE_DELAY_MS } from "./core/control.ts";
-import type { Profile } from "./core/state.ts";
+import { backendOf, type Coordination, raft } from "../coordination/coordination.ts";
+import { BALANCE_DELAY_MS } from "../coordination/core/control.ts";
+import type { Profile } from "../coordination/core/state.ts";
 import type { Hooks } from "./hooks.ts";
-import type { DataProvider } from "./provide/provider.ts";
-import type { ClusterListeners } from "./seen/event_map.ts";
-import type { Member } from "./seen/view.ts";
+import type { DataProvider } from "./handoff/provider.ts";
+import type { ClusterListeners } from "./observe/event_map.ts";
+import type { Member } from "../coordination/view.ts";
 import {
   fail,
   hooksOf,
@@ -153,14 +153,14 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   }
   assertKnown("make a member", options, Object.keys(KNOWN));
   const coordination = options.coordination ?? raft();
-  const inside = insideOf(coordination);
+  const inside = backendOf(coordination);
   if (inside === undefined) {
     fail("coordination", "must be made by raft(), etcd(), gossip() or memory()", coordination);
   }
   if (inside.servers !== undefined && options.clusterName === undefined) {
     fail("clusterName", "must be given with etcd(), which others may use, too", undefined);
   }
-  const isOwnWorld = inside.place !== undefined;
+  const isOwnWorld = inside.simulatedHost !== undefined;
   if (!isOwnWorld) {
     const split = splitHostPort(String(options.advertiseAddr).replace(/^:/, "0.0.0.0:"));
     if (typeof options.advertiseAddr !== "string" || split?.port === undefined) {
@@ -179,11 +179,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   }
   const hooks = hooksOf(options, inside);
   const provide = providerOf(options);
-  if (provide !== undefined && inside.agrees === false) {
+  if (provide !== undefined && inside.hasConsensus === false) {
     fail("coordination", "must be etcd() or raft() beside 'provide'", `${coordination.name}()`);
   }
-  const { rebalanceDelayMs = inside.agrees === false ? 0 : BALANCE_DELAY_MS } = options;
-  if (rebalanceDelayMs !== 0 && inside.agrees === false) {
+  const { rebalanceDelayMs = inside.hasConsensus === false ? 0 : BALANCE_DELAY_MS } = options;
+  if (rebalanceDelayMs !== 0 && inside.hasConsensus === false) {
     fail("rebalanceDelayMs", "must be 0 with gossip(), which rebalances at once", rebalanceDelayMs);
   }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
@@ -286,7 +286,7 @@ export function configOf(
     ...rest,
     weight: 1,
     ...member,
-    leaseMs: insideOf(coordination)!.leaseMs,
+    leaseMs: backendOf(coordination)!.leaseMs,
     hash: now.hash || (rest.hash ?? "xxh64"),
     name: now.name,
     advertiseAddr: now.addr,

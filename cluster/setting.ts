@@ -6,11 +6,11 @@
 import { abortable } from "../kit/abortable.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
-import type { SetSetting } from "./core/commands.ts";
-import type { SettingRecord } from "./core/state.ts";
-import type { Engine } from "./engine.ts";
-import { ClusterError } from "./errors.ts";
-import { textOf, valueOf } from "./plain_data.ts";
+import type { SetSetting } from "../coordination/core/commands.ts";
+import type { SettingRecord } from "../coordination/core/state.ts";
+import type { MemberRuntime } from "./member_runtime.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import { decodeValue, encodeValue } from "../store/values.ts";
 
 /** One value that every member has. 1 MiB at most; plain data: what JSON has, and `Uint8Array`. */
 export interface Setting<V> {
@@ -35,7 +35,7 @@ const MOST_NAME = 1024;
 /** A setting of a running cluster. */
 export function settingOf<V>(
   name: string,
-  engine: (action: string) => Engine,
+  runtime: (action: string) => MemberRuntime,
   waiting: <T>(promise: Promise<T>) => Promise<T>,
 ): Setting<V> {
   if (typeof name !== "string" || name === "" || name.length > MOST_NAME) {
@@ -50,13 +50,13 @@ export function settingOf<V>(
     value: undefined,
   };
   // Kept, as a member that is closing still has values.
-  let known: Engine | undefined;
+  let known: MemberRuntime | undefined;
   const record = () =>
-    (known ??= engine("read a setting")).seen.state.settings.find((one) => one.name === name);
+    (known ??= runtime("read a setting")).state.settings.find((one) => one.name === name);
   const current = (): V | undefined => {
     const now = record();
     if (now !== last.record) {
-      last = { record: now, value: now === undefined ? undefined : valueOf(now.text) as V };
+      last = { record: now, value: now === undefined ? undefined : decodeValue(now.text) as V };
     }
     return last.value;
   };
@@ -66,13 +66,13 @@ export function settingOf<V>(
     },
     async set(value: V | undefined, { signal }: CallOptions = {}) {
       const text = textFor(name, value);
-      const own = engine(ACTION);
+      const own = runtime(ACTION);
       await waiting(
         inTurn(own, signal, (id) => write(own, { type: "set", name, text, id }, signal)),
       );
     },
     async update(change: (old: V | undefined) => V | undefined, { signal }: CallOptions = {}) {
-      const own = engine(ACTION);
+      const own = runtime(ACTION);
       return await waiting(inTurn(own, signal, async (id) => {
         for (;;) {
           const { state } = own.seen;
@@ -86,7 +86,7 @@ export function settingOf<V>(
       }));
     },
     watch(options: CallOptions = {}) {
-      const { watchers } = engine("watch a setting");
+      const { watchers } = runtime("watch a setting");
       return watch({
         current,
         subscribe: (changed, end) => {
@@ -110,20 +110,20 @@ interface Writer {
   last: Promise<unknown>;
 }
 
-const writers = new WeakMap<Engine, Writer>();
+const writers = new WeakMap<MemberRuntime, Writer>();
 
 /** Changes go one at a time, numbered: so the cluster knows a repetition by one number for each process. */
 function inTurn<T>(
-  engine: Engine,
+  runtime: MemberRuntime,
   signal: AbortSignal | undefined,
   change: (id: readonly [string, number]) => Promise<T>,
 ): Promise<T> {
-  const writer = writers.get(engine) ?? {
-    name: Math.floor(engine.surroundings.random() * 2 ** 52).toString(36),
+  const writer = writers.get(runtime) ?? {
+    name: Math.floor(runtime.random() * 2 ** 52).toString(36),
     sequence: 0,
     last: Promise.resolve(),
   };
-  writers.set(engine, writer);
+  writers.set(runtime, writer);
   const done = writer.last.then((failure) => {
     // All that waited behind it fail with it, not each after its own 30 s.
     if (failure instanceof ClusterError && failure.reason === "noMajority") {
@@ -141,15 +141,19 @@ function inTurn<T>(
 }
 
 /** @returns Whether nothing came between. */
-async function write(engine: Engine, command: SetSetting, signal?: AbortSignal): Promise<boolean> {
-  const outcome = await engine.send(command, signal);
+async function write(
+  runtime: MemberRuntime,
+  command: SetSetting,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const outcome = await runtime.propose(command, signal);
   if (!outcome.done && outcome.reason === "tooLarge") throw tooLarge(command.name);
   return outcome.done;
 }
 
 function textFor(name: string, value: unknown): string | null {
   if (value === undefined) return null;
-  const text = textOf(value);
+  const text = encodeValue(value);
   if (new TextEncoder().encode(text).length > MOST_BYTES) throw tooLarge(name);
   return text;
 }

@@ -1,11 +1,20 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { after, describe, it } from "node:test";
-import { needsEtcd, sideBySide, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
+import {
+  needsEtcd,
+  sideBySide,
+  startEtcd,
+  type TestEtcd,
+} from "../coordination/etcd/client/_harness.ts";
 import type { Cluster } from "./cluster.ts";
-import { GOSSIP } from "./coordination.ts";
-import { ClusterError } from "./errors.ts";
-import { etcdGround, type Ground, virtualGround } from "./etcd/_harness_grounds.ts";
-import { inMemory, memory } from "./memory.ts";
+import { GOSSIP } from "../coordination/coordination.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import {
+  etcdBackend,
+  type TestBackend,
+  virtualBackend,
+} from "../coordination/etcd/_harness_backends.ts";
+import { inMemory, memory } from "../coordination/memory/memory.ts";
 import type { ClusterOptions } from "./options.ts";
 
 const namesOf = (members: Cluster["members"]) => members.map(({ name }) => name);
@@ -16,14 +25,14 @@ type Test = (cluster: ReturnType<typeof clusterOn>) => Promise<void>;
 type It = (name: string, test: Test) => void;
 
 describe("Cluster with raft()", () => {
-  const test: It = (name, test) => void it(name, () => run(test, virtualGround(memory())));
+  const test: It = (name, test) => void it(name, () => run(test, virtualBackend(memory())));
   whoeverDecides(test);
   whereMembersAgree(test);
 });
 
 describe("Cluster with gossip()", () => {
   whoeverDecides((name, test) =>
-    it(name, () => run(test, virtualGround(inMemory("gossip", GOSSIP))))
+    it(name, () => run(test, virtualBackend(inMemory("gossip", GOSSIP))))
   );
 });
 
@@ -31,17 +40,17 @@ describe("Cluster with etcd()", needsEtcd(), () => {
   let etcd: Promise<TestEtcd> | undefined;
   const it = sideBySide();
   const test: It = (name, test) =>
-    it(name, async () => run(test, etcdGround((await (etcd ??= startEtcd())).endpoints)));
+    it(name, async () => run(test, etcdBackend((await (etcd ??= startEtcd())).endpoints)));
   after(async () => await (await etcd)?.close());
   whoeverDecides(test);
   whereMembersAgree(test);
 });
 
-function run(test: Test, ground: Ground): Promise<void> {
+function run(test: Test, ground: TestBackend): Promise<void> {
   return test(clusterOn(ground)).finally(() => ground.close());
 }
 
-function clusterOn(ground: Ground) {
+function clusterOn(ground: TestBackend) {
   return async (names: readonly string[], options: Partial<ClusterOptions> = {}) => {
     const join = (name: string, more: Partial<ClusterOptions> = {}) =>
       ground.join(name, { ...options, ...more });

@@ -147,4 +147,4 @@ export interface Status {
 }
 
 /** So many events are kept. */
-export const MOST_EVENTS = 200;
+export const MAX_EVENTS = 200;

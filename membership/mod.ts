@@ -30,7 +30,7 @@ export type { NodeKeys } from "./node_keys.ts";
 export { participantObserver } from "./observers.ts";
 export type { Observer } from "./observers.ts";
 export type { NodeLimits, NodeOptions, NodeTransport } from "./options.ts";
-export type { NodePageOptions } from "../dashboard/node/routes.ts";
+export type { NodePageOptions } from "./status/routes.ts";
 export type { NodeStats } from "./stats.ts";
 export type {
   Entry,

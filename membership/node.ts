@@ -4,8 +4,8 @@
  * @module
  */
 import { guardListeners } from "../kit/guard.ts";
-import { NodeJournal } from "../dashboard/node/journal.ts";
-import { type NodePageOptions, nodePageRoutes } from "../dashboard/node/routes.ts";
+import { NodeJournal } from "./status/journal.ts";
+import { type NodePageOptions, nodePageRoutes } from "./status/routes.ts";
 import type { Registry } from "../metrics/mod.ts";
 import { metricsRoutes } from "../metrics/routes.ts";
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";

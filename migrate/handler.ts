@@ -16,7 +16,7 @@ import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { compressionGzip, universalRequestFromNodeRequest } from "@connectrpc/connect-node";
 import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from "node:http2";
 import type { Cluster } from "../cluster/cluster.ts";
-import { bearsSecret } from "../cluster/http/bearer.ts";
+import { hasBearerSecret } from "../cluster/http/bearer.ts";
 import { internalsOf } from "../cluster/internals.ts";
 import { shown } from "../kit/pure/words.ts";
 import { MOST_ENTRY_BYTES } from "./entries.ts";
@@ -71,14 +71,14 @@ export function migrationHandler(
   checkOptions(options, cluster.config, ["fallback", "signal"]);
   const { fallback = (_, response) => void response.writeHead(404).end(), signal } = options;
   let transfers: Transfers | undefined;
-  internals.withEngine((engine) => transfers = new Transfers(new Site(engine, internals, options)));
+  internals.onStart((runtime) => transfers = new Transfers(new Site(runtime, internals, options)));
   signal?.addEventListener("abort", () => transfers?.close());
   const admit = ({ requestHeader }: HandlerContext): Transfers => {
     if (transfers === undefined || signal?.aborted) {
       throw new ConnectError("this member does not serve now", Code.Unavailable);
     }
     const { site } = transfers;
-    if (bearsSecret(requestHeader.get("authorization"), site.engine.options.secret!)) {
+    if (hasBearerSecret(requestHeader.get("authorization"), site.runtime.options.secret!)) {
       return transfers;
     }
     site.warn("refused a migration without the cluster's secret");

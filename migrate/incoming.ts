@@ -1,7 +1,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { DataEntry } from "../cluster/provide/provider.ts";
+import type { DataEntry } from "../cluster/handoff/provider.ts";
 import { abortable } from "../kit/abortable.ts";
-import type { PartitionId } from "../partition/mod.ts";
+import type { PartitionId } from "../coordination/placement/mod.ts";
 import { BEGINNING, type Cursor, toEntry } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";
 import type { Site } from "./site.ts";

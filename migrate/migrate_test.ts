@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { served, settled, testTls } from "../cluster/http/_harness.ts";
 import { internalsOf } from "../cluster/internals.ts";
 import type { DataEntry } from "../cluster/mod.ts";
-import { eventually } from "../etcd/_harness.ts";
+import { eventually } from "../coordination/etcd/client/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { dial, metadata, rig, secret, statusOf, Tables } from "./_harness.ts";
 import type { KeyValue } from "./migration_pb.ts";

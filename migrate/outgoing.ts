@@ -1,5 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { DataEntry } from "../cluster/provide/provider.ts";
+import type { DataEntry } from "../cluster/handoff/provider.ts";
 import { abortable } from "../kit/abortable.ts";
 import { BEGINNING, type Cursor, toMessage } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";

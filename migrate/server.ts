@@ -61,9 +61,9 @@ export async function serveMigration(
   cluster: Cluster,
   options: ServeMigrationOptions = {},
 ): Promise<Listener> {
-  const engine = internalsOf(cluster, ACTION).running(ACTION);
+  const runtime = internalsOf(cluster, ACTION).running(ACTION);
   checkOptions(options, cluster.config, ["listen", "tls", "signal"]);
-  const { listen = ":9000", tls = mutual(engine.options.tls), signal, ...rest } = options;
+  const { listen = ":9000", tls = mutual(runtime.options.tls), signal, ...rest } = options;
   const [, host, port] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(listen) ?? [];
   if (port === undefined) {
     throw new TypeError(misuse(ACTION, "'listen' must be host:port or :port", listen));
@@ -85,11 +85,11 @@ export async function serveMigration(
       server.listen(Number(port), host || splitHostPort(cluster.self.addr)!.host),
       "listening",
     );
-    engine.watchers.subscribe(() => {}, close);
+    runtime.watchers.subscribe(() => {}, close);
     signal?.addEventListener("abort", close);
     const bound = server.address() as AddressInfo;
     const addr = hostPort(bound.address, bound.port);
-    if (engine.options.member.services?.migration === undefined) {
+    if (runtime.options.member.services?.migration === undefined) {
       const migration = ["0.0.0.0", "::"].includes(bound.address) ? `:${bound.port}` : addr;
       await cluster.updateSelf(
         { services: { ...cluster.self.services, migration } },

@@ -5,10 +5,10 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { setImmediate } from "node:timers/promises";
-import type { Engine } from "../cluster/engine.ts";
+import type { MemberRuntime } from "../cluster/member_runtime.ts";
 import type { Internals } from "../cluster/internals.ts";
-import { Pace } from "../cluster/provide/pace.ts";
-import type { DataLimits, DataProvider } from "../cluster/provide/provider.ts";
+import { RateLimiter } from "../cluster/handoff/rate_limiter.ts";
+import type { DataLimits, DataProvider } from "../cluster/handoff/provider.ts";
 import { abortable } from "../kit/abortable.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
@@ -58,30 +58,30 @@ export function checkOptions(
 
 /** A member that serves migration. */
 export class Site {
-  readonly engine: Engine;
+  readonly runtime: MemberRuntime;
   readonly provider: DataProvider;
   readonly maxTransfers: number;
   readonly #waiting: Internals["waiting"];
-  readonly #paces: Readonly<Record<"in" | "out", Pace>>;
+  readonly #paces: Readonly<Record<"in" | "out", RateLimiter>>;
   readonly #throttle = new LogThrottle(60_000);
   #yieldedMs = 0;
 
   constructor(
-    engine: Engine,
+    runtime: MemberRuntime,
     { waiting }: Internals,
     { provide, limits, maxTransfers = 8 }: MigrationOptions,
   ) {
-    this.engine = engine;
-    this.provider = provide ?? engine.options.provide!;
+    this.runtime = runtime;
+    this.provider = provide ?? runtime.options.provide!;
     this.maxTransfers = maxTransfers;
     this.#waiting = waiting;
-    const own = () => new Pace(limits ?? this.provider.limits);
-    this.#paces = { in: own(), out: provide || limits ? own() : engine.giving.pace };
+    const own = () => new RateLimiter(limits ?? this.provider.limits);
+    this.#paces = { in: own(), out: provide || limits ? own() : runtime.giving.pace };
   }
 
   /** Waits until an entry may pass. */
   pace(direction: "in" | "out", bytes: number, signal: AbortSignal): Promise<void> | undefined {
-    const { clock } = this.engine;
+    const { clock } = this.runtime;
     const nowMs = clock.now();
     const waitMs = this.#paces[direction].take(bytes, nowMs) - nowMs;
     if (waitMs <= SLICE_MS) return this.yieldNowAndThen();
@@ -98,8 +98,8 @@ export class Site {
 
   /** Logs a line, at most once a minute. */
   warn(message: string, fields: Readonly<Record<string, unknown>> = {}): void {
-    const heldBack = this.#throttle.pass(message, this.engine.clock.now());
-    if (heldBack !== undefined) this.engine.options.logger.warn(message, { ...fields, heldBack });
+    const heldBack = this.#throttle.pass(message, this.runtime.clock.now());
+    if (heldBack !== undefined) this.runtime.logger.warn(message, { ...fields, heldBack });
   }
 
   /** What the caller hears when the provider has failed. */

@@ -1,5 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { PartitionId } from "../partition/mod.ts";
+import type { PartitionId } from "../coordination/placement/mod.ts";
 import type { Site } from "./site.ts";
 
 /** So long a transfer waits for its caller. */
@@ -66,11 +66,11 @@ export abstract class Transfer {
   }
 
   protected waitsForCaller(waits: boolean): void {
-    this.#idleSinceMs = waits || !this.hasCall ? this.site.engine.clock.now() : undefined;
+    this.#idleSinceMs = waits || !this.hasCall ? this.site.runtime.clock.now() : undefined;
   }
 
   #expireWhenIdle(): void {
-    const { clock } = this.site.engine;
+    const { clock } = this.site.runtime;
     const leftMs = (this.#idleSinceMs ?? clock.now()) + IDLE_MS - clock.now();
     if (leftMs > 0) this.#cancelTimer = clock.setTimer(leftMs, () => this.#expireWhenIdle());
     else this.end(new ConnectError("the caller was silent for a minute", Code.DeadlineExceeded));

@@ -6,7 +6,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { abortable } from "../kit/abortable.ts";
 import { shown } from "../kit/pure/words.ts";
-import { parsePartition, type PartitionId } from "../partition/partition_id.ts";
+import { parsePartition, type PartitionId } from "../coordination/placement/partition_id.ts";
 import type { Cursor } from "./entries.ts";
 import { Incoming, type IncomingOptions } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
@@ -27,14 +27,14 @@ export class Transfers {
 
   constructor(site: Site) {
     this.site = site;
-    site.engine.watchers.subscribe(() => this.#endWhatMoved(), () => this.close());
+    site.runtime.watchers.subscribe(() => this.#endWhatMoved(), () => this.close());
   }
 
   /** A partition that a caller names, which must be here. */
   held(given: string | null): PartitionId {
-    const { seen: { view: { partitions } }, strategy } = this.site.engine;
+    const { seen: { view: { partitions } }, strategy } = this.site.runtime;
     if (this.#closed !== undefined) throw this.#closed;
-    if (partitions.length === 0 || !strategy.works) {
+    if (partitions.length === 0 || !strategy.hasQuorum) {
       throw new ConnectError(
         "this member does not know what it holds now: try again",
         Code.Unavailable,
@@ -80,7 +80,7 @@ export class Transfers {
       this.held(String(partition));
     }
     if (this.#imports.has(partition)) throw beingReceived(partition);
-    const { replicas, adding } = this.site.engine.seen.view.partitions[partition]!;
+    const { replicas, adding } = this.site.runtime.view.partitions[partition]!;
     if (adding !== undefined) throw moves(partition);
     const incoming = this.#add(() => new Incoming(this.site, partition, options));
     for (const one of options.replace ? this.#all : []) {
@@ -139,7 +139,7 @@ export class Transfers {
       if (refusal !== undefined) one.end(refusal);
     }
     for (const [partition, { incoming, holders }] of this.#imports) {
-      const { replicas, adding } = this.site.engine.seen.view.partitions[partition]!;
+      const { replicas, adding } = this.site.runtime.view.partitions[partition]!;
       if (adding || replicas.some(({ name }) => !holders.includes(name))) {
         incoming.end(moves(partition));
       }
@@ -147,7 +147,7 @@ export class Transfers {
   }
 
   #notHeld(partition: number): ConnectError | undefined {
-    const { replicas } = this.site.engine.seen.view.partitions[partition]!;
+    const { replicas } = this.site.runtime.view.partitions[partition]!;
     if (replicas.some(({ self }) => self)) return;
     const holders = replicas.map(({ name, services, addr }) =>
       `${name} (${services.migration ?? addr})`

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ClusterError } from "../cluster/errors.ts";
+import { ClusterError } from "../coordination/errors.ts";
 
 const CAUSES = {
   noOwner: "no member served it for 10 s: see cluster.health",

@@ -1,10 +1,10 @@
-import { insideOf } from "../cluster/coordination.ts";
-import type { Engine } from "../cluster/engine.ts";
+import { backendOf } from "../coordination/coordination.ts";
+import type { DataContext } from "../store/partition_data.ts";
 import { detached } from "../kit/context.ts";
-import { Gate } from "./gate/gate.ts";
+import { Gate } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_MS, TICK_MS } from "./limits.ts";
-import { CENSUS_TOPIC } from "./owner/census.ts";
+import { CENSUS_TOPIC } from "./owner/socket_query.ts";
 import { Owner } from "./owner/owner.ts";
 import { LocalLink, StreamLink } from "./wire/link.ts";
 
@@ -15,26 +15,26 @@ const LOOK_MS = 5;
 export class Host {
   readonly gate: Gate;
   readonly owner: Owner;
-  readonly #engine: Engine;
+  readonly #context: DataContext;
   #cancelTick: () => void = () => {};
   #hasWarned = false;
 
-  constructor(engine: Engine) {
-    const { surroundings, strategy, topics, watchers, drains } = engine;
-    const transport = strategy.protocols.transport("objects");
-    this.#engine = engine;
-    this.owner = new Owner(engine);
-    this.gate = new Gate(engine, (addr) => {
-      if (addr !== undefined) return new StreamLink(surroundings, transport.dial(addr));
-      const link = new LocalLink(surroundings);
+  constructor(context: DataContext) {
+    const { rpc, watchers, drains } = context;
+    const transport = context.protocols.transport("objects");
+    this.#context = context;
+    this.owner = new Owner(context);
+    this.gate = new Gate(context, (addr) => {
+      if (addr !== undefined) return new StreamLink(context, transport.dial(addr));
+      const link = new LocalLink(context);
       this.owner.accept(link.other);
       return link;
     });
     transport.serve({
       packet: () => {},
-      connection: (conn) => this.owner.accept(new StreamLink(surroundings, Promise.resolve(conn))),
+      connection: (conn) => this.owner.accept(new StreamLink(context, Promise.resolve(conn))),
     });
-    topics.serve(CENSUS_TOPIC, (partitions) => this.gate.census(partitions as number[]));
+    rpc.serve(CENSUS_TOPIC, (partitions) => this.gate.census(partitions as number[]));
     drains.add((signal) => this.#drain(signal));
     detached(() => this.#tick());
     watchers.subscribe(() => this.gate.look(), () => this.#close());
@@ -42,8 +42,8 @@ export class Host {
 
   declare(kind: Kind): void {
     this.owner.declare(kind);
-    const { coordination, logger } = this.#engine.options;
-    const { durable, place } = insideOf(coordination)!;
+    const { coordination, logger } = this.#context;
+    const { durable, simulatedHost: place } = backendOf(coordination)!;
     if (!kind.storage || durable || place !== undefined || this.#hasWarned) return;
     this.#hasWarned = true;
     logger.warn(
@@ -53,7 +53,7 @@ export class Host {
   }
 
   #tick(): void {
-    const { clock } = this.#engine;
+    const { clock } = this.#context;
     this.#cancelTick = clock.setTimer(TICK_MS, () => {
       this.#tick();
       this.gate.tick(clock.now());
@@ -64,7 +64,7 @@ export class Host {
   /** All that others could take is handed on. Requests under way get their answers, and the objects that are left their `stop`. */
   async #drain(signal: AbortSignal): Promise<void> {
     const { gate, owner } = this;
-    const { clock } = this.#engine;
+    const { clock } = this.#context;
     const waitWhile = async (isBusy: () => boolean, limitMs: number) => {
       const untilMs = clock.now() + limitMs;
       do {

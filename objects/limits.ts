@@ -12,7 +12,7 @@ export const PATIENCE_MS = 10_000;
 /** How long a move waits for handlers, `stop` and saving together. */
 export const DRAIN_MS = 5_000;
 /** How long an owner waits for a word of the gates: before it serves, and before it lets go. */
-export const GATES_MS = 1_000;
+export const GATEWAY_TIMEOUT_MS = 1_000;
 /** How often all deadlines are looked at, so that no request needs a timer. */
 export const TICK_MS = 250;
 

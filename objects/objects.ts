@@ -4,9 +4,9 @@ import { misuse } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { chains } from "./chain.ts";
 import { failureOf, labelOf, unavailable } from "./failures.ts";
-import { fetchFrom } from "./gate/fetch.ts";
-import { openAt } from "./gate/open.ts";
-import { PendingCall, type Target } from "./gate/pending.ts";
+import { fetchFrom } from "./gateway/fetch.ts";
+import { openAt } from "./gateway/open.ts";
+import { PendingCall, type Target } from "./gateway/pending.ts";
 import { type Kind, kindOf } from "./kind.ts";
 import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "./types.ts";
 import { assertName } from "./values.ts";
@@ -47,14 +47,14 @@ export function objects<T extends object>(
 ): Objects<T> {
   const action = "declare objects";
   const internals = internalsOf(cluster, action);
-  internals.assertAgrees(action);
+  internals.assertConsensus(action);
   const declared = kindOf(kind, make, options);
-  const part = internals.part(objectsPart);
+  const part = internals.part("objects", objectsPart);
   if (part.kinds.has(kind)) {
     throw new TypeError(misuse(action, "'kind' must be declared once on a member", kind));
   }
   part.kinds.add(kind);
-  internals.withEngine(() => part.host!.declare(declared));
+  internals.onStart(() => part.host!.declare(declared));
   const remotes = new Remotes(cluster, internals, declared);
   return Object.freeze({
     get(key: string): Remote<T> {
@@ -74,7 +74,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
   constructor(cluster: Cluster, internals: Internals, kind: Kind) {
     this.#cluster = cluster;
     this.#internals = internals;
-    this.#part = internals.part(objectsPart);
+    this.#part = internals.part("objects", objectsPart);
     this.#kind = kind;
   }
 
@@ -119,7 +119,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
   /** `undefined` before the member has a table, and once it closes; the handlers that it waits for then may still call. */
   #target(key: string): Target | undefined {
     const gate = this.#part.host?.gate;
-    if (!gate?.engine.seen.state.partitions.length) return undefined;
+    if (!gate?.context.state.partitions.length) return undefined;
     if (gate.isDraining && chains.getStore()?.beganMs === undefined) return undefined;
     return { route: gate.route(this.#cluster.partition(key)), kind: this.#kind.name, key };
   }

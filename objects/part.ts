@@ -10,11 +10,11 @@ export interface ObjectsPart {
 }
 
 /** For `Internals.part`. */
-export function objectsPart({ withEngine, addMetrics }: Internals): ObjectsPart {
+export function objectsPart({ onStart: withEngine, addMetrics }: Internals): ObjectsPart {
   const part: ObjectsPart = { kinds: new Set() };
-  withEngine((engine) => {
-    part.host = new Host(engine);
-    engine.watchers.subscribe(() => {}, addMetrics(metricsOf(part.host)));
+  withEngine((context) => {
+    part.host = new Host(context);
+    context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.host)));
   });
   return part;
 }

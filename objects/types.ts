@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Held } from "../cluster/leaderships.ts";
+import type { Held } from "../coordination/leaderships.ts";
 
 /** What an object may answer beside its own methods. These cannot be called from outside. */
 export interface Handlers {

@@ -4,19 +4,19 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { ClusterError } from "../cluster/errors.ts";
-import { textOf, valueOf } from "../cluster/plain_data.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import { decodeValue, encodeValue } from "../store/values.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { MOST_NAME_LENGTH } from "./limits.ts";
 
 /** Plain data or `undefined`, as text. @throws {TypeError} When it is neither. */
 export function packed(value: unknown): string {
-  return value === undefined ? "" : textOf(value);
+  return value === undefined ? "" : encodeValue(value);
 }
 
 /** Reads what {@link packed} wrote. */
 export function unpacked(text: string): unknown {
-  return text === "" ? undefined : valueOf(text);
+  return text === "" ? undefined : decodeValue(text);
 }
 
 const BYTES_BEGIN = '{"$bytes":"';

@@ -103,5 +103,5 @@ export type {
   TransportStats,
 } from "../transport/transport.ts";
 export type { LogDamage } from "./storage_error.ts";
-export type { FileSystem, OpenFile, OpenMode } from "./wal/file_system.ts";
+export type { FileSystem, OpenFile, OpenMode } from "../kit/files/file_system.ts";
 export type { LockOwner, ProcessTable } from "../kit/lock/process_table.ts";

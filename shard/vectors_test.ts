@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { checkVectors, type Vectors } from "../tasks/vectors.ts";
-import file from "../testdata/shard-vectors.json" with { type: "json" };
+import file from "../tests/testdata/shard-vectors.json" with { type: "json" };
 
 const vectors = file as Vectors;
 

@@ -6,7 +6,7 @@
  */
 import process from "node:process";
 import { Cluster } from "../cluster/mod.ts";
-import type { DataEntry } from "../cluster/provide/provider.ts";
+import type { DataEntry } from "../cluster/handoff/provider.ts";
 
 const [port, seeds, name, zone] = process.argv.slice(2);
 const tables = new Map<number, readonly DataEntry[]>();

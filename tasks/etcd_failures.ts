@@ -7,12 +7,17 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import process from "node:process";
 import { setTimeout as lasting } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Members, settled } from "../cluster/etcd/_harness.ts";
-import { Witness } from "../cluster/etcd/_harness_witness.ts";
+import { Members, settled } from "../coordination/etcd/_harness.ts";
+import { Witness } from "../coordination/etcd/_harness_witness.ts";
 import type { Cluster } from "../cluster/mod.ts";
-import { eventually, needsEtcd, startEtcd, type TestEtcd } from "../etcd/_harness.ts";
-import { slowWrites } from "../etcd/_harness_slow.ts";
-import { Gateway } from "../etcd/gateway.ts";
+import {
+  eventually,
+  needsEtcd,
+  startEtcd,
+  type TestEtcd,
+} from "../coordination/etcd/client/_harness.ts";
+import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
+import { Gateway } from "../coordination/etcd/client/gateway.ts";
 import { help, understood, usage } from "./usage.ts";
 
 interface Trial {

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { goTool } from "../interop/kinds.ts";
+import { goTool } from "../tests/interop/kinds.ts";
 import { manifest, publish } from "./publish.ts";
 import { exitCode, rootFolder } from "./runtimes.ts";
 import { help } from "./usage.ts";
@@ -28,7 +28,7 @@ async function goPrograms(): Promise<boolean> {
     return true;
   }
   let passed = true;
-  for (const folder of ["bench/go", "interop/go", "interop/grpc"]) {
+  for (const folder of ["bench/go", "tests/interop/go", "tests/interop/grpc"]) {
     for (const verb of ["vet", "test"]) {
       const code = await exitCode(go, [verb, "./..."], `${rootFolder}${folder}`);
       passed = code === 0 && passed;
@@ -49,7 +49,7 @@ async function manifestsAgree(): Promise<boolean> {
 }
 
 const leftOut = Deno.args.includes("--tested")
-  ? ["--ignore=**/*_test.ts,**/node_modules,.runtimes,links,dist"]
+  ? ["--ignore=**/*_test.ts,**/node_modules,.runtimes,tasks/links,dist"]
   : [];
 
 const steps: readonly (readonly [string, () => Promise<boolean>])[] = [

@@ -5,12 +5,12 @@
  */
 
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
-const PURE = new RegExp(`(^|/)(shard|gossip|partition|core|kit/pure)/${TEST}`);
+const PURE = new RegExp(`(^|/)(shard|(?<!coordination/)gossip|placement|core|kit/pure)/${TEST}`);
 const PUBLISHED = new RegExp(
-  `(^|/)(kit|shard|gossip|partition|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|etcd|client|migrate|objects|dashboard)/${TEST}`,
+  `(^|/)(kit|shard|gossip|coordination|store|jobs|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|etcd|client|migrate|objects|dashboard)/${TEST}`,
 );
 const EDGES =
-  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|client|migrate|cli|dashboard|objects|driver)\/|(^|\/)kit\/(?!pure\/)/;
+  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|store|jobs|client|migrate|cli|dashboard|objects|driver)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
   "Date",
   "performance",

@@ -8,8 +8,8 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { SplitNetwork } from "../cluster/store/processes/_harness_network.ts";
-import { type Event, Soak } from "../cluster/store/processes/_harness_soak.ts";
+import { SplitNetwork } from "../store/processes/_harness_network.ts";
+import { type Event, Soak } from "../store/processes/_harness_soak.ts";
 import { fromSource, packages, runtime } from "./runtimes.ts";
 import { help, understood, whole } from "./usage.ts";
 

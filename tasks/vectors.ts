@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console
 /**
- * Checks a file of placement vectors against `shard/`: `deno task vectors FILE` (default: testdata/shard-vectors.json). The format
+ * Checks a file of placement vectors against `shard/`: `deno task vectors FILE` (default: tests/testdata/shard-vectors.json). The format
  * is that of the default file: `keys`, `builders` and `clusters` with their lookups, hashes in hexadecimal. Prints how many of each
  * kind agree; on the first that does not, says which and exits with 1.
  */
@@ -162,7 +162,7 @@ if (import.meta.main) {
       `Cannot check vectors as there must be one file: current value is ${Deno.args.join(" ")}`,
     );
   }
-  const file = Deno.args[0] ?? new URL("../testdata/shard-vectors.json", import.meta.url);
+  const file = Deno.args[0] ?? new URL("../tests/testdata/shard-vectors.json", import.meta.url);
   try {
     const counts = checkVectors(JSON.parse(await Deno.readTextFile(file)));
     for (const [kind, count] of Object.entries(counts)) console.log(`${count} ${kind} agree`);

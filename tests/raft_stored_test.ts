@@ -8,7 +8,7 @@ import { FileLogStore, FileSnapshotStore, RaftNode, type StateMachine } from "..
 import { memoryNetwork } from "../transport/mod.ts";
 import { needs } from "./_needs.ts";
 
-const stored = new URL("../testdata/raft-0.1.0/stored.json.gz", import.meta.url);
+const stored = new URL("./testdata/raft-0.1.0/stored.json.gz", import.meta.url);
 const VALUES = 400;
 
 /** Puts what the released version has stored into a new directory. */

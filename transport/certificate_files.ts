@@ -41,9 +41,9 @@ const contents = ["ca", "cert", "key"] as const;
  * import { certificateFiles, http2 } from "@ck/cluster/transport";
  *
  * const certificates = certificateFiles({
- *   ca: "testdata/tls/ca.pem",
- *   cert: "testdata/tls/node.pem",
- *   key: "testdata/tls/node-key.pem",
+ *   ca: "tests/testdata/tls/ca.pem",
+ *   cert: "tests/testdata/tls/node.pem",
+ *   key: "tests/testdata/tls/node-key.pem",
  * });
  * await using transport = http2({ tls: { certificates } }); // and listen({ tls: { certificates }, … })
  * ```

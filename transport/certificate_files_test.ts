@@ -18,7 +18,7 @@ import { certificateFiles, type CertificateFilesOptions } from "./certificate_fi
 import { http2, listen, UnreachableError } from "./mod.ts";
 
 const fixture = (name: string) =>
-  fileURLToPath(new URL(`../testdata/tls/${name}`, import.meta.url));
+  fileURLToPath(new URL(`../tests/testdata/tls/${name}`, import.meta.url));
 
 const text = (name: string) => readFileSync(fixture(name), "utf8");
 

@@ -8,7 +8,7 @@ import { ServerCertificates } from "./http2/credentials.ts";
 import { listen, type ServerTlsOptions } from "./listen.ts";
 
 const pem = (file: string) =>
-  readFileSync(new URL(`../testdata/tls/${file}.pem`, import.meta.url), "utf8");
+  readFileSync(new URL(`../tests/testdata/tls/${file}.pem`, import.meta.url), "utf8");
 
 describe("http2({ tls })", needs("read"), () => {
   it("takes what fits together", async () => {

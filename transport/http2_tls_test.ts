@@ -12,7 +12,9 @@ import { UnreachableError } from "./transport.ts";
 
 const readable = needs("read").skip === false;
 const pem = (name: string) =>
-  readable ? readFileSync(new URL(`../testdata/tls/${name}.pem`, import.meta.url), "utf8") : "";
+  readable
+    ? readFileSync(new URL(`../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8")
+    : "";
 const caOld = pem("ca-old-cert");
 const caNew = pem("ca-new-cert");
 const bothCas = caOld + caNew;

@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { Remote } from "../../cluster/store/processes/_harness_remote.ts";
+import { Remote } from "../../store/processes/_harness_remote.ts";
 import { freePorts } from "../../tasks/free_ports.ts";
 import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
 import type { functions } from "./redis_client.ts";

@@ -1,7 +1,7 @@
 /** A member with a store, which calls itself. */
 import { internalsOf } from "../../cluster/internals.ts";
-import { cluster, member } from "../../cluster/store/processes/_harness_member.ts";
-import { serveCalls } from "../../cluster/store/processes/_harness_remote.ts";
+import { cluster, member } from "../../store/processes/_harness_member.ts";
+import { serveCalls } from "../../store/processes/_harness_remote.ts";
 import { type Done, flatOut, steadily, VALUE } from "./load.ts";
 
 const engine = () => internalsOf(cluster, "measure").running("measure");
@@ -33,8 +33,8 @@ export const functions = {
       }
     }));
   },
-  heldBytes: () => engine().keeping.copies.bytes,
-  isController: () => engine().strategy.decider?.self === true,
+  heldBytes: () => engine().persistence.copies.bytes,
+  isController: () => engine().strategy.controller?.self === true,
 };
 
 serveCalls(functions);

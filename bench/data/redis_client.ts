@@ -1,6 +1,6 @@
 /** An application beside Redis. */
 import { connect } from "node:net";
-import { serveCalls } from "../../cluster/store/processes/_harness_remote.ts";
+import { serveCalls } from "../../store/processes/_harness_remote.ts";
 import { flatOut, VALUE } from "./load.ts";
 
 /** Sends commands, and resolves once so many replies came. */

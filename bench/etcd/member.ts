@@ -35,7 +35,7 @@ let last = "";
 setInterval(() => {
   const now = {
     leads: cluster.partitions.filter(({ id }) => cluster.isLeader(id)).length,
-    decides: strategy.decider?.self === true,
+    decides: strategy.controller?.self === true,
     healthy: cluster.health.status === "healthy",
     reasons: cluster.health.reasons,
   };

@@ -1,5 +1,5 @@
 /** Three nodes of one kind on loopback. */
-import { Ports } from "../../interop/ports.ts";
+import { Ports } from "../../tests/interop/ports.ts";
 import { whyVoid } from "./gate.ts";
 import type { NodeFlags, StatusReply } from "./line_protocol.ts";
 import { NodeError, NodeProgram } from "./program.ts";

@@ -21,8 +21,8 @@ import {
   type StateMachine,
 } from "../../raft/mod.ts";
 import { http2, listen } from "../../transport/mod.ts";
-import type { FileSystem } from "../../raft/wal/file_system.ts";
-import { nodeFileSystem } from "../../raft/wal/node_file_system.ts";
+import type { FileSystem } from "../../kit/files/file_system.ts";
+import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 import { crc32 } from "../../kit/machine_crc32.ts";
 import { readU32, writeU32 } from "../../kit/pure/little_endian.ts";
 import type { Loop, NodeRequest } from "./line_protocol.ts";

@@ -5,16 +5,16 @@
  */
 import { assert } from "@std/assert";
 import { Streams } from "../../kit/pure/prng.ts";
-import { KeptStores } from "../../sim/cluster/kept_stores.ts";
+import { PersistentStorage } from "../../sim/cluster/persistent_storage.ts";
 import { Cluster } from "../cluster.ts";
-import { coordination } from "../coordination.ts";
+import { coordination } from "../../coordination/coordination.ts";
 import type { ClusterOptions } from "../options.ts";
-import { RaftStrategy, type RaftStrategyOptions } from "../raft/raft_strategy.ts";
-import { MemoryStores } from "../raft/stores.ts";
-import { EVENT_TYPES } from "../seen/event_map.ts";
-import { SimNetwork } from "../world/network.ts";
-import { SimProcess } from "../world/process.ts";
-import { VirtualTime } from "../world/virtual_time.ts";
+import { RaftStrategy, type RaftStrategyOptions } from "../../coordination/raft/raft_strategy.ts";
+import { MemoryStorage } from "../../coordination/storage/member_storage.ts";
+import { EVENT_TYPES } from "../observe/event_map.ts";
+import { SimNetwork } from "../../coordination/memory/network.ts";
+import { SimProcess } from "../../coordination/memory/process.ts";
+import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 
 /** How a member is started. */
 export interface StartOptions extends Partial<ClusterOptions> {
@@ -60,7 +60,7 @@ export class Machines {
   readonly #streams: Streams;
   readonly #options: StartOptions;
   readonly #running = new Map<string, Running>();
-  readonly #disks = new Map<string, KeptStores>();
+  readonly #disks = new Map<string, PersistentStorage>();
   #starts = 0;
 
   /** @param options For all members. */
@@ -136,10 +136,10 @@ export class Machines {
     const { time } = this;
     const addr = addrOf(on);
     const sim = new SimProcess(time);
-    if (disk && !this.#disks.has(name)) this.#disks.set(name, new KeptStores());
+    if (disk && !this.#disks.has(name)) this.#disks.set(name, new PersistentStorage());
     const kept = disk
       ? { stores: this.#disks.get(name)!, dir: "./data" }
-      : { stores: new MemoryStores() };
+      : { stores: new MemoryStorage() };
     const log: string[] = [];
     const events: string[] = [];
     const write = (message: string, fields?: object) =>
@@ -156,7 +156,7 @@ export class Machines {
           Promise.resolve((around) =>
             strategy = new RaftStrategy({ ...around, leaseMs: 2_500, ...kept, ...raft })
           ),
-        place: () => ({
+        simulatedHost: () => ({
           name,
           addr,
           seeds,
@@ -165,7 +165,7 @@ export class Machines {
           wallMs: () => sim.wallMs(),
           random: this.#streams.named(`start ${++this.#starts}`),
           defer: (act) => time.defer(() => sim.run(act)),
-          openJournal: disk
+          openDisk: disk
             ? this.#disks.get(name)!.data.opener(this.#streams.named(`disk ${this.#starts}`))
             : undefined,
           during: (promise) => promise,

@@ -5,13 +5,13 @@ import { filesOn } from "../../raft/wal/_harness_files.ts";
 import { SimDisk } from "../../sim/disk.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { Cluster } from "../cluster.ts";
-import { profile } from "../core/_harness.ts";
-import { ClusterError } from "../errors.ts";
+import { profile } from "../../coordination/core/_harness.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { internalsOf } from "../internals.ts";
-import { DiskStores } from "../raft/disk_stores.ts";
-import { Asking } from "../wire/asking.ts";
-import { secured } from "../wire/secret.ts";
-import { SimProcess } from "../world/process.ts";
+import { DiskStorage } from "../../coordination/storage/disk_storage.ts";
+import { Rpc } from "../../transport/rpc/rpc.ts";
+import { secured } from "../../transport/rpc/secret.ts";
+import { SimProcess } from "../../coordination/memory/process.ts";
 import { addrOf, ledBy, Machines } from "./_harness.ts";
 
 /** A program on machine z that speaks to the controller. */
@@ -20,9 +20,9 @@ function outsider(machines: Machines) {
   const transport = new Protocols(
     secured(machines.network.transport(addrOf("z"), sim), { secret: undefined, refused: () => {} }),
   ).transport("cluster");
-  const asking = new Asking({ transport, clock: sim.clock, answer: () => Promise.resolve() });
+  const asking = new Rpc({ transport, clock: sim.clock, handle: () => Promise.resolve() });
   const ask = (question: unknown) =>
-    machines.time.during(asking.ask(addrOf("a"), question, { timeoutMs: 500 }))
+    machines.time.during(asking.request(addrOf("a"), question, { timeoutMs: 500 }))
       .then((answer) => (answer as { readonly type: string }).type, () => "no answer");
   return { transport, ask };
 }
@@ -32,7 +32,7 @@ describe("bad input", () => {
     const machines = await Machines.with("abc");
     const a = machines.of("a");
     let cluster = "";
-    internalsOf(a.cluster, "test").withEngine(({ seen }) => cluster = seen.state.cluster);
+    internalsOf(a.cluster, "test").onStart(({ seen }) => cluster = seen.state.cluster);
     const { version } = a.cluster;
     const { ask, transport } = outsider(machines);
     const profiles = [{ weight: "1" }, { replicas: 1e9 }, { addr: null }, { services: [] }, {
@@ -136,7 +136,7 @@ describe("bad input", () => {
     const start = () =>
       machines.start("a", {
         raft: {
-          stores: new DiskStores({
+          stores: new DiskStorage({
             directory: "a",
             name: "a",
             clusterName: "default",

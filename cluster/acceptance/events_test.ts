@@ -1,9 +1,9 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { GOSSIP } from "../coordination.ts";
-import { inMemory } from "../memory.ts";
+import { GOSSIP } from "../../coordination/coordination.ts";
+import { inMemory } from "../../coordination/memory/memory.ts";
 import { Cluster, type ClusterEventMap, type JoinOptions, memory } from "../mod.ts";
-import { EVENT_TYPES } from "../seen/event_map.ts";
+import { EVENT_TYPES } from "../observe/event_map.ts";
 
 /** A settled cluster whose members record their events. */
 async function recorded(names: string, options: JoinOptions = {}, coordination = memory()) {

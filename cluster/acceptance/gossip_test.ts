@@ -3,10 +3,10 @@ import { describe, it } from "node:test";
 import { freePorts } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
-import { GOSSIP, gossip } from "../coordination.ts";
-import { ClusterError } from "../errors.ts";
+import { GOSSIP, gossip } from "../../coordination/coordination.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import type { JoinOptions } from "../join.ts";
-import { inMemory } from "../memory.ts";
+import { inMemory } from "../../coordination/memory/memory.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "../cluster.ts";
-import { memory, type MemoryCoordination } from "../memory.ts";
+import { memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
 import { namesOf } from "./_harness.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { freePorts } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../coordination.ts";
+import { raft } from "../../coordination/coordination.ts";
 import type { JoinOptions } from "../join.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

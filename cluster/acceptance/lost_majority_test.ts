@@ -57,7 +57,7 @@ describe("a majority", () => {
     await Promise.all([machines.of("a").cluster.remove("c"), machines.advance(1_000)]);
     const drained = Promise.withResolvers<void>(); // keeps a deciding until b has ended
     const { cluster } = machines.of("a");
-    internalsOf(cluster, "test").withEngine(({ drains }) => drains.add(() => drained.promise));
+    internalsOf(cluster, "test").onStart(({ drains }) => drains.add(() => drained.promise));
     const left = machines.of("b").cluster.leave().then(drained.resolve);
     const sinceMs = machines.time.nowMs;
     await machines.time.during(Promise.all([left, cluster.close()]));

@@ -4,13 +4,13 @@ import process from "node:process";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { needs } from "../../tests/_needs.ts";
-import { KeptStores } from "../../sim/cluster/kept_stores.ts";
+import { PersistentStorage } from "../../sim/cluster/persistent_storage.ts";
 import { Cluster } from "../cluster.ts";
 import { addrOf, assertSays, Machines } from "./_harness.ts";
 
 const ORPHANED =
   /^\.\/data belongs to cluster \w+\.1, which nobody answers for: start its members, or delete \.\/data to begin anew$/;
-const emptied = () => ({ raft: { stores: new KeptStores() } });
+const emptied = () => ({ raft: { stores: new PersistentStorage() } });
 
 describe("a directory of a cluster that nobody answers for", () => {
   it("is named when the others have begun anew, and deleting it helps", async () => {
@@ -29,7 +29,7 @@ describe("a directory of a cluster that nobody answers for", () => {
 
   it("is named by its member, which was taken out; the others say whose it is", async () => {
     const machines = new Machines({ disk: true });
-    const stores = new KeptStores();
+    const stores = new PersistentStorage();
     await stores.remember({ name: "c", clusterName: "default", life: 1, only: "7f3a.1" });
     for (const name of "ab") machines.start(name);
     machines.start("c", { raft: { stores } });

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/listen.ts";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../coordination.ts";
+import { raft } from "../../coordination/coordination.ts";
 import { testTls } from "../http/_harness.ts";
 
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

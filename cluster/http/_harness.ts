@@ -9,7 +9,7 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import type { Logger } from "../../kit/logger.ts";
 import { Cluster } from "../cluster.ts";
 import type { JoinOptions } from "../join.ts";
-import { memory, type MemoryCoordination } from "../memory.ts";
+import { memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
 
 export const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -55,6 +55,6 @@ export async function served(what: RequestListener | Server): Promise<Served> {
 /** A certificate for loopback, with its authority. */
 export function testTls(): { ca: string; cert: string; key: string } {
   const pem = (name: string) =>
-    readFileSync(new URL(`../../testdata/tls/${name}.pem`, import.meta.url), "utf8");
+    readFileSync(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8");
   return { ca: pem("ca"), cert: pem("node"), key: pem("node-key") };
 }

@@ -7,8 +7,8 @@ import { type Context, Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
 import { mountStatus } from "../status/monitor.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
-import type { Observed } from "./observed.ts";
-import { obey, ORDERS } from "./orders.ts";
+import type { Observed } from "./http_context.ts";
+import { obey, ORDERS } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
 import type { Streams } from "./streams.ts";
 

@@ -5,9 +5,9 @@ import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/mod.ts";
 import { Cluster } from "../cluster.ts";
-import { memory } from "../memory.ts";
+import { memory } from "../../coordination/memory/memory.ts";
 import { settled } from "./_harness.ts";
-import { ORDERS } from "./orders.ts";
+import { ORDERS } from "./admin.ts";
 import { READS } from "./reads.ts";
 
 const secret = "wonder";

@@ -4,7 +4,7 @@ const encoder = new TextEncoder();
  * Whether a header `authorization` gives the secret, as it is or as `encodeURIComponent` writes it: headers carry only ASCII safely. The time
  * that it takes tells nothing of the secret but its length.
  */
-export function bearsSecret(authorization: string | null | undefined, secret: string): boolean {
+export function hasBearerSecret(authorization: string | null | undefined, secret: string): boolean {
   const given = /^bearer +(.*)$/is.exec(authorization ?? "")?.[1] ?? "";
   const asBytes = String.fromCharCode(...encoder.encode(secret));
   return [secret, asBytes, encodeURIComponent(secret.toWellFormed())]

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { downMembers } from "../seen/confirmed.ts";
+import { downMembers } from "../observe/confirmed.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { FailedReads } from "../../metrics/_failed_reads.ts";
 import { OwnRegistry } from "../../metrics/_own_registry.ts";
@@ -14,9 +14,9 @@ import {
   type PulledOptions,
   type Sample,
 } from "../../metrics/_pulled.ts";
-import type { Member, Partition } from "../seen/view.ts";
+import type { Member, Partition } from "../../coordination/view.ts";
 import { countedView, perMember, wantedReplicas } from "./documents.ts";
-import type { Observed } from "./observed.ts";
+import type { Observed } from "./http_context.ts";
 
 type Table<Read> = Readonly<Record<string, readonly [help: string, read: Read]>>;
 type Labelled<V> = readonly (readonly [Sample[0], V])[];
@@ -43,12 +43,12 @@ function by<V>(label: string, values: Iterable<readonly [string, V]> = []): Labe
 }
 
 function gauges(observed: Observed): Table<PulledOptions["read"]> {
-  const { cluster, engine, counts } = observed;
+  const { cluster, runtime, counts } = observed;
   const members = (counted: (one: Member) => boolean) =>
     countedView(observed).members.filter(counted).length;
   const partitions = (counted: (one: Partition) => boolean) =>
     countedView(observed).partitions.filter(counted).length;
-  const decider = () => engine()?.strategy.decider;
+  const decider = () => runtime()?.strategy.controller;
   return {
     health_status: ["1 for the status that the cluster has, as this member sees it", () => {
       const now = cluster.health.status;
@@ -59,11 +59,11 @@ function gauges(observed: Observed): Table<PulledOptions["read"]> {
     ready: ["Whether this member can take requests", () => Number(cluster.health.ready)],
     has_majority: [
       "Whether this member hears who decides",
-      () => Number(engine()?.strategy.works === true),
+      () => Number(runtime()?.strategy.hasQuorum === true),
     ],
     nodes_total: ["Members", () => cluster.members.length],
     healthy_nodes: ["Members that are heard from", () => members(({ live }) => live)],
-    members_down: ["Members that are silent", () => engine() ? downMembers(engine()!).length : 0],
+    members_down: ["Members that are silent", () => runtime() ? downMembers(runtime()!).length : 0],
     partitions_assigned: [
       "Partitions that a member holds",
       () => by("node_id", perMember(cluster, ({ replicas }) => replicas)),
@@ -77,7 +77,7 @@ function gauges(observed: Observed): Table<PulledOptions["read"]> {
       () => partitions(({ leader }) => leader === undefined),
     ],
     partitions_under_replicated: ["Partitions with too few copies on live members", () => {
-      const holders = engine()?.seen.state.members
+      const holders = runtime()?.state.members
         .filter(({ weight, isNew, leaving }) => weight > 0 && !isNew && leaving !== "for-good");
       const wanted = Math.min(wantedReplicas(observed), holders?.length ?? 0);
       return partitions(({ replicas }) => replicas.filter(({ live }) => live).length < wanted);
@@ -86,7 +86,7 @@ function gauges(observed: Observed): Table<PulledOptions["read"]> {
       "Partitions of which a copy is being made",
       () => partitions(({ adding }) => adding !== undefined),
     ],
-    hook_queue_length: ["Hooks that wait or run", () => engine()?.holdings.waiting ?? 0],
+    hook_queue_length: ["Hooks that wait or run", () => runtime()?.assignments.waiting ?? 0],
     http_streams: ["Open streams of views and events", () => counts.streams],
     epoch: ["Version of the view", () => cluster.version],
     raft_term: ["Term of who decides", () => decider()?.term],
@@ -95,7 +95,7 @@ function gauges(observed: Observed): Table<PulledOptions["read"]> {
   };
 }
 
-function counters({ cluster, engine, counts }: Observed): Table<PulledOptions["read"]> {
+function counters({ cluster, runtime, counts }: Observed): Table<PulledOptions["read"]> {
   return {
     rebalance_total: ["Rebalancings that this member saw", () => counts.rebalances.stats.count],
     partition_migrations_total: ["Copies that moved", () => counts.moved],
@@ -119,18 +119,18 @@ function counters({ cluster, engine, counts }: Observed): Table<PulledOptions["r
     ],
     etcd_operations_total: [
       "Calls to etcd",
-      () => by("op", engine()?.strategy.operations).map(([op, { stats }]) => [op, stats.count]),
+      () => by("op", runtime()?.strategy.operations).map(([op, { stats }]) => [op, stats.count]),
     ],
   };
 }
 
-function histograms({ engine, counts }: Observed): Table<() => Labelled<Durations>> {
+function histograms({ runtime, counts }: Observed): Table<() => Labelled<Durations>> {
   return {
     rebalance_duration_seconds: ["How long rebalancings took", () => [[{}, counts.rebalances]]],
     hook_duration_seconds: ["How long hooks took", () => by("hook", counts.hookDurations)],
     etcd_operation_duration_seconds: [
       "How long calls to etcd took",
-      () => by("op", engine()?.strategy.operations),
+      () => by("op", runtime()?.strategy.operations),
     ],
   };
 }

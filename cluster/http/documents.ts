@@ -3,27 +3,27 @@
  *
  * @module
  */
-import { confirmedController, confirmedView } from "../seen/confirmed.ts";
-import { partitionName } from "../../partition/partition_id.ts";
-import type { ClusterView, Member, Partition } from "../seen/view.ts";
-import type { Observed } from "./observed.ts";
+import { confirmedController, confirmedView } from "../observe/confirmed.ts";
+import { partitionName } from "../../coordination/placement/partition_id.ts";
+import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
+import type { Observed } from "./http_context.ts";
 
 /** Copies that each partition is to have, members allowing. */
-export function wantedReplicas({ engine, options }: Observed): number {
-  const wishes = engine()?.seen.state.members.map(({ replicas }) => replicas) ?? [];
+export function wantedReplicas({ runtime, options }: Observed): number {
+  const wishes = runtime()?.state.members.map(({ replicas }) => replicas) ?? [];
   return Math.max(0, ...wishes) || options.replicas;
 }
 
 /** The view from which numbers are reported; see {@link confirmedView}. */
-export function countedView({ cluster, engine }: Observed): ClusterView {
-  const running = engine();
+export function countedView({ cluster, runtime }: Observed): ClusterView {
+  const running = runtime();
   return running === undefined ? cluster : confirmedView(running);
 }
 
 /** What the Go clients read to find the leader of a key by themselves. */
 export function clusterJson(observed: Observed): object {
-  const { cluster: { members, partitions, version }, options, engine } = observed;
-  const hash = engine()?.seen.state.hash || (options.hash ?? "xxh64");
+  const { cluster: { members, partitions, version }, options, runtime } = observed;
+  const hash = runtime()?.state.hash || (options.hash ?? "xxh64");
   return {
     epoch: version,
     cluster: {
@@ -87,18 +87,18 @@ export function perMember(
 }
 
 /** The role of this member, spelt as in Go: `Leader`, `Follower`. */
-export function roleOf({ engine }: Observed): string {
-  const role = confirmedController(engine())?.state ?? "unknown";
+export function roleOf({ runtime }: Observed): string {
+  const role = confirmedController(runtime())?.state ?? "unknown";
   return role[0]!.toUpperCase() + role.slice(1);
 }
 
 function summary(observed: Observed) {
-  const { cluster, engine, counts } = observed;
+  const { cluster, runtime, counts } = observed;
   return {
     epoch: cluster.version,
     node_count: cluster.members.length,
     partition_count: cluster.partitions.length,
-    is_leader: confirmedController(engine())?.self === true,
+    is_leader: confirmedController(runtime())?.self === true,
     raft_state: roleOf(observed),
     last_sync: new Date(counts.changedMs).toISOString(),
     uptime_seconds: Math.floor((performance.now() - counts.startedMs) / 1_000),

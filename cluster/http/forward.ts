@@ -6,7 +6,7 @@
 import { abortable } from "../../kit/abortable.ts";
 import { endToEnd } from "../../transport/_headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
-import type { ClusterView, Member } from "../seen/view.ts";
+import type { ClusterView, Member } from "../../coordination/view.ts";
 import type { Forwarding } from "./counts.ts";
 import { directFetch } from "./direct_fetch.ts";
 import { KeptBody } from "./kept_body.ts";

@@ -7,7 +7,7 @@ import { Hono as App } from "hono";
 import type { Registry } from "../../metrics/registry.ts";
 import { type Hono, metricsRoutes } from "../../metrics/routes.ts";
 import type { Cluster } from "../cluster.ts";
-import type { Engine } from "../engine.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
 import { internalsOf } from "../internals.ts";
 import type { ResolvedOptions } from "../options.ts";
 import { apiRoutes } from "./api.ts";
@@ -15,13 +15,13 @@ import { clusterMetrics } from "./cluster_metrics.ts";
 import { ClusterCounts } from "./counts.ts";
 import { metricsJson } from "./documents.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { Observed } from "./observed.ts";
+import type { Observed } from "./http_context.ts";
 
 /** The API, the metrics and `forward()` of one member. */
 export class MemberHttp {
   readonly #observed: Observed;
   readonly registry: Registry;
-  #engine: Engine | undefined;
+  #runtime: MemberRuntime | undefined;
   #forward: typeof import("./forward.ts") | undefined;
   readonly counts: ClusterCounts;
   /** Takes the metrics out of the user's registry. Idempotent. */
@@ -30,12 +30,12 @@ export class MemberHttp {
   /** @throws {Error} When the user's registry has the name of a metric. It is then unchanged. */
   constructor(cluster: Cluster, options: ResolvedOptions) {
     const counts = this.counts = new ClusterCounts(cluster);
-    this.#observed = { cluster, options, counts, engine: () => this.#engine };
+    this.#observed = { cluster, options, counts, runtime: () => this.#runtime };
     const own = this.registry = clusterMetrics(this.#observed);
     this.forget = options.registry ? own.registerIn(options.registry, "a cluster") : () => {};
-    internalsOf(cluster, "serve HTTP").withEngine((engine) => {
-      this.#engine = engine;
-      engine.watchers.subscribe(() => counts.changedMs = engine.surroundings.wallMs(), this.forget);
+    internalsOf(cluster, "serve HTTP").onStart((runtime) => {
+      this.#runtime = runtime;
+      runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), this.forget);
     });
   }
 
@@ -65,7 +65,7 @@ export class MemberHttp {
     const { response, outcome } = await forwarded(request, {
       view: cluster,
       leader: () => cluster.partitions.length === 0 ? undefined : cluster.leader(of),
-      subscribe: (change) => this.#engine?.watchers.subscribe(change, () => {}) ?? (() => {}),
+      subscribe: (change) => this.#runtime?.watchers.subscribe(change, () => {}) ?? (() => {}),
       tls,
       patienceMs: 10_000,
     });

@@ -13,8 +13,8 @@ import {
   perMember,
   roleOf,
 } from "./documents.ts";
-import { confirmedController } from "../seen/confirmed.ts";
-import type { Observed } from "./observed.ts";
+import { confirmedController } from "../observe/confirmed.ts";
+import type { Observed } from "./http_context.ts";
 
 /** Answers one route. */
 export type Read = (c: Context, observed: Observed) => Response | Promise<Response>;
@@ -110,8 +110,8 @@ function nodes(c: Context, { cluster: { members, version } }: Observed): Respons
   });
 }
 
-function consensusLeader(c: Context, { cluster, engine }: Observed): Response {
-  const leader = confirmedController(engine());
+function consensusLeader(c: Context, { cluster, runtime }: Observed): Response {
+  const leader = confirmedController(runtime());
   if (leader === undefined) return c.json({ error: "nobody decides now" }, 404);
   return c.json({
     epoch: cluster.version,
@@ -124,7 +124,7 @@ function consensusLeader(c: Context, { cluster, engine }: Observed): Response {
 }
 
 function consensusStats(c: Context, observed: Observed): Response {
-  const now = confirmedController(observed.engine());
+  const now = confirmedController(observed.runtime());
   return c.json({
     epoch: observed.cluster.version,
     state: roleOf(observed),

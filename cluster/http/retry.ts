@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ClusterError } from "../errors.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 
 /** On a 503: nothing was done, and this is the version of the view by which it was refused. */
 export const EPOCH_HEADER = "x-cluster-epoch";

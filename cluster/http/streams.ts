@@ -4,11 +4,11 @@
  * @module
  */
 import type { Context } from "hono";
-import { insideOf } from "../coordination.ts";
-import type { Engine } from "../engine.ts";
-import type { ClusterEvent } from "../seen/event_map.ts";
-import type { ClusterView } from "../seen/view.ts";
-import type { Observed } from "./observed.ts";
+import { backendOf } from "../../coordination/coordination.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+import type { ClusterEvent } from "../observe/event_map.ts";
+import type { ClusterView } from "../../coordination/view.ts";
+import type { Observed } from "./http_context.ts";
 import { wholeNumber } from "./reads.ts";
 import { changeBetween, HEARTBEAT_MS, named, type TopologyMessage } from "./topology.ts";
 
@@ -28,7 +28,7 @@ type Sink = ReadableStreamDefaultController<Uint8Array>;
 /** The open streams of a member that has joined. */
 export class Streams {
   readonly #observed: Observed;
-  readonly #engine: Engine;
+  readonly #runtime: MemberRuntime;
   readonly #maxStreams: number;
   /** With the last view that each was sent. */
   readonly #watching = new Map<Sink, ClusterView | undefined>();
@@ -41,10 +41,10 @@ export class Streams {
 
   constructor(observed: Observed, maxStreams: number) {
     this.#observed = observed;
-    this.#engine = observed.engine()!;
+    this.#runtime = observed.runtime()!;
     this.#maxStreams = maxStreams;
     observed.counts.listeners.add((event) => this.#tell(event));
-    this.#engine.watchers.subscribe(() => {
+    this.#runtime.watchers.subscribe(() => {
       for (const sink of this.#watching.keys()) this.#catchUp(sink);
     }, () => this.#end());
   }
@@ -104,17 +104,17 @@ export class Streams {
   }
 
   #viewOf(epoch: number): ClusterView | undefined {
-    const { view } = this.#engine.seen;
+    const { view } = this.#runtime.seen;
     return view.version === epoch ? view : undefined;
   }
 
   #message(before: ClusterView | undefined): TopologyMessage {
-    const { seen: { state, view }, strategy, options } = this.#engine;
+    const { seen: { state, view }, strategy, options } = this.#runtime;
     return {
       cluster: options.clusterName,
       hash: state.hash,
-      agreed: insideOf(options.coordination)!.agrees !== false,
-      current: !this.#ended && strategy.works,
+      agreed: backendOf(options.coordination)!.hasConsensus !== false,
+      current: !this.#ended && strategy.hasQuorum,
       whole: before === undefined,
       ...changeBetween(before, view),
     };
@@ -122,13 +122,13 @@ export class Streams {
 
   #catchUp(sink: Sink): void {
     const sent = this.#watching.get(sink);
-    if (sent !== undefined && sent !== this.#engine.seen.view) this.#send(sink);
+    if (sent !== undefined && sent !== this.#runtime.view) this.#send(sink);
   }
 
   #send(sink: Sink): void {
     if (sink.desiredSize! <= 0) return;
-    const { seen: { view }, strategy } = this.#engine;
-    const now = `${view.version} ${strategy.works}`;
+    const { seen: { view }, strategy } = this.#runtime;
+    const now = `${view.version} ${strategy.hasQuorum}`;
     if (now !== this.#writtenFor) this.#written.clear();
     this.#writtenFor = now;
     const before = this.#watching.get(sink);
@@ -146,7 +146,7 @@ export class Streams {
 
   #tell(event: ClusterEvent): void {
     if (this.#listening.size === 0) return;
-    const epoch = this.#engine.seen.view.version;
+    const epoch = this.#runtime.view.version;
     const bytes = sse({ type: event.type, epoch, detail: detailOf(event) });
     for (const sink of this.#listening) {
       const hasRoom = sink.desiredSize! > 0;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ClusterView, Member, Partition } from "../seen/view.ts";
+import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
 
 /** A stream says something at least so often. */
 export const HEARTBEAT_MS = 2_000;

@@ -1,5 +1,5 @@
 import { readVariable } from "../../kit/environment.ts";
-import { insideOf } from "../coordination.ts";
+import { backendOf } from "../../coordination/coordination.ts";
 import type { ResolvedOptions } from "../options.ts";
 
 /** Warns where a member starts without a setting that the environment may have been meant to supply. */
@@ -18,7 +18,7 @@ export function warnAboutEnvironment(
     );
   }
   const findsPeers = seeds.length > 0 || discovery !== undefined ||
-    insideOf(coordination)!.servers !== undefined;
+    backendOf(coordination)!.servers !== undefined;
   if (!findsPeers && readVariable("CLUSTER_SEEDS") === null) {
     logger.warn(
       "this member has no seeds, and CLUSTER_SEEDS cannot be read: to join a cluster, run Deno with --allow-env, or pass seeds",

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { abortable } from "../../kit/abortable.ts";
 import { parseIp, splitHostPort } from "../../kit/ip.ts";
-import { reachableAt } from "../surroundings.ts";
+import { reachableAt } from "../../coordination/environment.ts";
 
 /** Options of {@link listenHost}. */
 export interface ListenHostOptions {

@@ -7,11 +7,11 @@ import { addressTexts, readAddress } from "../../kit/addresses.ts";
 import { readVariable, trimSecret } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
-import type { Inside } from "../coordination.ts";
+import type { Backend } from "../../coordination/coordination.ts";
 import type { Hooks } from "../hooks.ts";
 import type { ClusterOptions, MemberOptions } from "../options.ts";
-import type { DataProvider } from "../provide/provider.ts";
-import { type ClusterListeners, EVENT_TYPES } from "../seen/event_map.ts";
+import type { DataProvider } from "../handoff/provider.ts";
+import { type ClusterListeners, EVENT_TYPES } from "../observe/event_map.ts";
 
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
 
@@ -30,7 +30,7 @@ export function listenersOf({ listeners = {} }: ClusterOptions): ClusterListener
 }
 
 /** The hooks, which virtual time waits for where there is one. */
-export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Inside): Hooks {
+export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Backend): Hooks {
   assertCallbacks("hooks", hooks, HOOKS);
   if (hold === undefined) return hooks;
   const { partitionAssigned, partitionUnassigned, leaderElected } = hooks;

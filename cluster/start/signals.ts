@@ -4,9 +4,9 @@
  * @module
  */
 import type { Cluster } from "../cluster.ts";
-import { insideOf } from "../coordination.ts";
-import type { State } from "../core/state.ts";
-import type { Engine } from "../engine.ts";
+import { backendOf } from "../../coordination/coordination.ts";
+import type { State } from "../../coordination/core/state.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
 import { internalsOf } from "../internals.ts";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
@@ -60,26 +60,26 @@ export async function closeAfterSignal(
   limit: AbortController = new AbortController(),
 ): Promise<void> {
   const { signal } = limit;
-  let engine: Engine | undefined;
-  internalsOf(cluster, "close").withEngine((one) => engine = one);
-  if (engine === undefined || !awaitsNewcomer(engine)) return await cluster.close({ signal });
-  const { clock, options: { drainTimeoutMs, logger }, strategy } = engine;
+  let runtime: MemberRuntime | undefined;
+  internalsOf(cluster, "close").onStart((one) => runtime = one);
+  if (runtime === undefined || !awaitsNewcomer(runtime)) return await cluster.close({ signal });
+  const { clock, options: { drainTimeoutMs, logger }, strategy } = runtime;
   logger.warn(
     `waits up to ${
       drainTimeoutMs / 1_000
     } s for a member that takes its data; a second SIGINT ends it at once`,
   );
   const cancel = clock.setTimer(drainTimeoutMs, () => limit.abort());
-  await engine.until((state) => !isLast(state, strategy.member), "close", signal).catch(() => {});
+  await runtime.until((state) => !isLast(state, strategy.member), "close", signal).catch(() => {});
   await cluster.close({ signal }).finally(cancel);
 }
 
-function awaitsNewcomer({ seen: { state }, strategy, options, surroundings }: Engine): boolean {
-  const { durable, agrees = true } = insideOf(options.coordination)!;
+function awaitsNewcomer({ state, strategy, options, wallMs }: MemberRuntime): boolean {
+  const { durable, hasConsensus: agrees = true } = backendOf(options.coordination)!;
   const hasData = state.settings.length > 0 || state.partitions.some(({ data }) => data);
-  return agrees && !durable && hasData && strategy.works && isLast(state, strategy.member) &&
+  return agrees && !durable && hasData && strategy.hasQuorum && isLast(state, strategy.member) &&
     state.departed.some(({ reason, lastSeenMs }) =>
-      reason === "left" && surroundings.wallMs() - lastSeenMs < RESTART_MS
+      reason === "left" && wallMs() - lastSeenMs < RESTART_MS
     );
 }
 

@@ -5,12 +5,12 @@
  */
 import { overallHealth } from "../../dashboard/core/reading.ts";
 import { Dashboard } from "../../dashboard/dashboard.ts";
-import { type EventStatus, MOST_EVENTS, type Status } from "../../dashboard/status.ts";
+import { type EventStatus, MAX_EVENTS, type Status } from "../../dashboard/status.ts";
 import { type Round, Survey } from "../../dashboard/survey.ts";
 import type { Cluster } from "../cluster.ts";
-import { nameOf, NO_STATE, type State } from "../core/state.ts";
-import type { Engine } from "../engine.ts";
-import { confirmedController } from "../seen/confirmed.ts";
+import { nameOf, NO_STATE, type State } from "../../coordination/core/state.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+import { confirmedController } from "../observe/confirmed.ts";
 import { internalsOf } from "../internals.ts";
 import { type Reporter, type StatusQuestion, TOPIC } from "./reporter.ts";
 import { type Addressed, tablesOf } from "./tables.ts";
@@ -27,8 +27,8 @@ export function dashboardOf(
 }
 
 /** Without a majority the state is old: only members that answered are up, and only those that hear a majority can lead. */
-function confirmedState({ seen: { state }, strategy }: Engine, { reports }: Round): State {
-  if (strategy.works) return state;
+function confirmedState({ state, strategy }: MemberRuntime, { reports }: Round): State {
+  if (strategy.hasQuorum) return state;
   const hearsMajority = new Map(reports.map(({ name, says }) => [name, says.hearsMajority]));
   return {
     ...state,
@@ -54,9 +54,9 @@ class Gatherer {
   async status(reporter: Reporter | undefined): Promise<Status> {
     const round = reporter && await this.#ask(reporter);
     const { self, config, health } = this.#cluster;
-    const engine = reporter?.engine;
-    const atMs = Math.round(engine?.surroundings.wallMs() ?? Date.now());
-    const tables = tablesOf(engine && round ? confirmedState(engine, round) : NO_STATE, {
+    const runtime = reporter?.runtime;
+    const atMs = Math.round(runtime?.wallMs() ?? Date.now());
+    const tables = tablesOf(runtime && round ? confirmedState(runtime, round) : NO_STATE, {
       known: this.#known(reporter),
       round: round ?? { reports: [], contacts: new Map() },
       atMs,
@@ -69,26 +69,26 @@ class Gatherer {
       self: self.name,
       atMs,
       coordination: String(config.coordination),
-      controller: reporter?.agrees ? confirmedController(engine)?.name : undefined,
+      controller: reporter?.agrees ? confirmedController(runtime)?.name : undefined,
       health: overallHealth(health, tables.members),
       ...tables,
-      events: events.slice(-MOST_EVENTS),
+      events: events.slice(-MAX_EVENTS),
     };
   }
 
   async #ask(reporter: Reporter): Promise<Round> {
-    const { engine, agrees, firstVersion } = reporter;
+    const { runtime, agrees, firstVersion } = reporter;
     const own = reporter.report({});
     const wantsHistory = this.#history === undefined && firstVersion > 0;
     const question: StatusQuestion = {
       viewHash: own.says.viewHash,
       ...(wantsHistory && { eventsUpTo: firstVersion }),
     };
-    this.#survey ??= new Survey(engine.clock, agrees);
+    this.#survey ??= new Survey(runtime.clock, agrees);
     const round = await this.#survey.round(
       own,
       this.#known(reporter).filter(({ name }) => name !== own.name),
-      async ({ addr }) => await engine.topics.ask(addr, TOPIC, question),
+      async ({ addr }) => await runtime.rpc.request(addr, TOPIC, question),
     );
     if (wantsHistory && round.reports.length > 1) {
       this.#history = round.reports.map(({ events }) => events)
@@ -100,8 +100,8 @@ class Gatherer {
   /** Without a majority the view is old, or empty: then also those count whom the strategy knows of. */
   #known(reporter: Reporter | undefined): readonly Addressed[] {
     const { members, self } = this.#cluster;
-    const strategy = reporter?.engine.strategy;
-    const remembered = strategy?.works === false ? strategy.remembered?.members ?? [] : [];
+    const strategy = reporter?.runtime.strategy;
+    const remembered = strategy?.hasQuorum === false ? strategy.remembered?.members ?? [] : [];
     return [...new Map([...members, ...remembered, self].map((one) => [one.name, one])).values()];
   }
 }

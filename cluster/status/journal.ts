@@ -4,9 +4,9 @@
  * @module
  */
 import { counted, duration } from "../../dashboard/core/words.ts";
-import { type EventStatus, MOST_EVENTS } from "../../dashboard/status.ts";
+import { type EventStatus, MAX_EVENTS } from "../../dashboard/status.ts";
 import { listed } from "../../kit/pure/words.ts";
-import type { ClusterEvent } from "../seen/event_map.ts";
+import type { ClusterEvent } from "../observe/event_map.ts";
 
 /** Changes of partitions that follow each other within this time are one line, or one rebalancing would push all else out. */
 const RUN_MS = 10_000;
@@ -39,7 +39,7 @@ export class Journal {
       this.#word();
       this.#run = undefined;
       this.#entries.push({ atMs, version, type, text: textOf(event) });
-      if (this.#entries.length > MOST_EVENTS) this.#entries.shift();
+      if (this.#entries.length > MAX_EVENTS) this.#entries.shift();
     }
     if (type !== "partitionChange") return;
     const { before, after } = event.detail;

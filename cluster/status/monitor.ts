@@ -7,7 +7,7 @@ import type { Hono } from "hono";
 import type { Dashboard } from "../../dashboard/dashboard.ts";
 import { onlyReading, pageRoutes } from "../../dashboard/routes.ts";
 import type { Cluster } from "../cluster.ts";
-import type { Engine } from "../engine.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
 import { internalsOf } from "../internals.ts";
 import type { Plans } from "./plans.ts";
 import { Reporter } from "./reporter.ts";
@@ -16,7 +16,7 @@ const newMonitor = () => new Monitor();
 
 /** The one of a member. */
 export function monitorOf(cluster: Cluster): Monitor {
-  return internalsOf(cluster, "show the status").part(newMonitor);
+  return internalsOf(cluster, "show the status").part("monitor", newMonitor);
 }
 
 /** Adds the page, `/status` and `/plan`. Requests for `/` that are not for the page go on to routes that are added later. */
@@ -33,8 +33,8 @@ export class Monitor {
   reporter: Reporter | undefined;
 
   /** The member begins to start. */
-  attach(engine: Engine, agrees: boolean, name: () => string): void {
-    this.reporter = new Reporter(engine, agrees, name);
+  attach(runtime: MemberRuntime, agrees: boolean, name: () => string): void {
+    this.reporter = new Reporter(runtime, agrees, name);
   }
 
   /** All that are made share their rounds of questions, and their limits. */

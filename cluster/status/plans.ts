@@ -7,9 +7,15 @@ import type { Context } from "hono";
 import type { MoveStatus, Planned } from "../../dashboard/status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { shown } from "../../kit/pure/words.ts";
-import { Control } from "../core/control.ts";
-import { memberId, memberNamed, type MemberRecord, nameOf, type State } from "../core/state.ts";
-import { tableOf } from "../gossip/table.ts";
+import { Control } from "../../coordination/core/control.ts";
+import {
+  memberId,
+  memberNamed,
+  type MemberRecord,
+  nameOf,
+  type State,
+} from "../../coordination/core/state.ts";
+import { tableOf } from "../../coordination/gossip/core/table.ts";
 import type { Reporter } from "./reporter.ts";
 
 /** So many members can be thought of in addition. */
@@ -26,10 +32,10 @@ export class Plans {
   /** Takes any number of `drain=NAME` and of `add=NAME` or `add=NAME@ZONE`. */
   answer(c: Context, reporter: Reporter | undefined): Response {
     c.header("cache-control", "no-store");
-    if (reporter === undefined || reporter.engine.seen.state.members.length === 0) {
+    if (reporter === undefined || reporter.runtime.state.members.length === 0) {
       return c.json({ error: "this member belongs to no cluster yet" }, 503);
     }
-    const { clock, seen } = reporter.engine;
+    const { clock, seen } = reporter.runtime;
     const beganMs = clock.now();
     const waitMs = this.#paidMs - ADVANCE_MS - beganMs;
     if (waitMs > 0) {

@@ -6,9 +6,9 @@
 import type { Outline, Report } from "../../dashboard/core/report.ts";
 import { software } from "../../dashboard/software.ts";
 import { stringKey } from "../../shard/key.ts";
-import type { Engine } from "../engine.ts";
-import type { ClusterEvent } from "../seen/event_map.ts";
-import type { ClusterView } from "../seen/view.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+import type { ClusterEvent } from "../observe/event_map.ts";
+import type { ClusterView } from "../../coordination/view.ts";
 import { Journal } from "./journal.ts";
 
 /** By this name members ask each other. */
@@ -23,7 +23,7 @@ export interface StatusQuestion {
 
 /** Reports on one member. */
 export class Reporter {
-  readonly engine: Engine;
+  readonly runtime: MemberRuntime;
   /** Whether all members go through the same versions. */
   readonly agrees: boolean;
   readonly journal: Journal = new Journal();
@@ -34,27 +34,27 @@ export class Reporter {
   #version = 0;
   #changedMs: number;
 
-  constructor(engine: Engine, agrees: boolean, name: () => string) {
-    this.engine = engine;
+  constructor(runtime: MemberRuntime, agrees: boolean, name: () => string) {
+    this.runtime = runtime;
     this.agrees = agrees;
     this.#name = name;
-    this.#changedMs = engine.clock.now();
-    engine.watchers.subscribe(() => this.#look(), () => {});
-    engine.topics.serve(TOPIC, (question) => this.report(question ?? {}));
+    this.#changedMs = runtime.clock.now();
+    runtime.watchers.subscribe(() => this.#look(), () => {});
+    runtime.rpc.serve(TOPIC, (question) => this.report(question ?? {}));
   }
 
   /** Notes an event. */
   heard(event: ClusterEvent): void {
-    const { seen: { view }, surroundings } = this.engine;
+    const { seen: { view }, wallMs } = this.runtime;
     // Events up to the first state come from the journals of other members.
     this.firstVersion ||= view.version;
     if (view.version === this.firstVersion && this.#version === 0) return;
-    this.journal.add(event, view.version, Math.round(surroundings.wallMs()));
+    this.journal.add(event, view.version, Math.round(wallMs()));
   }
 
   /** What this member sees now. */
   report({ viewHash: known, eventsUpTo }: StatusQuestion): Report {
-    const { seen: { view }, strategy, health, clock, moving } = this.engine;
+    const { seen: { view }, strategy, health, clock, moving } = this.runtime;
     const viewHash = this.#hashOf(view);
     const position = strategy.remembered?.position;
     this.#look();
@@ -66,7 +66,7 @@ export class Reporter {
         viewHash,
         health,
         votes: strategy.hasVote,
-        hearsMajority: strategy.works,
+        hearsMajority: strategy.hasQuorum,
         ...(position !== undefined && { position }),
       },
       viewAgeMs: clock.now() - this.#changedMs,
@@ -82,7 +82,7 @@ export class Reporter {
   }
 
   #look(): void {
-    const { seen: { view }, clock } = this.engine;
+    const { seen: { view }, clock } = this.runtime;
     if (view.version === this.#version) return;
     this.firstVersion ||= view.version;
     this.#version = view.version;

@@ -3,10 +3,10 @@ import { describe, it } from "node:test";
 import { Hono } from "hono";
 import type { Planned, Status } from "../../dashboard/status.ts";
 import { Cluster } from "../cluster.ts";
-import { gossip, insideOf } from "../coordination.ts";
+import { backendOf, gossip } from "../../coordination/coordination.ts";
 import { internalsOf } from "../internals.ts";
 import type { JoinOptions } from "../join.ts";
-import { inMemory, memory, type MemoryCoordination } from "../memory.ts";
+import { inMemory, memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
 import { Journal } from "./journal.ts";
 import { monitorOf } from "./monitor.ts";
 
@@ -21,7 +21,7 @@ async function three(options: JoinOptions = {}, world: MemoryCoordination = memo
 const read = async <T = Status>(cluster: Cluster, path = "/status"): Promise<T> =>
   await (await cluster.api().request(path)).json();
 const accepting = (accept: string) => ({ headers: { accept } });
-const byGossip = () => inMemory("gossip", insideOf(gossip())!);
+const byGossip = () => inMemory("gossip", backendOf(gossip())!);
 
 describe("GET /status", () => {
   it("tells what the members themselves say", async () => {
@@ -62,9 +62,9 @@ describe("GET /status", () => {
 
   it("names the member whose view stands still, whoever is asked", async () => {
     const { world, join, a, c } = await three();
-    const engine = internalsOf(c, "test").running("test");
-    const { seen } = engine;
-    Object.defineProperty(engine, "seen", { get: () => seen, set: () => {} });
+    const runtime = internalsOf(c, "test").running("test");
+    const { seen } = runtime;
+    Object.defineProperty(runtime, "seen", { get: () => seen, set: () => {} });
     await join("d");
     await world.advance(10_000);
     for (const asked of [a, c]) {
@@ -229,7 +229,14 @@ describe("Journal", () => {
   it("keeps the last 200 lines, and makes one of many changes of partitions", () => {
     const journal = new Journal();
     for (let i = 0; i < 300; i++) {
-      journal.add({ type: "partitionLost", detail: { partition: i as never } }, i, i);
+      journal.add(
+        {
+          type: "partitionLost",
+          detail: { partition: i as never, timestampMs: i, clusterSize: 1 },
+        },
+        i,
+        i,
+      );
     }
     for (let id = 0; id < 300; id++) {
       const detail = { before: { id }, after: { id, leader: { name: "a" } } } as never;

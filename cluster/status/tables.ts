@@ -5,7 +5,7 @@
  */
 import type { MemberState, MemberStatus, PartitionStatus, Status } from "../../dashboard/status.ts";
 import type { Round } from "../../dashboard/survey.ts";
-import { type MemberRecord, nameOf, type State } from "../core/state.ts";
+import { type MemberRecord, nameOf, type State } from "../../coordination/core/state.ts";
 
 /** Somebody who can be asked. */
 export interface Addressed {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type EventStatus, MOST_EVENTS, type MoveStatus, type Says } from "../status.ts";
+import { type EventStatus, MAX_EVENTS, type MoveStatus, type Says } from "../status.ts";
 
 /** Enough of a view to say how it differs from another. */
 export interface Outline {
@@ -55,7 +55,7 @@ const REPORT = record({
   moves: list(
     record({ partition: number, to: text, bytes: optional(number), progress: optional(number) }),
   ),
-  events: list(record({ atMs: date, type: text, text }), MOST_EVENTS),
+  events: list(record({ atMs: date, type: text, text }), MAX_EVENTS),
 });
 
 /** Whether what came from another member is a report. */

@@ -12,7 +12,7 @@ import type { Slice } from "./core/slices.ts";
 
 /** A file of `testdata/tls`. */
 export const pem = (name: string): URL =>
-  new URL(`../../testdata/tls/${name}.pem`, import.meta.url);
+  new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url);
 
 /** One request. */
 export interface Asked {

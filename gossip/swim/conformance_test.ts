@@ -24,7 +24,10 @@ describe("gossip/CHECKS.md", needs("read"), () => {
         const [, path, name] = /^`([^`]+)`(?:: (.+))?$/.exec(test) ?? [];
         assert(path !== undefined, `${kind}-${number}: ${test}`);
         if (!sources.has(path)) sources.set(path, text(path));
-        assert(name !== undefined || path.startsWith("interop/"), `${kind}-${number}: ${test}`);
+        assert(
+          name !== undefined || path.startsWith("tests/interop/"),
+          `${kind}-${number}: ${test}`,
+        );
         assert(sources.get(path)!.includes(name ?? ""), `${kind}-${number}: ${test}`);
       }
     }

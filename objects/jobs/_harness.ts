@@ -1,9 +1,9 @@
 import { assert } from "@std/assert";
-import { coordination, insideOf } from "../../cluster/coordination.ts";
+import { backendOf, coordination } from "../../coordination/coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { Cluster, type JoinOptions, memory, type MemoryCoordination } from "../../cluster/mod.ts";
 import type { LogFields } from "../../kit/logger.ts";
-import { participantOf } from "./participant.ts";
+import { participantOf } from "../../jobs/job_service.ts";
 
 /** For tests of whole members on a slow machine. */
 export const SLOW = { timeout: 300_000 };
@@ -36,11 +36,11 @@ export class Members {
   }
 
   async join(name: string, partitions = 8): Promise<Cluster> {
-    const inside = insideOf(this.world)!;
+    const inside = backendOf(this.world)!;
     const own = coordination("memory", {
       ...inside,
-      place: () => {
-        const place = inside.place!(name);
+      simulatedHost: () => {
+        const place = inside.simulatedHost!(name);
         const wallMs = () => place.wallMs() + (this.aheadMs.get(name) ?? 0);
         return { ...place, wallMs, during: (promise) => promise };
       },
@@ -54,7 +54,7 @@ export class Members {
     const cluster = await this.finish(
       Cluster.join({ ...this.#options, name, partitions, coordination: own, logger }),
     );
-    internalsOf(cluster, "join").withEngine(participantOf); // so would loading it when asked
+    internalsOf(cluster, "join").onStart(participantOf); // so would loading it when asked
     this.living.set(name, cluster);
     return cluster;
   }
@@ -95,6 +95,6 @@ export class Members {
 /** Waits in the virtual time of a member. */
 export function elapse(cluster: Cluster, ms: number): Promise<void> {
   return new Promise((resolve) =>
-    internalsOf(cluster, "wait").withEngine(({ clock }) => clock.setTimer(ms, resolve))
+    internalsOf(cluster, "wait").onStart(({ clock }) => clock.setTimer(ms, resolve))
   );
 }

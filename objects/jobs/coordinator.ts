@@ -1,7 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import { misuse } from "../../kit/pure/options.ts";
-import { askAbout, assertName, enter } from "./calling.ts";
-import { PATIENCE_MS } from "./questions.ts";
+import { askAbout, assertName, enter } from "./access.ts";
+import { PATIENCE_MS } from "../../jobs/messages.ts";
 
 /** What node-cron asks before each run of a task that is `distributed`. */
 export interface RunCoordinator {

@@ -3,8 +3,8 @@ import { CronPattern } from "croner";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { Cluster } from "../../cluster/mod.ts";
-import { normalizeCron } from "./core/cron_syntax.ts";
-import { scheduleOf } from "./cron.ts";
+import { normalizeCron } from "../../jobs/core/cron_syntax.ts";
+import { scheduleOf } from "../../jobs/cron.ts";
 import { once } from "./mod.ts";
 
 const declare = (cron: string, options = {}) =>

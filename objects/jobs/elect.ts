@@ -1,6 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import type { Held } from "../../cluster/leaderships.ts";
-import { assertFunction, declare } from "./calling.ts";
+import type { Held } from "../../coordination/leaderships.ts";
+import { assertFunction, declare } from "./access.ts";
 
 const ACTION = "stand for a duty";
 

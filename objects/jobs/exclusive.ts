@@ -1,9 +1,9 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import type { Held } from "../../cluster/leaderships.ts";
+import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
-import { assertFunction, assertName, enter } from "./calling.ts";
-import { participantOf } from "./participant.ts";
+import { assertFunction, assertName, enter } from "./access.ts";
+import { participantOf } from "../../jobs/job_service.ts";
 
 const ACTION = "take a lock";
 

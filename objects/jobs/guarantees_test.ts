@@ -4,7 +4,7 @@ import { internalsOf } from "../../cluster/internals.ts";
 import type { Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { coordinator, elect, exclusive, once } from "./mod.ts";
-import { participantOf } from "./participant.ts";
+import { participantOf } from "../../jobs/job_service.ts";
 
 const EACH_SECOND = "* * * * * *";
 const never = () => new Promise<never>(() => {});

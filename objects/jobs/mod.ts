@@ -4,7 +4,7 @@
  * @module
  */
 export { coordinator, type RunCoordinator } from "./coordinator.ts";
-export type { JobStats } from "./core/runs.ts";
+export type { JobStats } from "../../jobs/core/runs.ts";
 export { elect } from "./elect.ts";
 export { exclusive } from "./exclusive.ts";
 export { type Job, type JobRun, once, type OnceOptions } from "./once.ts";

@@ -1,14 +1,14 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import type { Held } from "../../cluster/leaderships.ts";
+import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
-import { askAbout, assertFunction, declare } from "./calling.ts";
-import { cronProblem, normalizeCron, zoneProblem } from "./core/cron_syntax.ts";
-import type { Plan } from "./core/declarations.ts";
-import type { JobStats } from "./core/runs.ts";
-import type { RunTurn } from "./core/turn.ts";
-import { scheduleOf } from "./cron.ts";
-import type { Work } from "./runner.ts";
+import { askAbout, assertFunction, declare } from "./access.ts";
+import { cronProblem, normalizeCron, zoneProblem } from "../../jobs/core/cron_syntax.ts";
+import type { Plan } from "../../jobs/core/declarations.ts";
+import type { JobStats } from "../../jobs/core/runs.ts";
+import type { RunTurn } from "../../jobs/core/grant.ts";
+import { scheduleOf } from "../../jobs/cron.ts";
+import type { Work } from "../../jobs/runner.ts";
 
 /** One run of a job. `signal` aborts when its member loses touch with the cluster, at `timeoutMs`, and after the run. Frozen. */
 export interface JobRun extends Held {

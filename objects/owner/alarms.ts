@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { groupOf, type LedData } from "../../cluster/store/led_data.ts";
+import { groupOf, type PartitionData } from "../../store/partition_data.ts";
 import { DeadlineTimer } from "../../kit/deadline.ts";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
-import type { Reign } from "./reign.ts";
+import type { OwnedPartition } from "./owned_partition.ts";
 import { type Address, idOf } from "./slot_id.ts";
 
 const GROUP = groupOf("alarms");
@@ -32,7 +32,7 @@ interface Alarm extends Address {
 
 /** Calls the handlers of alarms until they succeed. */
 export class Alarms {
-  readonly #reign: Reign;
+  readonly #reign: OwnedPartition;
   readonly #byObject = new Map<string, Map<string, Alarm>>();
   /** In wall time. */
   readonly #heap = new EventHeap();
@@ -40,13 +40,13 @@ export class Alarms {
   #wakesAtMs = Infinity;
   #isStopped = false;
 
-  constructor(reign: Reign) {
+  constructor(reign: OwnedPartition) {
     this.#reign = reign;
     const { clock } = reign.owner;
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#wake(), fired: () => {} });
   }
 
-  load(data: LedData): void {
+  load(data: PartitionData): void {
     for (const [text, dueMs] of data.entries(GROUP)) {
       const [kind, key, name] = JSON.parse(text) as [string, string, string];
       this.set({ kind, key }, name, Number(dueMs));
@@ -89,7 +89,7 @@ export class Alarms {
   }
 
   get #wallMs(): number {
-    return this.#reign.owner.engine.surroundings.wallMs();
+    return this.#reign.owner.context.wallMs();
   }
 
   #plan(alarm: Alarm, atMs: number): void {

@@ -1,6 +1,6 @@
 import type { Chain } from "../chain.ts";
 import type { Failure } from "../failures.ts";
-import type { Life } from "./life.ts";
+import type { Life } from "./activation.ts";
 
 /**
  * Something for a handler: a call, a request, a message, an alarm. It either runs or is refused. One that ran is answered once all that was

@@ -1,17 +1,17 @@
 import { Buffer } from "node:buffer";
-import { memberNamed, memberOf } from "../../cluster/core/state.ts";
-import type { Engine } from "../../cluster/engine.ts";
-import type { Held } from "../../cluster/leaderships.ts";
+import { memberNamed, memberOf } from "../../coordination/core/state.ts";
+import type { DataContext } from "../../store/partition_data.ts";
+import type { Held } from "../../coordination/leaderships.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, LogThrottle } from "../../kit/logger.ts";
 import type { Kind } from "../kind.ts";
 import { MOST_OBJECTS, TICK_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
-import { Census } from "./census.ts";
-import { GateEnd } from "./gate_end.ts";
-import type { Life } from "./life.ts";
-import { Population } from "./population.ts";
-import { Reign } from "./reign.ts";
+import { Census } from "./socket_query.ts";
+import { GateEnd } from "./gateway_connection.ts";
+import type { Life } from "./activation.ts";
+import { Population } from "./activation_pool.ts";
+import { OwnedPartition } from "./owned_partition.ts";
 import type { Slot } from "./slot.ts";
 
 /** A thread that stood for so long is worth a line. */
@@ -21,11 +21,11 @@ const MOST_SLEEPS = 2_500;
 
 /** The part of a member that runs the objects of the partitions that it leads. */
 export class Owner {
-  readonly engine: Engine;
+  readonly context: DataContext;
   readonly clock: Clock;
   readonly census: Census;
   readonly populations: Map<string, Population> = new Map();
-  readonly reigns: Map<number, Reign> = new Map();
+  readonly reigns: Map<number, OwnedPartition> = new Map();
   /** For each partition, the token under which an object last ended. It outlasts a reign, as the next may have the same token. */
   readonly endedUnder: Map<number, number> = new Map();
   readonly gates: Set<GateEnd> = new Set();
@@ -37,18 +37,18 @@ export class Owner {
   #tickedMs: number;
   #isClosed = false;
 
-  constructor(engine: Engine) {
-    this.engine = engine;
-    this.clock = engine.clock;
-    this.census = new Census(engine);
+  constructor(context: DataContext) {
+    this.context = context;
+    this.clock = context.clock;
+    this.census = new Census(context);
     this.#tickedMs = this.clock.now();
-    engine.leaderships.add((partition, held) => this.#lead(partition, held));
+    context.leaderships.add((partition, held) => this.#lead(partition, held));
   }
 
   get isClosing(): boolean {
-    const { seen, strategy, leaderships } = this.engine;
+    const { state, local, leaderships } = this.context;
     return this.#isClosed || leaderships.isEnding ||
-      memberOf(seen.state, strategy.member)?.leaving !== undefined;
+      memberOf(state, local.member)?.leaving !== undefined;
   }
 
   declare(kind: Kind): void {
@@ -96,7 +96,7 @@ export class Owner {
   warn(message: string, fields: LogFields): void {
     const held = this.#throttle.pass(`${fields.kind} ${message}`, this.clock.now());
     if (held === undefined) return;
-    this.engine.options.logger.warn(message, { ...fields, ...(held > 0 && { more: held }) });
+    this.context.logger.warn(message, { ...fields, ...(held > 0 && { more: held }) });
   }
 
   tick(nowMs: number): void {
@@ -104,7 +104,7 @@ export class Owner {
     this.#lastCopy = undefined;
     for (const one of [...this.ticking]) if (this.ticking.has(one)) one.tick(nowMs);
     for (const gate of this.gates) {
-      gate.tick(nowMs, !memberNamed(this.engine.seen.state, gate.hello?.member ?? "")?.session);
+      gate.tick(nowMs, !memberNamed(this.context.state, gate.hello?.member ?? "")?.session);
     }
     for (const population of this.populations.values()) {
       for (let count = 0; count < MOST_SLEEPS; count++) {
@@ -132,7 +132,7 @@ export class Owner {
     signal.addEventListener("abort", () => this.reigns.get(partition)?.leave(), { once: true });
     const goesOn = () => !signal.aborted && !this.#isClosed;
     while (goesOn()) {
-      const reign = new Reign(this, partition, token);
+      const reign = new OwnedPartition(this, partition, token);
       this.reigns.get(partition)?.drop(); // after `drainTimeoutMs` nobody waits for it
       this.reigns.set(partition, reign);
       await reign.run();

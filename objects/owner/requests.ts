@@ -11,8 +11,8 @@ import { CREDIT_BYTES } from "../wire/bodies.ts";
 import { encodeError } from "../wire/errors.ts";
 import { headersOf, listOf, type Message, type RequestMessage } from "../wire/messages.ts";
 import type { ObjectEvent } from "./event.ts";
-import type { GateEnd } from "./gate_end.ts";
-import type { Life } from "./life.ts";
+import type { GateEnd } from "./gateway_connection.ts";
+import type { Life } from "./activation.ts";
 import { OwnedSocket } from "./socket.ts";
 
 const HANDLERS = new Set(["fetch", "open", "message", "close", "alarm", "stop"]);
@@ -201,7 +201,7 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
   override threw(error: unknown): void {
     if (this.#socket === undefined) return super.threw(error);
     const { kind, key } = this.asked;
-    this.gate.owner.engine.options.logger.debug("an object refused a socket", { kind, key, error });
+    this.gate.owner.context.logger.debug("an object refused a socket", { kind, key, error });
     this.#decline(403);
   }
 

@@ -1,8 +1,8 @@
-import { ClusterError } from "../../cluster/errors.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { ObjectSocket, ObjectStorage, Self } from "../types.ts";
 import { assertName } from "../values.ts";
-import type { Life } from "./life.ts";
+import type { Life } from "./activation.ts";
 import { Storage } from "./storage.ts";
 
 const MOST_ALARMS = 100;

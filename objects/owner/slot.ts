@@ -2,8 +2,8 @@ import type { LogFields } from "../../kit/logger.ts";
 import type { Failure } from "../failures.ts";
 import { DRAIN_MS, MOST_REQUESTS, PATIENCE_MS } from "../limits.ts";
 import type { ObjectEvent } from "./event.ts";
-import { Life } from "./life.ts";
-import type { Reign } from "./reign.ts";
+import { Life } from "./activation.ts";
+import type { OwnedPartition } from "./owned_partition.ts";
 import type { Address } from "./slot_id.ts";
 import type { OwnedSocket } from "./socket.ts";
 
@@ -19,7 +19,7 @@ interface Waiting {
 
 /** The place of one object during a reign: what waits for it, and what outlasts its sleep. */
 export class Slot implements Address {
-  readonly reign: Reign;
+  readonly reign: OwnedPartition;
   readonly kind: string;
   readonly key: string;
   life: Life | undefined;
@@ -32,7 +32,7 @@ export class Slot implements Address {
   #sleepsByMs: number | undefined;
   #isPaused = false;
 
-  constructor(reign: Reign, { kind, key }: Address) {
+  constructor(reign: OwnedPartition, { kind, key }: Address) {
     this.reign = reign;
     this.kind = kind;
     this.key = key;

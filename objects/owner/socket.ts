@@ -9,8 +9,8 @@ import { MOST_MESSAGE_BYTES } from "../limits.ts";
 import type { ObjectSocket } from "../types.ts";
 import { assertFits, packed, sizeOf, unpacked } from "../values.ts";
 import type { Message } from "../wire/messages.ts";
-import type { GateEnd } from "./gate_end.ts";
-import type { Life } from "./life.ts";
+import type { GateEnd } from "./gateway_connection.ts";
+import type { Life } from "./activation.ts";
 import type { Slot } from "./slot.ts";
 
 const MOST_DATA_BYTES = 16 * 1024;

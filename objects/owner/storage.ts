@@ -1,10 +1,10 @@
-import { ClusterError } from "../../cluster/errors.ts";
-import { textOf, valueOf } from "../../cluster/plain_data.ts";
-import { groupOf, type LedData } from "../../cluster/store/led_data.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { decodeValue, encodeValue } from "../../store/values.ts";
+import { groupOf, type PartitionData } from "../../store/partition_data.ts";
 import { MIB } from "../limits.ts";
 import type { ObjectStorage } from "../types.ts";
 import { assertFits, assertName, sizeOf } from "../values.ts";
-import type { Life } from "./life.ts";
+import type { Life } from "./activation.ts";
 
 const MOST_VALUE_BYTES = MIB;
 const MOST_OBJECT_BYTES = 16 * MIB;
@@ -13,13 +13,13 @@ const APPENDED = /^#\d{15}$/;
 /** The data of one live object: what is stored, and its own writes on top. */
 export class Storage implements ObjectStorage {
   readonly #life: Life;
-  readonly #data: LedData;
+  readonly #data: PartitionData;
   readonly #group: string;
   readonly #texts = new Map<string, string>();
   #bytes = 0;
   #lastAppended = 0;
 
-  constructor(life: Life, data: LedData) {
+  constructor(life: Life, data: PartitionData) {
     this.#life = life;
     this.#data = data;
     this.#group = groupOf("object", life.slot.kind, life.slot.key);
@@ -36,21 +36,21 @@ export class Storage implements ObjectStorage {
   get<V>(name: string): V | undefined {
     this.#life.assertLives("read");
     const text = this.#texts.get(name);
-    return text === undefined ? undefined : valueOf(text) as V;
+    return text === undefined ? undefined : decodeValue(text) as V;
   }
 
   entries<V>(prefix = ""): IterableIterator<[name: string, value: V]> {
     this.#life.assertLives("read");
     return [...this.#texts].filter(([name]) => name.startsWith(prefix))
       .sort(([a], [b]) => a < b ? -1 : 1).values()
-      .map(([name, text]): [string, V] => [name, valueOf(text) as V]);
+      .map(([name, text]): [string, V] => [name, decodeValue(text) as V]);
   }
 
   set(name: string, value: unknown): void {
     const action = "store a value";
     this.#life.assertLives(action);
     assertName(action, "name", name);
-    const text = textOf(value);
+    const text = encodeValue(value);
     const bytes = sizeOf(text);
     const addedBytes = name.length + bytes - this.#bytesOf(name);
     assertFits(action, "it", bytes, MOST_VALUE_BYTES);

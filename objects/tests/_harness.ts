@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import type { Engine } from "../../cluster/engine.ts";
+import type { MemberRuntime } from "../../cluster/member_runtime.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import { Cluster, ClusterError, memory } from "../../cluster/mod.ts";
@@ -12,7 +12,7 @@ import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "../types.t
 export interface Site {
   readonly name: string;
   readonly cluster: Cluster;
-  readonly engine: Engine;
+  readonly runtime: MemberRuntime;
   /** On its clock, without making time pass. */
   sleep(ms: number): Promise<void>;
 }
@@ -47,7 +47,7 @@ export class Team<T extends object> {
   }
 
   get nowMs(): number {
-    return this.gate.engine.surroundings.wallMs();
+    return this.gate.runtime.wallMs();
   }
 
   async start(count = 3): Promise<this> {
@@ -77,12 +77,12 @@ export class Team<T extends object> {
       ...options,
     });
     const internals = internalsOf(cluster, "test");
-    const engine = internals.running("test");
+    const runtime = internals.running("test");
     const sleep = (ms: number) =>
-      new Promise<void>((resolve) => void engine.clock.setTimer(ms, resolve));
-    const site = { name, cluster, engine, sleep };
+      new Promise<void>((resolve) => void runtime.clock.setTimer(ms, resolve));
+    const site = { name, cluster, runtime, sleep };
     const kind = objects<T>(cluster, "thing", (self) => this.#make(self, site), this.#options);
-    const member = { ...site, ...kind, host: internals.part(objectsPart).host! };
+    const member = { ...site, ...kind, host: internals.part("objects", objectsPart).host! };
     this.members.push(member);
     return member;
   }

@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertLessOrEqual, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { SimProcess } from "../../cluster/world/process.ts";
-import { VirtualTime } from "../../cluster/world/virtual_time.ts";
+import { SimProcess } from "../../coordination/memory/process.ts";
+import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { Alarms } from "../owner/alarms.ts";
 import type { ObjectEvent } from "../owner/event.ts";
 import { range, Team } from "./_harness.ts";
 
 async function clocks() {
   const rung: { name: string; lateMs: number }[] = [];
-  const team = await new Team(({ alarm }, { engine: { surroundings: { wallMs } } }) => ({
+  const team = await new Team(({ alarm }, { runtime: { wallMs } }) => ({
     set: (name: string, afterMs?: number) =>
       alarm(name, afterMs === undefined ? undefined : new Date(wallMs() + afterMs)),
     alarm(name, due) {
@@ -43,9 +43,12 @@ describe("objects: alarms", () => {
     const { team, rung } = await clocks();
     await team.k.set("a", 100);
     team.world.crash(team.owner.name);
-    const { engine, cluster } = team.gate;
+    const { runtime, cluster } = team.gate;
     await team.during(
-      engine.until(() => ![undefined, team.owner.name].includes(cluster.leader("k")?.name), "test"),
+      runtime.until(
+        () => ![undefined, team.owner.name].includes(cluster.leader("k")?.name),
+        "test",
+      ),
     );
     await team.pass(1_000);
     assertEquals(rung.length, 1);
@@ -65,7 +68,7 @@ describe("objects: alarms", () => {
     const triedMs: number[] = [];
     const owner = {
       clock: new SimProcess(time).clock,
-      engine: { surroundings: { wallMs: () => time.nowMs } },
+      context: { wallMs: () => time.nowMs },
     };
     const slot = () => ({
       warn() {},
@@ -79,7 +82,7 @@ describe("objects: alarms", () => {
 
   it("a due alarm rings and is retried although make sets the next one", async () => {
     const rungS: number[] = [];
-    const team = await new Team((self, { engine: { surroundings: { wallMs } } }) => {
+    const team = await new Team((self, { runtime: { wallMs } }) => {
       self.alarm("check", new Date(wallMs() + 5_000));
       return {
         begin() {},

@@ -8,11 +8,11 @@ import { assertFails, never, Team } from "./_harness.ts";
 
 /** The lease is over by the clock, and no timer has noticed yet: as right after a pause. */
 function expireLease({ owner }: Pick<Team<object>, "owner">): void {
-  owner.engine.leaderships.tokenOf = () => undefined;
+  owner.runtime.leaderships.tokenOf = () => undefined;
 }
 
 function dataOf({ owner }: Pick<Team<object>, "owner">) {
-  return owner.engine.data.leading(owner.cluster.partition("k"))!;
+  return owner.runtime.data.leading(owner.cluster.partition("k"))!;
 }
 
 const writer = ({ storage }: Self) => ({ write: () => storage.append(1) });
@@ -86,7 +86,7 @@ describe("objects: guarantees", () => {
       .start();
     const slow = await team.join("slow", { weight: 0 });
     await new Client().connect(slow.get("k"));
-    team.third.engine.leaderships.add(() => team.world.pause(slow.name, 300));
+    team.third.runtime.leaderships.add(() => team.world.pause(slow.name, 300));
     await team.pass(1_000);
     await team.move(team.third);
     assertEquals(await team.k.count(), 1);

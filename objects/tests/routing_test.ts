@@ -20,7 +20,7 @@ function mislead({ host: { gate } }: Member<object>, to: Member<object>): () => 
   let tries = 0;
   gate.ownerOf = (leader) => {
     tries++;
-    return ownerOf.call(gate, { ...leader, member: to.engine.strategy.member });
+    return ownerOf.call(gate, { ...leader, member: to.runtime.strategy.member });
   };
   return () => {
     gate.ownerOf = ownerOf;

@@ -62,7 +62,7 @@ describe("objects: storage", () => {
     team.world.pause(team.third.name, 100);
     const first = team.k.set("a", 1);
     await team.pass(50);
-    team.owner.engine.data.leading(team.owner.cluster.partition("k"))!.append = never;
+    team.owner.runtime.data.leading(team.owner.cluster.partition("k"))!.append = never;
     await Promise.all([first, assertFails(team.k.set("b", 1), "notSaved", "unknown")]);
   });
 
@@ -92,7 +92,7 @@ describe("objects: storage", () => {
     const first = team.k.set("a", 1);
     const response = team.k.fetch(new Request("http://localhost/"));
     await team.pass(50);
-    const data = team.owner.engine.data.leading(team.owner.cluster.partition("k"))!;
+    const data = team.owner.runtime.data.leading(team.owner.cluster.partition("k"))!;
     data.append = never;
     await Promise.all([first, assertFails(team.k.set("b", 1), "notSaved", "unknown")]);
     assertEquals(await (await response).json(), 1);
@@ -141,7 +141,7 @@ describe("objects: storage", () => {
     const team = await new Team(keeper).start();
     await team.k.set("a", 1);
     const client = await new Client().connect(team.k);
-    const data = team.owner.engine.data.leading(team.owner.cluster.partition("k"))!;
+    const data = team.owner.runtime.data.leading(team.owner.cluster.partition("k"))!;
     const append = data.append.bind(data);
     data.append = () => "overloaded";
     await assertFails(team.k.set("a", 2), "notSaved", "unknown");
@@ -191,7 +191,7 @@ describe("objects: storage", () => {
       ClusterError,
       "16777216 bytes: current value is 170",
     );
-    team.owner.engine.data.mostBytes = 1_000_000;
+    team.owner.runtime.data.mostBytes = 1_000_000;
     await team.pass(1_000);
     await assertRejects(() => k.set("b", 1), ClusterError, "is full");
     await k.clear();
@@ -221,12 +221,12 @@ describe("objects: storage", () => {
   });
 
   it("objects without storage have none, and leave their partition without data", async () => {
-    const { gate: { cluster, engine } } = await new Team(keeper).start(1);
+    const { gate: { cluster, runtime } } = await new Team(keeper).start(1);
     const k = objects(cluster, "light", (self) => ({
       read: () => self.storage.size,
       wake: () => self.alarm("a", new Date()),
     }), { storage: false }).get("k");
     for (const call of [k.read, k.wake]) await assertRejects(call, TypeError, "'storage'");
-    assertEquals(engine.data.isStored(cluster.partition("k")), false);
+    assertEquals(runtime.data.isStored(cluster.partition("k")), false);
   });
 });

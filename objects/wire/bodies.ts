@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ClusterError } from "../../cluster/errors.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { joined } from "../../transport/_joined.ts";
 import type { Link } from "./link.ts";
 import type { Message } from "./messages.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { HTTPException } from "hono/http-exception";
-import { ClusterError } from "../../cluster/errors.ts";
-import { textOf, valueOf } from "../../cluster/plain_data.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { decodeValue, encodeValue } from "../../store/values.ts";
 import { joined } from "../../transport/_joined.ts";
 import { headersOf, listOf, type Message } from "./messages.ts";
 
@@ -62,7 +62,7 @@ async function buffer(response: Response): Promise<void> {
 export function encodeError(error: unknown): EncodedError {
   try {
     const details = detailsOf(error, { remaining: MAX_NESTED_ERRORS });
-    return { error: details.summary, details: textOf(details) };
+    return { error: details.summary, details: encodeValue(details) };
   } catch {
     return { error: ["Error", "A handler threw a value that cannot be read"], details: "" };
   }
@@ -98,7 +98,7 @@ function detailsOf(error: unknown, nestedErrors: { remaining: number }): Details
         if (nested.length > 0) details.nested.push([name, list === value ? nested : nested[0]!]);
         continue;
       }
-      const encoded = textOf(value);
+      const encoded = encodeValue(value);
       if (length + name.length + encoded.length > MAX_LENGTH) continue;
       length += name.length + encoded.length;
       details.fields.push([name, encoded]);
@@ -113,7 +113,7 @@ function detailsOf(error: unknown, nestedErrors: { remaining: number }): Details
 export function decodeError({ error: summary, details }: EncodedError): Error {
   let error: Error;
   try {
-    error = errorOf(valueOf(details) as Details);
+    error = errorOf(decodeValue(details) as Details);
   } catch {
     error = errorOf({ summary, fields: [], nested: [] });
   }
@@ -128,7 +128,7 @@ function errorOf(details: Details): Error {
   const [name = "Error"] = details.summary;
   if (error.name !== name) define("name", name);
   if (details.stack !== undefined) define("stack", details.stack, false);
-  for (const [name, encoded] of details.fields) define(name, valueOf(encoded));
+  for (const [name, encoded] of details.fields) define(name, decodeValue(encoded));
   for (const [name, value] of details.nested) {
     define(name, Array.isArray(value) ? value.map(errorOf) : errorOf(value));
   }

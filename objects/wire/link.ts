@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Surroundings } from "../../cluster/strategy.ts";
+import type { Environment } from "../../coordination/strategy.ts";
 import { detached } from "../../kit/context.ts";
 import type { Conn } from "../../transport/transport.ts";
 import { MIB, PATIENCE_MS, TICK_MS } from "../limits.ts";
@@ -67,10 +67,10 @@ export class LocalLink extends Link {
   readonly isStalled: boolean = false;
   /** The other end. */
   readonly other: LocalLink;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: Environment;
   #busySinceMs: number | undefined;
 
-  constructor(surroundings: Surroundings, other?: LocalLink) {
+  constructor(surroundings: Environment, other?: LocalLink) {
     super();
     this.#surroundings = surroundings;
     this.other = other ?? new LocalLink(surroundings, this);
@@ -100,7 +100,7 @@ const MOST_UNWRITTEN_BYTES = 512 * MIB;
 
 /** To another member. */
 export class StreamLink extends Link {
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: Environment;
   readonly #encoder = new Encoder();
   #conn: Conn | undefined;
   #written: Promise<unknown>;
@@ -108,7 +108,7 @@ export class StreamLink extends Link {
   /** Counted in ticks, so that the own pause is held against nobody. */
   #silentTicks = 0;
 
-  constructor(surroundings: Surroundings, conn: Promise<Conn>) {
+  constructor(surroundings: Environment, conn: Promise<Conn>) {
     super();
     this.#surroundings = surroundings;
     this.#written = detached(() =>

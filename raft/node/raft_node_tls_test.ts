@@ -12,7 +12,9 @@ import { MemoryLogStore } from "../wal/memory_log_store.ts";
 
 const readable = needs("read").skip === false;
 const pem = (name: string) =>
-  readable ? readFileSync(new URL(`../../testdata/tls/${name}.pem`, import.meta.url), "utf8") : "";
+  readable
+    ? readFileSync(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8")
+    : "";
 const ca = pem("ca-old-cert");
 const member = { ca, cert: pem("node-old-cert"), key: pem("node-old-key") };
 const ids = ["a", "b", "c"];

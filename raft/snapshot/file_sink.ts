@@ -1,7 +1,7 @@
 import type { SnapshotMeta } from "../core/entry.ts";
 import type { SnapshotDigest, SnapshotSink } from "../log_store.ts";
 import { SnapshotCorruptError } from "../storage_error.ts";
-import { errorCode, type FileSystem, type OpenFile } from "../wal/file_system.ts";
+import { errorCode, type FileSystem, type OpenFile } from "../../kit/files/file_system.ts";
 import {
   CHUNK_HEADER_BYTES,
   encodeChunkHeader,

@@ -10,7 +10,7 @@ import { needs } from "../../tests/_needs.ts";
 import { SnapshotCorruptError } from "../storage_error.ts";
 import { snapshotAt } from "../wal/_conformance.ts";
 import { filesOn } from "../wal/_harness_files.ts";
-import type { OpenFile, OpenMode } from "../wal/file_system.ts";
+import type { OpenFile, OpenMode } from "../../kit/files/file_system.ts";
 import { collected, snapshotStoreConformance, stateOf, store } from "./_conformance.ts";
 import { FileSnapshotStore } from "./file_snapshot_store.ts";
 import { snapshotFileName } from "./core/format.ts";

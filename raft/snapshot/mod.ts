@@ -6,7 +6,7 @@
 export { FileSnapshotStore } from "./file_snapshot_store.ts";
 export type { FileSnapshotStoreOptions } from "./file_snapshot_store.ts";
 export { MemorySnapshotStore } from "./memory_snapshot_store.ts";
-export type { FileSystem, OpenFile, OpenMode } from "../wal/file_system.ts";
+export type { FileSystem, OpenFile, OpenMode } from "../../kit/files/file_system.ts";
 export type {
   SnapshotDigest,
   SnapshotOrigin,

@@ -3,7 +3,7 @@ import * as zlib from "node:zlib";
 import type { SnapshotMeta } from "../core/entry.ts";
 import type { SnapshotDigest } from "../log_store.ts";
 import { SnapshotCorruptError } from "../storage_error.ts";
-import type { FileSystem, OpenFile } from "../wal/file_system.ts";
+import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 import {
   CHUNK_HEADER_BYTES,
   type Crc32,

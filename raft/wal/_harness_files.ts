@@ -1,6 +1,6 @@
 /** A simulated disk as a file system, for the stores that are driven with promises. */
 import { DiskFault, type SimDisk } from "../../sim/disk.ts";
-import type { FileSystem, OpenFile } from "./file_system.ts";
+import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 
 /** Paths are names on the disk, as they are. */
 export function filesOn(disk: SimDisk): FileSystem {

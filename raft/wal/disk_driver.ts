@@ -1,4 +1,4 @@
-import type { FileSystem, OpenFile } from "./file_system.ts";
+import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 import type { DiskStep } from "./core/step.ts";
 
 /** Zeros are written this many at a time, so that a pool thread is never busy for long. */

@@ -1,8 +1,8 @@
 import { LivingOwners } from "../../kit/lock/living_owners.ts";
 import { machineProcesses, type ProcessTable } from "../../kit/lock/process_table.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
-import type { FileSystem } from "./file_system.ts";
-import { nodeFileSystem } from "./node_file_system.ts";
+import type { FileSystem } from "../../kit/files/file_system.ts";
+import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 
 /** Options of `FileLogStore`. */
 export interface FileLogStoreOptions {

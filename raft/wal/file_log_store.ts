@@ -24,8 +24,8 @@ import {
   type ResolvedFileLogStoreOptions,
   resolveFileLogStoreOptions,
 } from "./file_log_options.ts";
-import { errorCode, writeAtomically } from "./file_system.ts";
-import { InlineSync, MAX_INLINE_BYTES } from "./inline_sync.ts";
+import { errorCode, writeAtomically } from "../../kit/files/file_system.ts";
+import { InlineSync, MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
 import { encodeKnownStorages, KNOWN_STORAGES_FILE } from "./known_storages.ts";
 import { openLog, RESERVE_FILE } from "./open_log.ts";
 import { parseSegmentName } from "./core/segment.ts";

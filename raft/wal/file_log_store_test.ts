@@ -16,8 +16,8 @@ import { entriesFrom, logStoreConformance, persistOf, snapshotAt } from "./_conf
 import { Machine, newDisk, onDisk, own } from "./_harness_store.ts";
 import { filesOn } from "./_harness_files.ts";
 import { FileLogStore } from "./file_log_store.ts";
-import type { FileSystem } from "./file_system.ts";
-import { nodeFileSystem } from "./node_file_system.ts";
+import type { FileSystem } from "../../kit/files/file_system.ts";
+import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 
 const real = needs("read", "write", "run", "sys", "env");
 

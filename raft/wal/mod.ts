@@ -7,7 +7,7 @@ export { FileLogStore } from "./file_log_store.ts";
 export type { FileLogStoreOptions } from "./file_log_store.ts";
 export { MemoryLogStore } from "./memory_log_store.ts";
 export type { LockOwner, ProcessTable } from "../../kit/lock/process_table.ts";
-export type { FileSystem, OpenFile, OpenMode } from "./file_system.ts";
+export type { FileSystem, OpenFile, OpenMode } from "../../kit/files/file_system.ts";
 export type {
   FoundSnapshots,
   KnownStorage,

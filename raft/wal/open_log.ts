@@ -11,7 +11,7 @@ import {
   readIfPresent,
   readWhole,
   writeAtomically,
-} from "./file_system.ts";
+} from "../../kit/files/file_system.ts";
 import {
   checkIdentity,
   decodeIdentity,

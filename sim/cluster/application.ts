@@ -140,7 +140,7 @@ export class Application implements Workload {
     for (const { process: other, session, endedMs, signal: over } of works) {
       const { sim, strategy, name } = other;
       const hangs = world.time.nowMs - (endedMs ?? world.time.nowMs) >= TIMES.drainTimeoutMs * 0.95;
-      const ended = !sim.awake || sim.dead || !strategy?.holds || strategy.session !== session;
+      const ended = !sim.awake || sim.dead || !strategy?.holdsLease || strategy.session !== session;
       if (ended || hangs) continue;
       world.fail(
         `${process.name} begins to lead ${partition} while ${name} still works` +

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { SimProcess } from "../../cluster/world/process.ts";
-import type { VirtualTime } from "../../cluster/world/virtual_time.ts";
+import type { SimProcess } from "../../coordination/memory/process.ts";
+import type { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import {
   type Change,
   EtcdError,
@@ -14,7 +14,7 @@ import {
   sameValue,
   type Swap,
   type Watch,
-} from "../../etcd/key_value.ts";
+} from "../../coordination/etcd/client/key_value.ts";
 import { abortable } from "../../kit/abortable.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 

@@ -1,4 +1,4 @@
-import { AIMED_FAULTS, type WeightedFault } from "./aimed_faults.ts";
+import { AIMED_FAULTS, type WeightedFault } from "./targeted_faults.ts";
 import type { Process } from "./process.ts";
 import { TIMES } from "./process.ts";
 import type { ClusterWorld } from "./world.ts";

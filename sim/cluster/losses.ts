@@ -1,5 +1,5 @@
-import { memberOf, type PartitionRecord, type State } from "../../cluster/core/state.ts";
-import { copyId } from "../../cluster/store/tables.ts";
+import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
+import { copyId } from "../../store/tables.ts";
 import { type Process, replicaOf } from "./process.ts";
 
 /**

@@ -1,11 +1,11 @@
-import { coordination, type Place } from "../../cluster/coordination.ts";
+import { coordination, type SimulatedHost } from "../../coordination/coordination.ts";
 import { Cluster } from "../../cluster/mod.ts";
-import { RaftStrategy } from "../../cluster/raft/raft_strategy.ts";
-import { MemoryStores } from "../../cluster/raft/stores.ts";
-import type { Strategy, StrategyOptions } from "../../cluster/strategy.ts";
-import type { SimProcess } from "../../cluster/world/process.ts";
+import { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
+import { MemoryStorage } from "../../coordination/storage/member_storage.ts";
+import type { Strategy, StrategyOptions } from "../../coordination/strategy.ts";
+import type { SimProcess } from "../../coordination/memory/process.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { KeptStores } from "./kept_stores.ts";
+import { PersistentStorage } from "./persistent_storage.ts";
 import { PARTITIONS, type Process, TIMES } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
 
@@ -23,7 +23,7 @@ export function memberIn(
   { slot, sim, random, process }: MemberInOptions,
 ): Cluster {
   const { name, addr, weight } = slot;
-  const place: Place = {
+  const place: SimulatedHost = {
     name,
     addr,
     seeds: world.seeds,
@@ -32,14 +32,14 @@ export function memberIn(
     wallMs: () => sim.wallMs(),
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
-    openJournal: diskOf(world, addr)?.data.opener(random),
+    openDisk: diskOf(world, addr)?.data.opener(random),
     during: (promise) => promise, // the world has its own pace
   };
   const simulated = coordination("simulated", {
     durable: world.disks !== undefined,
     load: () =>
       Promise.resolve((around) => process().strategy = strategyOf(world, process(), around)),
-    place: () => place,
+    simulatedHost: () => place,
   });
   const write = (level: string) => (message: string, fields?: object) => {
     if (level === "debug" || !world.logs) return;
@@ -77,13 +77,13 @@ function strategyOf(world: ClusterWorld, process: Process, around: StrategyOptio
       ...options,
       leaseMs: TIMES.leaseMs,
       snapshotEntries: 32,
-      stores: diskOf(world, process.addr) ?? new MemoryStores(),
+      stores: diskOf(world, process.addr) ?? new MemoryStorage(),
     });
 }
 
-function diskOf({ disks }: ClusterWorld, addr: string): KeptStores | undefined {
+function diskOf({ disks }: ClusterWorld, addr: string): PersistentStorage | undefined {
   if (disks === undefined) return undefined;
-  const stores = disks.get(addr) ?? new KeptStores();
+  const stores = disks.get(addr) ?? new PersistentStorage();
   disks.set(addr, stores);
   return stores;
 }

@@ -1,11 +1,11 @@
-import type { State } from "../../cluster/core/state.ts";
-import type { Engine } from "../../cluster/engine.ts";
+import type { State } from "../../coordination/core/state.ts";
+import type { MemberRuntime } from "../../cluster/member_runtime.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
-import type { HeldCopy } from "../../cluster/store/copies.ts";
-import type { Strategy } from "../../cluster/strategy.ts";
-import type { SimProcess } from "../../cluster/world/process.ts";
-import { partitioner } from "../../partition/mod.ts";
+import type { HeldCopy } from "../../store/copies.ts";
+import type { Strategy } from "../../coordination/strategy.ts";
+import type { SimProcess } from "../../coordination/memory/process.ts";
+import { partitioner } from "../../coordination/placement/mod.ts";
 
 /** One process that is, or was, a member. */
 export interface Process {
@@ -64,14 +64,14 @@ export function sleep({ sim }: Process, ms: number): Promise<void> {
 }
 
 /** `undefined` before the member starts. */
-export function engineOf({ cluster }: Process): Engine | undefined {
-  let found: Engine | undefined;
-  internalsOf(cluster, "look").withEngine((engine) => found = engine);
+export function engineOf({ cluster }: Process): MemberRuntime | undefined {
+  let found: MemberRuntime | undefined;
+  internalsOf(cluster, "look").onStart((runtime) => found = runtime);
   return found;
 }
 
 /** The replica of a partition in a process, unless its snapshot transfer is unfinished. */
 export function replicaOf(process: Process, partition: number): HeldCopy | undefined {
-  const held = engineOf(process)?.keeping.copies.get(partition);
+  const held = engineOf(process)?.persistence.copies.get(partition);
   return held?.copy.whole === true ? held : undefined;
 }

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { State } from "../../cluster/core/state.ts";
+import type { State } from "../../coordination/core/state.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
-import type { Strategy, StrategyOptions } from "../../cluster/strategy.ts";
+import type { Strategy, StrategyOptions } from "../../coordination/strategy.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";

@@ -1,4 +1,4 @@
-import { memberOf, type PartitionRecord, type State } from "../../cluster/core/state.ts";
+import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
 import { type Process, replicaOf } from "./process.ts";
 
 /** Ten times what a busy seed has. */
@@ -48,7 +48,7 @@ export class States {
 
   /** Whoever believes in its session has it. @returns What is wrong, if anything is. */
   look({ name, strategy, state, closing }: Process): string | undefined {
-    if (closing || strategy === undefined || state === undefined || !strategy.holds) {
+    if (closing || strategy === undefined || state === undefined || !strategy.holdsLease) {
       return undefined;
     }
     const latest = this.#latest.get(state.cluster);

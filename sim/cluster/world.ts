@@ -1,11 +1,11 @@
-import type { State } from "../../cluster/core/state.ts";
+import type { State } from "../../coordination/core/state.ts";
 import type { Cluster } from "../../cluster/mod.ts";
-import { SimNetwork } from "../../cluster/world/network.ts";
-import { SimProcess } from "../../cluster/world/process.ts";
-import { VirtualTime } from "../../cluster/world/virtual_time.ts";
+import { SimNetwork } from "../../coordination/memory/network.ts";
+import { SimProcess } from "../../coordination/memory/process.ts";
+import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
-import { Judge } from "./judge.ts";
-import type { KeptStores } from "./kept_stores.ts";
+import { Judge } from "./checker.ts";
+import type { PersistentStorage } from "./persistent_storage.ts";
 import { memberIn } from "./member.ts";
 import type { Process } from "./process.ts";
 import type { Scenario, Workload } from "./scenario.ts";
@@ -26,7 +26,7 @@ export class ClusterWorld {
   readonly slots: readonly Slot[];
   readonly living: Map<string, Process> = new Map();
   /** What each member keeps, by its address; `undefined`: nobody keeps anything. */
-  readonly disks: Map<string, KeptStores> | undefined;
+  readonly disks: Map<string, PersistentStorage> | undefined;
   readonly #streams: Streams;
   readonly network: SimNetwork;
   readonly #log: ((atMs: number, text: string) => void) | undefined;

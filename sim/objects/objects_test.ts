@@ -29,7 +29,7 @@ describe("simulated objects", () => {
   it("their planted bugs fit the sources", needs("read"), async () => {
     for (const patch of objectBugs.flatMap(({ patches }) => patches)) {
       const source = await readFile(
-        new URL(`../../cluster/${patch.file}`, import.meta.url),
+        new URL(`../../${patch.file}`, import.meta.url),
         "utf8",
       );
       assertNotEquals(patched(source, patch), source);

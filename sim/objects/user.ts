@@ -1,6 +1,6 @@
 import { internalsOf } from "../../cluster/internals.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { GATES_MS } from "../../objects/limits.ts";
+import { GATEWAY_TIMEOUT_MS } from "../../objects/limits.ts";
 import { objects } from "../../objects/objects.ts";
 import { objectsPart } from "../../objects/part.ts";
 import type { Objects, Remote } from "../../objects/types.ts";
@@ -138,7 +138,7 @@ export class User implements Site {
     const { key } = account;
     const { world } = this.#stage;
     const { cluster, name } = this.#process;
-    const { owner, gate } = internalsOf(cluster, "simulate").part(objectsPart).host!;
+    const { owner, gate } = internalsOf(cluster, "simulate").part("objects", objectsPart).host!;
     const draw = this.#random();
     const data = owner.reigns.get(cluster.partition(key))?.data;
     if (draw < 0.2) {
@@ -195,12 +195,12 @@ export class User implements Site {
     const owner = world.slots.find((slot) => slot.name === to)!.addr;
     world.say(`cuts ${name} ${to} for a while`);
     world.cut(addr, owner);
-    world.after(GATES_MS, () => {
+    world.after(GATEWAY_TIMEOUT_MS, () => {
       const process = world.living.get(owner);
       const user = process && this.#stage.users.get(process);
       if (user !== undefined && user.#runs && process!.sim.awake) user.#write(account);
     });
-    world.after(GATES_MS * (1.4 + this.#random()), () => world.mend(addr, owner));
+    world.after(GATEWAY_TIMEOUT_MS * (1.4 + this.#random()), () => world.mend(addr, owner));
   }
 
   get #runs(): boolean {

@@ -8,7 +8,7 @@ import { patched } from "./patch.ts";
 
 describe("planted bugs of clusters", needs("read", "write"), () => {
   it("fit the sources, each with a name of its own", async () => {
-    const root = new URL("../../cluster/", import.meta.url);
+    const root = new URL("../../", import.meta.url);
     for (const { patches } of clusterBugs) {
       for (const patch of patches) {
         const source = await readFile(new URL(patch.file, root), "utf8");

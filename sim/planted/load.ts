@@ -13,7 +13,7 @@ import { type Patch, patched, type PlantedBug } from "./patch.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 /** Folders that no simulated cluster imports. */
-const NO_SOURCES = /^(\.|(bench|dist|docs|examples|interop|links|node_modules|tasks|tests)$)/;
+const NO_SOURCES = /^(\.|(bench|dist|docs|examples|node_modules|tasks|tests)$)/;
 
 /**
  * Plants a bug.
@@ -50,7 +50,7 @@ export async function plantInCluster(
     rooms: (await readdir(ROOT, { withFileTypes: true })).filter((entry) =>
       entry.isDirectory() && !NO_SOURCES.test(entry.name)
     ).map(({ name }) => name),
-    patchedRoom: "cluster",
+    patchedRoom: ".",
   });
   const module = await import(new URL("sim/cluster/play.ts", folder).href) as {
     readonly playCluster: typeof playCluster;

@@ -10,7 +10,7 @@ import { UnreachableError } from "../transport.ts";
 const needed = needs("net", "read");
 const pem = (name: string) =>
   needed.skip === false
-    ? readFileSync(new URL(`../../testdata/tls/${name}.pem`, import.meta.url), "utf8")
+    ? readFileSync(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8")
     : "";
 const trusted = { cert: pem("node"), key: pem("node-key") };
 

@@ -8,7 +8,7 @@ import { listen } from "../listen.ts";
 import { acceptorOf } from "./accept.ts";
 
 const pem = (name: string) =>
-  readFileSync(new URL(`../../testdata/tls/${name}.pem`, import.meta.url), "utf8");
+  readFileSync(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8");
 
 it("listen() takes a WebSocket under TLS", needs("net", "read", "env"), async () => {
   await using server = await listen({

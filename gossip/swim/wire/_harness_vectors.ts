@@ -5,7 +5,7 @@
  */
 import { decodeHex } from "@std/encoding";
 import fc from "fast-check";
-import file from "../../../testdata/memberlist-vectors.json" with { type: "json" };
+import file from "../../../tests/testdata/memberlist-vectors.json" with { type: "json" };
 import type {
   LocalState,
   PacketMessage,

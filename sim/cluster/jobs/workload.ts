@@ -1,4 +1,4 @@
-import type { State } from "../../../cluster/core/state.ts";
+import type { State } from "../../../coordination/core/state.ts";
 import type { Held } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { coordinator, elect, exclusive, once } from "../../../objects/jobs/mod.ts";
@@ -143,7 +143,7 @@ export class Jobs implements Workload {
   /** Work is waited for while its session lives, and is told before that ends. */
   #excludes({ process: { sim, strategy, pausedUntilMs }, session, signal }: Holder): boolean {
     if (sim.dead || this.#world.time.nowMs < pausedUntilMs + WAKING_MS) return false;
-    return !signal.aborted || (strategy!.holds && strategy!.session === session);
+    return !signal.aborted || (strategy!.holdsLease && strategy!.session === session);
   }
 
   #onlyOnce(process: Process, name: string, what: string): void {

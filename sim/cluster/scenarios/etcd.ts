@@ -1,7 +1,7 @@
-import { EtcdStrategy, keysOf } from "../../../cluster/etcd/mod.ts";
+import { EtcdStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
 import type { ClusterBug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
-import { KeptStores } from "../kept_stores.ts";
+import { PersistentStorage } from "../persistent_storage.ts";
 import { TIMES } from "../process.ts";
 import type { Scenario, Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -75,7 +75,9 @@ class EtcdFaults implements Workload {
     this.#world.say("etcd-outage");
     this.model.untilMs.away = time.nowMs + 1.5 * TIMES.evictAfterMs;
     await this.#wait(1.1 * TIMES.leaseMs);
-    if ([...living.values()].some(({ strategy }) => strategy!.holds)) return "leads without etcd";
+    if ([...living.values()].some(({ strategy }) => strategy!.holdsLease)) {
+      return "leads without etcd";
+    }
     await this.#settled();
     return sessions() === before ? undefined : "a session ended only because etcd was away";
   }
@@ -83,11 +85,11 @@ class EtcdFaults implements Workload {
   async #loneController(): Promise<string | undefined> {
     const world = this.#world;
     const all = [...world.living.values()];
-    const lone = all.find(({ strategy }) => strategy!.decider?.self)!;
+    const lone = all.find(({ strategy }) => strategy!.controller?.self)!;
     world.say(`etcd-only for the controller ${lone.name}`);
     world.isolate(lone);
     await this.#wait(3 * TIMES.leaseMs);
-    const out = all.find((one) => one !== lone && !one.strategy!.holds);
+    const out = all.find((one) => one !== lone && !one.strategy!.holdsLease);
     return out && `${out.name} has no session, though only ${lone.name} is cut off`;
   }
 
@@ -133,7 +135,11 @@ class EtcdFaults implements Workload {
 }
 
 function bug(name: string, what: string, [file, search, replace]: readonly string[]): ClusterBug {
-  return { name, what, patches: [{ file: `etcd/${file}`, search: search!, replace: replace! }] };
+  return {
+    name,
+    what,
+    patches: [{ file: `coordination/etcd/${file}`, search: search!, replace: replace! }],
+  };
 }
 
 /** The workloads of `members`, decided by a model of etcd. */
@@ -141,7 +147,7 @@ export const scenario: Scenario = {
   workloads: (world) => [...members.workloads(world), new EtcdFaults(world)],
   strategy(options, { addr, sim }, { workloads, disks }) {
     const { model } = workloads.find((one) => one instanceof EtcdFaults)!;
-    if (disks?.has(addr) === false) disks.set(addr, new KeptStores());
+    if (disks?.has(addr) === false) disks.set(addr, new PersistentStorage());
     const etcd = model.client(addr, sim);
     const { leaseMs } = TIMES;
     return new EtcdStrategy({ ...options, leaseMs, etcd, keys, stores: disks?.get(addr) });

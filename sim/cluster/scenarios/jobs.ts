@@ -9,7 +9,7 @@ export const scenario: Scenario = {
       name: "offer-before-save",
       what: "A turn is offered before it is stored.",
       patches: [{
-        file: "../objects/jobs/arbiter.ts",
+        file: "jobs/scheduler.ts",
         search: "if (!await ledger.confirmed(after)) return;",
         replace: "",
       }],
@@ -18,7 +18,7 @@ export const scenario: Scenario = {
       name: "silent-is-dead",
       what: "A holder that does not answer counts as dead.",
       patches: [{
-        file: "../objects/jobs/arbiter.ts",
+        file: "jobs/scheduler.ts",
         search: "if (line.isOver(turn.session)) return",
         replace: "return",
       }],
@@ -27,7 +27,7 @@ export const scenario: Scenario = {
       name: "holder-not-told",
       what: "Work is not aborted when the lease ends.",
       patches: [{
-        file: "../objects/jobs/holds.ts",
+        file: "jobs/grants.ts",
         search: "Math.min(LOOK_MS, leftMs)",
         replace: "10_000",
       }],
@@ -36,7 +36,7 @@ export const scenario: Scenario = {
       name: "lock-tokens-forgotten",
       what: "A new leader counts tokens of locks from its own.",
       patches: [{
-        file: "../objects/jobs/core/locks.ts",
+        file: "jobs/core/locks.ts",
         search: "saved.get(LAST_TOKEN) as number | undefined ?? 0",
         replace: "0",
       }],
@@ -45,7 +45,7 @@ export const scenario: Scenario = {
       name: "duty-elsewhere-not-stored",
       what: "A duty that runs beside its leader is not stored.",
       patches: [{
-        file: "../objects/jobs/core/duties.ts",
+        file: "jobs/core/singletons.ts",
         search: "session === this.#own && ",
         replace: "",
       }],
@@ -54,7 +54,7 @@ export const scenario: Scenario = {
       name: "duty-not-awaited",
       what: "A leadership moves before its duties have ended.",
       patches: [{
-        file: "../objects/jobs/runner.ts",
+        file: "jobs/runner.ts",
         search: "duties.map(({ ended }) => ended)",
         replace: "[]",
       }],
@@ -63,7 +63,7 @@ export const scenario: Scenario = {
       name: "offer-taken-again",
       what: "A run that has ended begins again when another leader asks about it.",
       patches: [{
-        file: "../objects/jobs/runner.ts",
+        file: "jobs/runner.ts",
         search: "taken === undefined || newer !== 0",
         replace: "taken === undefined || newer !== 0 || taken.hold.hasEnded",
       }],
@@ -72,7 +72,7 @@ export const scenario: Scenario = {
       name: "declared-only-once",
       what: "A new leader is not told what members can run.",
       patches: [{
-        file: "../objects/jobs/courier.ts",
+        file: "jobs/lock_client.ts",
         search: "this.#declarations.size + this.#waiters.size > 0",
         replace: "false",
       }],
@@ -81,7 +81,7 @@ export const scenario: Scenario = {
       name: "retry-forgotten",
       what: "A lost run is not begun again.",
       patches: [{
-        file: "../objects/jobs/core/runs.ts",
+        file: "jobs/core/runs.ts",
         search: 'outcome === "lost" && record.plan.retry',
         replace: "false",
       }],

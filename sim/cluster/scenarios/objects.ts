@@ -1,4 +1,4 @@
-import type { State } from "../../../cluster/core/state.ts";
+import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { Account } from "../../objects/account.ts";
 import { objectBugs } from "../../objects/bugs.ts";

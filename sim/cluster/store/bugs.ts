@@ -23,7 +23,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "log-never-synced",
     what: "The log is written, and not synced.",
-    patches: [{ file: "store/disk/log_file.ts", search: "await file.sync();", replace: "" }],
+    patches: [{ file: "store/wal/log_file.ts", search: "await file.sync();", replace: "" }],
   },
   {
     name: "snapshot-without-tail",
@@ -38,7 +38,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     name: "failed-batch-dropped",
     what: "What a full disk did not take counts as written.",
     patches: [{
-      file: "store/disk/journal.ts",
+      file: "store/wal/journal.ts",
       search: "if (!hadFailed) {",
       replace: "this.#batches.shift()?.synced.resolve();\n      if (!hadFailed) {",
     }],
@@ -46,7 +46,11 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "emptied-disk-trusted",
     what: "A member whose data was deleted says that it has everything.",
-    patches: [{ file: "store/keeping.ts", search: '!forgets && root !== ""', replace: "!forgets" }],
+    patches: [{
+      file: "store/persistence.ts",
+      search: '!forgets && root !== ""',
+      replace: "!forgets",
+    }],
   },
   {
     name: "last-replica-ignored",
@@ -153,7 +157,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     what: "After a re-bootstrap partitions start empty, though replicas are left.",
     trips: "given up after a re-bootstrap",
     patches: [{
-      file: "raft/doubt.ts",
+      file: "coordination/controller/replica_recovery.ts",
       search: "if (newest === undefined)",
       replace: "if (newest === undefined || synced.length > 0)",
     }],
@@ -163,7 +167,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     what: "After a re-bootstrap the oldest replica is chosen.",
     trips: "has newer committed writes",
     patches: [{
-      file: "raft/doubt.ts",
+      file: "coordination/controller/replica_recovery.ts",
       search: "...others] = copies;",
       replace: "...others] = copies.reverse();",
     }],

@@ -1,4 +1,4 @@
-import { nameOf, type State } from "../../../cluster/core/state.ts";
+import { nameOf, type State } from "../../../coordination/core/state.ts";
 import type { Store } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { Losses } from "../losses.ts";
@@ -212,6 +212,6 @@ export class Clients implements Workload {
 
 /** According to the member's own table. */
 function isInSync(process: Process, key: string): boolean {
-  const record = engineOf(process)?.seen.state.partitions[partitionOf(key)];
+  const record = engineOf(process)?.state.partitions[partitionOf(key)];
   return record?.synced.some(({ member }) => nameOf(member) === process.name) === true;
 }

@@ -1,9 +1,9 @@
-import { NO_STATE, type State } from "../../../cluster/core/state.ts";
+import { NO_STATE, type State } from "../../../coordination/core/state.ts";
 import { internalsOf } from "../../../cluster/internals.ts";
-import type { Copies } from "../../../cluster/store/copies.ts";
-import type { Mark } from "../../../cluster/store/core/change.ts";
-import type { Copy } from "../../../cluster/store/core/copy.ts";
-import { copyId } from "../../../cluster/store/tables.ts";
+import type { Copies } from "../../../store/copies.ts";
+import type { Mark } from "../../../store/core/change.ts";
+import type { Copy } from "../../../store/core/copy.ts";
+import { copyId } from "../../../store/tables.ts";
 import type { Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -22,7 +22,7 @@ export class Confirmed implements Workload {
 
   attach(process: Process): void {
     internalsOf(process.cluster, "look")
-      .withEngine(({ keeping }) => this.#copies.set(process, keeping.copies));
+      .onStart(({ persistence: keeping }) => this.#copies.set(process, keeping.copies));
   }
 
   committed(state: State): void {

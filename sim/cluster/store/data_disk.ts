@@ -1,9 +1,8 @@
-import { Journal } from "../../../cluster/store/disk/journal.ts";
-import type { OpenJournal } from "../../../cluster/store/keeping.ts";
+import type { OpenDisk } from "../../../store/persistence.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { filesOn } from "../../../raft/wal/_harness_files.ts";
-import type { FileSystem } from "../../../raft/wal/file_system.ts";
+import type { FileSystem } from "../../../kit/files/file_system.ts";
 import { drawnCrash, SimDisk } from "../../disk.ts";
 
 /** The disk below the stores of one member. Syncs take time, and what was not synced may be gone or torn at the next start. */
@@ -18,21 +17,14 @@ export class DataDisk {
   }
 
   /** For the next process. */
-  opener(random: Prng): OpenJournal {
-    return (options) => {
+  opener(random: Prng): OpenDisk {
+    return (clock) => {
       const disk = this.#disk ??= new SimDisk(random);
       this.failure = undefined;
       disk.fault = ({ type }) =>
         type === (this.failure === "EIO" ? "sync" : "write") ? this.failure : undefined;
       if (random() < 0.8) disk.crash(drawnCrash(random)); // else only the process had ended
-      const files = slowed(filesOn(disk), options.clock, random() < 0.5 ? 0.25 : 40 * random());
-      return Journal.open({
-        ...options,
-        files,
-        directory: "data",
-        slackBytes: 1_024,
-        aheadBytes: 1_024,
-      });
+      return slowed(filesOn(disk), clock, random() < 0.5 ? 0.25 : 40 * random());
     };
   }
 }

@@ -1,5 +1,5 @@
-import { nameOf } from "../../../cluster/core/state.ts";
-import { restart } from "../aimed_faults.ts";
+import { nameOf } from "../../../coordination/core/state.ts";
+import { restart } from "../targeted_faults.ts";
 import { replicaOf } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";

@@ -17,7 +17,7 @@ describe("simulated stores", () => {
   it("have planted bugs that fit the sources", needs("read"), async () => {
     for (const patch of storeBugs.flatMap(({ patches }) => patches)) {
       const source = await readFile(
-        new URL(`../../../cluster/${patch.file}`, import.meta.url),
+        new URL(`../../../${patch.file}`, import.meta.url),
         "utf8",
       );
       assertNotEquals(patched(source, patch), source);

@@ -1,9 +1,0 @@
-/**
- * What decides by etcd, loaded when a member starts.
- *
- * @module
- */
-export { Gateway } from "../../etcd/gateway.ts";
-export { keysOf } from "./document.ts";
-export { EtcdStrategy } from "./etcd_strategy.ts";
-export { follow } from "./follow.ts";

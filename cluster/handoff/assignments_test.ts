@@ -1,0 +1,117 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { systemClock } from "../../kit/clock.ts";
+import { Log } from "../../coordination/core/_harness.ts";
+import type { Copied, PartitionChange } from "../../coordination/core/commands.ts";
+import { memberOf } from "../../coordination/core/state.ts";
+import { Holdings } from "./assignments.ts";
+
+const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+
+/** One partition, which a has and b is to copy. What b reports is committed only when the test says so. */
+class Scene {
+  readonly log: Log = new Log().found(1);
+  /** The sources of each call of b's hook. */
+  readonly calls: string[] = [];
+  readonly reports: Copied[] = [];
+  readonly #holdings = new Holdings({
+    clock: systemClock(),
+    logger: silent,
+    member: () => "b~1",
+    call: (_partition, { from }) => this.calls.push(from.join()),
+    copied: (copies) => this.reports.push({ type: "copied", member: "b~1", copies }),
+  });
+
+  constructor() {
+    for (const id of ["a~1", "b~1", "c~1"]) this.log.join(id, { copies: true });
+    this.assign({ behind: ["a~1"] });
+    this.begin("a~1");
+    this.assign({ behind: ["b~1"], lead: "a~1" });
+  }
+
+  get record() {
+    return this.log.state.partitions[0]!;
+  }
+
+  assign(change: Partial<PartitionChange>): void {
+    const changes = [{ partition: 0, on: this.record.number, ...change }];
+    assert(this.log.do({ type: "assign", atMs: 0, changes }).done);
+  }
+
+  begin(member: string): void {
+    const { added } = this.record.behind.find((one) => one.member === member)!;
+    assert(this.log.do({ type: "copied", member, copies: [[0, added, "begun"]] }).done);
+  }
+
+  store(): void {
+    assert(this.log.do({ type: "store", partition: 0, token: this.record.leader!.token }).done);
+  }
+
+  silence(member: string): void {
+    const session = memberOf(this.log.state, member)!.session!.number;
+    this.log.do({ type: "end", member, session, atMs: 0, leads: [] });
+  }
+
+  evict(member: string): void {
+    this.silence(member);
+    this.log.do({ type: "evict", member, reason: "evicted", atMs: 0 });
+  }
+
+  /** b hears the state, and its hook runs. */
+  hear(): Promise<void> {
+    this.#holdings.update(this.log.state);
+    return new Promise((resolve) => void setTimeout(resolve));
+  }
+
+  [Symbol.dispose](): void {
+    this.#holdings.close();
+  }
+}
+
+describe("Holdings", () => {
+  it("never begins a partition anew while whoever has its data is silent", async () => {
+    using scene = new Scene();
+    scene.silence("a~1");
+    await scene.hear();
+    assertEquals(scene.calls, []);
+    scene.log.join("a~1", { copies: true });
+    await scene.hear();
+    assertEquals(scene.calls, ["a~1"]);
+  });
+
+  for (const hearsLoss of [true, false]) {
+    const how = hearsLoss ? "hears" : "misses";
+
+    it(`a late report of a copy does not count after a new beginning (${how} the loss)`, async () => {
+      using scene = new Scene();
+      await scene.hear();
+      scene.evict("a~1");
+      if (hearsLoss) await scene.hear();
+      scene.assign({ behind: ["b~1", "c~1"] });
+      scene.begin("c~1");
+      await scene.hear();
+      assertEquals(scene.calls, ["a~1", "c~1"]);
+      assertEquals(scene.reports.map((one) => scene.log.do(one).done), [false, true]);
+    });
+
+    it(`copies again after another's copy of a store was chosen (${how} the loss)`, async () => {
+      using scene = new Scene();
+      scene.store();
+      await scene.hear();
+      scene.evict("a~1");
+      if (hearsLoss) await scene.hear();
+      scene.assign({ chosen: true, lost: true, synced: ["c~1"] });
+      await scene.hear();
+      assertEquals(scene.calls, ["a~1", "c~1"]);
+    });
+  }
+
+  it("reports again when the store is gone whose leader was to report", async () => {
+    using scene = new Scene();
+    scene.store();
+    await scene.hear();
+    scene.assign({ chosen: true, empty: true, lost: true });
+    await scene.hear();
+    assertEquals(scene.reports.map((one) => scene.log.do(one).done), [false, true]);
+  });
+});

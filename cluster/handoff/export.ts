@@ -1,0 +1,152 @@
+import { callGuarded } from "../../kit/guard.ts";
+import { callbackAbortController } from "../../coordination/callback_signal.ts";
+import { detached } from "../../kit/context.ts";
+import type { Clock } from "../../kit/clock.ts";
+import type { Logger } from "../../kit/logger.ts";
+import type { PartitionId } from "../../coordination/placement/mod.ts";
+import { checksumOf, type Page, type WireEntry, wireOf } from "./entries.ts";
+import type { RateLimiter } from "./rate_limiter.ts";
+import type { DataEntry, DataProvider } from "./provider.ts";
+
+/** Options of {@link Export}. */
+export interface ExportOptions {
+  readonly provider: DataProvider;
+  readonly partition: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly pace: RateLimiter;
+  /** A page is answered after so long, with what there is by then. */
+  readonly pageMs: number;
+}
+
+/** Bytes of entries in one page, nearly: questions of others wait behind it. */
+const PAGE_BYTES = 256 * 1024;
+/** What an entry costs beside its bytes. */
+const ENTRY_BYTES = 16;
+/** An export that yields nothing for so long hangs. */
+const HANGS_MS = 60_000;
+/** Entries that are to wait for less than this go together: a timer for each would cost more than the entry. */
+const TOGETHER_MS = 10;
+
+/** An entry that has its place in the pace. */
+interface Ready {
+  readonly wire: WireEntry;
+  readonly bytes: number;
+  readonly atMs: number;
+}
+
+/** What one member gives another of one partition: one run through the user's `export()`, in numbered pages. */
+export class Export {
+  readonly #options: ExportOptions;
+  readonly #abort: AbortController;
+  #iterator: Iterator<DataEntry> | AsyncIterator<DataEntry> | undefined;
+  #next: Promise<IteratorResult<DataEntry>> | undefined;
+  #nextSinceMs = 0;
+  #ready: Ready | undefined;
+  #number = -1;
+  #page: Promise<Page> | undefined;
+  /** The one after that, so that no time is lost while a page travels. */
+  #ahead: Promise<Page> | undefined;
+  #done = false;
+  #checksum = 0;
+  /** What was read so far. */
+  readonly read: { bytes: number; entries: number } = { bytes: 0, entries: 0 };
+
+  constructor(options: ExportOptions) {
+    this.#options = options;
+    this.#abort = callbackAbortController(options.logger, options.partition);
+  }
+
+  /** The next page, or the last one again; `undefined`: it is neither. @throws What the user's `export()` throws. */
+  page(number: number): Promise<Page> | undefined {
+    if (number === this.#number) return this.#page;
+    if (number !== this.#number + 1 || (number > 0 && this.#ahead === undefined)) return undefined;
+    this.#number = number;
+    const page = this.#page = this.#ahead ?? detached(() => this.#collect());
+    this.#ahead = undefined;
+    page.then(({ isLast }) => {
+      if (isLast) return;
+      this.#ahead = detached(() => this.#collect());
+      this.#ahead.catch(() => {}); // heard of when it is asked for
+    }, () => {});
+    return page;
+  }
+
+  /** Nobody wants the rest. */
+  end(): void {
+    if (this.#abort.signal.aborted || this.#done) return;
+    this.#abort.abort(new Error("Nobody takes the rest of the partition"));
+    const { logger, partition } = this.#options;
+    callGuarded(
+      () => detached(() => this.#iterator?.return?.()),
+      (error) => logger.warn("export() failed while it was being cancelled", { partition, error }),
+    );
+  }
+
+  async #collect(): Promise<Page> {
+    const { clock, pageMs } = this.#options;
+    const dueMs = clock.now() + pageMs;
+    const late = Promise.withResolvers<"late">();
+    const cancel = clock.setTimer(pageMs, () => late.resolve("late"));
+    const entries: WireEntry[] = [];
+    try {
+      for (let bytes = 0; bytes < PAGE_BYTES && !this.#abort.signal.aborted;) {
+        this.#ready ??= await this.#take(late.promise);
+        if (this.#ready === undefined) break;
+        const { atMs, wire } = this.#ready;
+        const waitMs = Math.min(atMs, dueMs) - clock.now();
+        if (waitMs > TOGETHER_MS) {
+          await new Promise<void>((resolve) => void clock.setTimer(waitMs, resolve));
+        }
+        if (atMs > dueMs) break;
+        entries.push(wire);
+        this.read.entries++;
+        this.read.bytes += this.#ready.bytes;
+        bytes += this.#ready.bytes + ENTRY_BYTES;
+        this.#ready = undefined;
+      }
+    } finally {
+      cancel();
+    }
+    this.#checksum = checksumOf(entries, this.#checksum);
+    return { type: "page", entries, isLast: this.#done, checksum: this.#checksum };
+  }
+
+  /** @returns `undefined` at the end, or when it is `late`. */
+  async #take(late: Promise<"late">): Promise<Ready | undefined> {
+    const { clock, pace } = this.#options;
+    if (this.#next === undefined) {
+      this.#iterator ??= this.#begin();
+      this.#nextSinceMs = clock.now();
+      this.#next = Promise.resolve(this.#iterator.next());
+      this.#next.catch(() => {}); // heard of with the next page
+    }
+    const result = await Promise.race([this.#next, late]);
+    if (result === "late") {
+      if (clock.now() - this.#nextSinceMs < HANGS_MS) return undefined;
+      throw new Error(`export() yielded nothing for ${HANGS_MS / 1_000} s`);
+    }
+    this.#next = undefined;
+    if (result.done === true) {
+      this.#done = true;
+      return undefined;
+    }
+    const { wire, bytes } = wireOf(result.value);
+    return { wire, bytes, atMs: pace.take(bytes, clock.now()) };
+  }
+
+  #begin(): Iterator<DataEntry> | AsyncIterator<DataEntry> {
+    const { provider, partition } = this.#options;
+    const { signal } = this.#abort;
+    const entries = provider.export(partition as PartitionId, { signal }) as
+      | Partial<Iterable<DataEntry> & AsyncIterable<DataEntry>>
+      | undefined;
+    const iterator = entries?.[Symbol.asyncIterator]?.() ?? entries?.[Symbol.iterator]?.();
+    return iterator ?? {
+      async next(): Promise<never> {
+        await entries; // an `async export()` may reject
+        throw new TypeError("export() returned nothing to loop over");
+      },
+    };
+  }
+}

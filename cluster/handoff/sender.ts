@@ -1,0 +1,145 @@
+import type { Clock } from "../../kit/clock.ts";
+import type { Logger } from "../../kit/logger.ts";
+import { wordOf } from "../../kit/pure/words.ts";
+import type { Transfer } from "../../store/transfer.ts";
+import type { PageAnswer, PageQuestion } from "./entries.ts";
+import { Export } from "./export.ts";
+import { RateLimiter } from "./rate_limiter.ts";
+import type { DataProvider } from "./provider.ts";
+
+/** Options of {@link Giving}. */
+export interface GivingOptions {
+  readonly provider: DataProvider | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly leaseMs: number;
+  /** Whether this member has all of a partition. */
+  readonly holds: (partition: number) => boolean;
+  /** Whether no write can miss the receiver any more, which knows the state of that version. */
+  readonly mayBegin: (partition: number, version: number) => boolean;
+}
+
+/** Who asks for nothing for so long takes no more. */
+const SILENT_MS = 60_000;
+
+interface Receiver {
+  readonly attempt: string;
+  readonly partition: number;
+  readonly to: string;
+  readonly entries: Export;
+  heardMs: number;
+  cancel: () => void;
+}
+
+/** Gives partitions to members that are to hold them, page by page as they ask. */
+export class Giving {
+  readonly #options: GivingOptions;
+  /** Shared by all that gives data away. */
+  readonly pace: RateLimiter;
+  readonly #receivers = new Map<string, Receiver>();
+  /** Partitions whose failure was logged. */
+  readonly #failed = new Set<number>();
+  #closed = false;
+
+  constructor(options: GivingOptions) {
+    this.#options = options;
+    this.pace = new RateLimiter(options.provider?.limits);
+  }
+
+  get transfers(): readonly Transfer[] {
+    return [...this.#receivers.values()]
+      .map(({ partition, to, entries }) => ({ partition, to, ...entries.read }));
+  }
+
+  /** Answers another member. */
+  async answer({ partition, to, version, attempt, page }: PageQuestion): Promise<PageAnswer> {
+    const { provider, clock, logger, holds, mayBegin } = this.#options;
+    if (provider === undefined) return { type: "failed", why: "it has no option 'provide'" };
+    const key = `${partition} ${to}`;
+    const known = this.#receivers.get(key);
+    const gone: PageAnswer = { type: "gone" };
+    if (this.#closed || !holds(partition)) {
+      this.#end(key);
+      return gone;
+    }
+    if (known?.attempt !== attempt && (page !== 0 || !mayBegin(partition, version))) return gone;
+    if (page === "end") {
+      this.#end(key);
+      return gone;
+    }
+    const receiver = known?.attempt === attempt ? known : this.#begin(key, provider, {
+      partition,
+      to,
+      attempt,
+    });
+    receiver.heardMs = clock.now();
+    if (page === "keep") return gone;
+    try {
+      const answer = await receiver.entries.page(page) ?? gone;
+      // What was deleted meanwhile may be missing in it.
+      if (this.#receivers.get(key) !== receiver || !holds(partition)) return gone;
+      if (answer.type === "page" && answer.isLast) this.#failed.delete(partition);
+      return answer;
+    } catch (error) {
+      if (this.#receivers.get(key) !== receiver) return gone;
+      this.#end(key);
+      if (!this.#failed.has(partition)) {
+        this.#failed.add(partition);
+        logger.error(
+          "export() failed, so the partition cannot move; it is called again. It must yield [key, string or Uint8Array], each of at most 1 MiB, and end",
+          { partition, error },
+        );
+      }
+      return { type: "failed", why: wordOf(error) };
+    }
+  }
+
+  /** Nobody can take a partition from here any more. */
+  forget(partition: number): void {
+    this.#failed.delete(partition);
+    for (const [key, receiver] of [...this.#receivers]) {
+      if (receiver.partition === partition) this.#end(key);
+    }
+  }
+
+  /** Ends everything. */
+  close(): void {
+    this.#closed = true;
+    for (const key of [...this.#receivers.keys()]) this.#end(key);
+  }
+
+  #begin(
+    key: string,
+    provider: DataProvider,
+    { partition, to, attempt }: Pick<Receiver, "partition" | "to" | "attempt">,
+  ): Receiver {
+    this.#end(key);
+    const { clock, logger, leaseMs } = this.#options;
+    const entries = new Export({
+      provider,
+      partition,
+      clock,
+      logger,
+      pace: this.pace,
+      pageMs: leaseMs / 4,
+    });
+    const receiver = { partition, to, attempt, entries, heardMs: clock.now(), cancel: () => {} };
+    this.#receivers.set(key, receiver);
+    this.#watch(key, receiver);
+    return receiver;
+  }
+
+  #watch(key: string, receiver: Receiver): void {
+    const { clock } = this.#options;
+    const leftMs = receiver.heardMs + SILENT_MS - clock.now();
+    if (leftMs <= 0) return this.#end(key);
+    receiver.cancel = clock.setTimer(leftMs, () => this.#watch(key, receiver));
+  }
+
+  #end(key: string): void {
+    const receiver = this.#receivers.get(key);
+    this.#receivers.delete(key);
+    receiver?.cancel();
+    receiver?.entries.end();
+  }
+}

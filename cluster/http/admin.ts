@@ -1,0 +1,168 @@
+/**
+ * The routes that change something, for those who know the secret.
+ *
+ * @module
+ */
+import type { Context } from "hono";
+import { abortable } from "../../kit/abortable.ts";
+import { shown } from "../../kit/pure/words.ts";
+import { decodeText } from "../../kit/text.ts";
+import { timeout } from "../../kit/timeout.ts";
+import { parsePartition, type PartitionId } from "../../coordination/placement/partition_id.ts";
+import type { Cluster } from "../cluster.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { hasBearerSecret } from "./bearer.ts";
+import type { ApiOptions } from "./limits.ts";
+import type { Observed } from "./http_context.ts";
+
+type Body = Readonly<Record<string, unknown>>;
+
+/** One thing that can be ordered. */
+export interface Order {
+  /** Any other is refused: a misspelt `dryRun` must not move data. */
+  readonly fields: readonly string[];
+  readonly run: (cluster: Cluster, body: Body, signal: AbortSignal) => Promise<unknown>;
+}
+
+/** By their paths. */
+export const ORDERS: Readonly<Record<string, Order>> = {
+  "/drain": {
+    fields: ["member"],
+    run: (cluster, body, signal) => cluster.drain(nameIn(body, "member"), { signal }),
+  },
+  "/remove": {
+    fields: ["member"],
+    run: (cluster, body, signal) => cluster.remove(nameIn(body, "member"), { signal }),
+  },
+  "/transfer": {
+    fields: ["key", "partition", "to"],
+    run: (cluster, body, signal) =>
+      cluster.transferLeadership(subjectIn(body, cluster), nameIn(body, "to"), { signal }),
+  },
+  "/rebalance": {
+    fields: ["dryRun"],
+    async run(cluster, { dryRun = false }, signal) {
+      if (typeof dryRun !== "boolean") refuse("dryRun", "true or false", dryRun);
+      const { moves, durationMs } = await cluster.rebalance({ dryRun, signal });
+      return {
+        durationMs,
+        moves: moves.map(({ partition, from, to }) => ({
+          partition,
+          from: from?.name,
+          to: to.name,
+        })),
+      };
+    },
+  },
+  "/pause": {
+    fields: ["forMs"],
+    run(cluster, { forMs }, signal) {
+      if (typeof forMs !== "number") refuse("forMs", "a number", forMs);
+      return cluster.pauseRebalancing(forMs, { signal });
+    },
+  },
+  "/recover": { fields: [], run: (cluster, _, signal) => cluster.recover({ signal }) },
+};
+
+/** Checks a request and carries it out. */
+export async function obey(
+  c: Context,
+  order: Order,
+  { cluster, options: { secret }, runtime }: Observed,
+  limits: Required<ApiOptions>,
+): Promise<Response> {
+  if (secret === undefined) return c.json({ error: "orders need a cluster with a 'secret'" }, 403);
+  if (!hasBearerSecret(c.req.header("authorization"), secret)) {
+    return c.json({ error: "give the cluster's secret as 'authorization: Bearer …'" }, 401, {
+      "www-authenticate": "Bearer",
+    });
+  }
+  const text = await textOf(c, limits);
+  if (typeof text !== "string") return text;
+  try {
+    const body = parse(text, order.fields);
+    if (order !== ORDERS["/recover"] && body.dryRun !== true && !runtime()?.strategy.hasQuorum) {
+      throw new ClusterError("noMajority", `Cannot obey: ${cluster.health.reasons.join("; ")}`);
+    }
+    // Deno warns on the console of whoever reads a request's signal, which would only end the waiting.
+    const { signal } = "Deno" in globalThis ? new AbortController() : c.req.raw;
+    const result = await order.run(cluster, body, signal) ?? null;
+    return c.json({ success: true, result, epoch: cluster.version });
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    if (error instanceof ClusterError) {
+      const { reason, outcome } = error;
+      return c.json({ error: message, reason, outcome }, reason === "noMajority" ? 503 : 409);
+    }
+    const isMisuse = error instanceof TypeError || error instanceof RangeError;
+    return c.json({ error: message }, isMisuse ? 400 : 503);
+  }
+}
+
+/** The body, or the refusal of one that is too long or too slow. */
+async function textOf(
+  c: Context,
+  { maxBodyBytes, bodyTimeoutMs }: Required<ApiOptions>,
+): Promise<string | Response> {
+  const tooLarge = () => c.json({ error: `the body must have at most ${maxBodyBytes} bytes` }, 413);
+  if (Number(c.req.header("content-length")) > maxBodyBytes) return tooLarge();
+  const reader = c.req.raw.body?.getReader();
+  if (reader === undefined) return "";
+  const late = new AbortController();
+  const timer = timeout(bodyTimeoutMs, () => late.abort());
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  try {
+    for (let bytes = 0; bytes <= maxBodyBytes;) {
+      const { done, value } = await abortable(reader.read(), late.signal);
+      if (done) return decodeText(new Uint8Array(await new Blob(chunks).arrayBuffer()));
+      chunks.push(value);
+      bytes += value.length;
+    }
+    return tooLarge();
+  } catch {
+    return late.signal.aborted
+      ? c.json({ error: `the body must come within ${bodyTimeoutMs} ms` }, 408)
+      : c.json({ error: "the body broke off" }, 400);
+  } finally {
+    clearTimeout(timer);
+    reader.releaseLock(); // cancelled, some servers would hang up before they answer
+  }
+}
+
+/** An empty body is an empty object. */
+function parse(text: string, fields: readonly string[]): Body {
+  let body: unknown;
+  try {
+    body = text.trim() === "" ? {} : JSON.parse(text);
+  } catch {
+    // refused below
+  }
+  if (typeof body !== "object" || body === null || Array.isArray(body)) {
+    throw new TypeError("the body must be an object in JSON");
+  }
+  const other = Object.keys(body).find((field) => !fields.includes(field));
+  if (other === undefined) return body as Body;
+  throw new TypeError(
+    `there is no field ${shown(other)}: known are ${fields.join(", ") || "none"}`,
+  );
+}
+
+function nameIn(body: Body, field: string): string {
+  const name = body[field];
+  if (typeof name === "string" && /^.{1,200}$/su.test(name)) return name;
+  refuse(field, "the name of a member", name);
+}
+
+function subjectIn({ key, partition }: Body, { partitions }: Cluster): string | PartitionId {
+  if (partition === undefined) return typeof key === "string" ? key : refuse("key", "a text", key);
+  if (key !== undefined) refuse("key", "left out beside 'partition'", key);
+  return parsePartition(
+    typeof partition === "object" ? "" : String(partition),
+    partitions.length,
+  ) ??
+    refuse("partition", `from 0 to ${partitions.length - 1}`, partition);
+}
+
+function refuse(field: string, rule: string, value: unknown): never {
+  throw new TypeError(`'${field}' must be ${rule}: current value is ${shown(value)}`);
+}

@@ -1,0 +1,116 @@
+import { assertEquals, assertLessOrEqual } from "@std/assert";
+import { describe, it } from "node:test";
+import { FoundingWorld } from "./_harness.ts";
+import { Founding } from "./bootstrap.ts";
+import type { Own } from "./contract.ts";
+import type { ClusterKnowledge, Hello } from "./hello.ts";
+
+function failures(seeds: number, kind: ConstructorParameters<typeof FoundingWorld>[1]): string[] {
+  return Array.from({ length: seeds }, (_, seed) => {
+    const wrong = new FoundingWorld(seed, kind).play();
+    return wrong === undefined ? [] : [`seed ${seed}: ${wrong}`];
+  }).flat();
+}
+
+describe("Founding", () => {
+  for (const seeds of ["same", "lists"] as const) {
+    it(`members that start in any order become one cluster (${seeds})`, () => {
+      assertEquals(failures(25, { seeds, disks: false, faults: false }), []);
+    });
+
+    it(`crashes, cuts and restarts leave one cluster, and one again after all were lost (${seeds})`, () => {
+      assertEquals(failures(25, { seeds, disks: false, faults: true }), []);
+    });
+  }
+
+  it("with disks there are never two", () => {
+    const wrong = failures(25, { seeds: "same", disks: true, faults: true });
+    // A majority of the disks may be gone: then a person decides.
+    assertEquals(wrong.filter((text) => text.includes("two clusters")), []);
+  });
+
+  it("members that start together are one cluster soon after the patience of the first", () => {
+    const times = Array.from({ length: 40 }, (_, seed) => {
+      const world = new FoundingWorld(seed, { seeds: "same", disks: false, faults: false });
+      world.play();
+      return world.settledMs;
+    });
+    assertLessOrEqual(times.toSorted((a, b) => a - b)[20]!, 8_000);
+  });
+
+  it("who was taken out and joined again is not put out by answers to its former life", () => {
+    const cluster = { id: "1.1", voters: [], position: [1, 1, 1], works: false } as const;
+    const own = (life: number): Own => ({
+      hello: {
+        name: "a",
+        life,
+        start: "a",
+        addr: "a:1",
+        clusterName: "default",
+        minClusterSize: 1,
+        disk: false,
+        cluster,
+      },
+      memberAddrs: new Set(),
+      calls: true,
+    });
+    const denial = {
+      ...own(1).hello,
+      name: "b",
+      start: "b",
+      addr: "b:1",
+      seeds: [],
+      askers: [],
+      cluster: { ...cluster, works: true },
+      knowsYou: false,
+    };
+    const one = new Founding(own(1), 0);
+    one.step({ type: "seeds", addrs: ["b:1", "c:1"], partial: false }, 0);
+    one.step({ type: "timeout" }, 0);
+    const out = [{ type: "out", cluster: "1.1" } as const];
+    const answer = { type: "answer", hello: denial } as const;
+    assertEquals(one.step({ ...answer, round: 1, addr: "b:1" }, 10), out);
+    one.step({ type: "own", own: own(2) }, 20);
+    assertEquals(one.step({ ...answer, round: 1, addr: "c:1" }, 30), []);
+    one.step({ type: "timeout" }, 500);
+    assertEquals(one.step({ ...answer, round: 2, addr: "b:1" }, 510), out);
+  });
+});
+
+describe("who is left of a lost cluster joins one that works", () => {
+  const hello = (name: string, life: number, cluster: ClusterKnowledge): Hello => ({
+    name,
+    life,
+    start: name,
+    addr: `${name}:1`,
+    clusterName: "default",
+    minClusterSize: 1,
+    disk: false,
+    seeds: [],
+    askers: [],
+    cluster,
+  });
+  const cases = [
+    ["though its voter came back with a lower life", "1.1", "2.1", 4],
+    ["of the same founding", "1.2-x", "1.2-y", 6],
+    ["of an earlier founding", "1.3", "1.2", 6],
+  ] as const;
+  for (const [what, lost, working, life] of cases) {
+    it(what, () => {
+      const position = [1, 1, 1] as const;
+      const own = hello("a", 1, { id: lost, voters: [["b~5", "b:1"]], position, works: false });
+      const other = hello("b", life, {
+        id: working,
+        voters: [[`b~${life}`, "b:1"]],
+        position,
+        works: true,
+      });
+      const one = new Founding({ hello: own, memberAddrs: new Set(), calls: true }, 0);
+      assertEquals(one.step({ type: "hello", hello: other }, 0), [{
+        type: "join",
+        cluster: working,
+        addrs: ["b:1"],
+      }]);
+    });
+  }
+});

@@ -1,0 +1,119 @@
+/**
+ * What hellos and lists of seeds prove: who is first, who is gone, whether a cluster is lost.
+ *
+ * @module
+ */
+import { compareNames } from "../../../kit/pure/names.ts";
+import { FOUNDING_TIMES, type Seeds, type Waiting } from "./contract.ts";
+import { belongsTo, comparePositions, type Hello, isAfter, NOWHERE } from "./hello.ts";
+import { incarnationOf, type MemberId, memberId, nameOf } from "../state.ts";
+
+type Speaker = Omit<Hello, "askers" | "seeds">;
+
+/** Whether one comes before another when a cluster is founded: who has the newest state, then by name. */
+export function isBefore(a: Speaker, b: Speaker): boolean {
+  const order = comparePositions(
+    a.cluster?.position ?? NOWHERE,
+    b.cluster?.position ?? NOWHERE,
+  );
+  return order !== 0
+    ? order > 0
+    : compareNames(memberId(a.name, a.life), memberId(b.name, b.life)) < 0;
+}
+
+function newest(id: string, hellos: readonly Speaker[]): Speaker | undefined {
+  const members = hellos.filter(({ cluster }) => cluster?.id === id);
+  return members.length === 0 ? undefined : members.reduce((a, b) => isBefore(b, a) ? b : a);
+}
+
+/** What is to be said of a cluster whose leader nobody hears. @param hellos The own one first. */
+export function waitingFor(cluster: string, hellos: readonly Speaker[]): Waiting {
+  const known = newest(cluster, hellos);
+  const [first, second] = hellos.filter((one) => belongsTo(one) === cluster);
+  // Beside a cluster that works, the advice to call recover() would make two.
+  const isLeftOver = first?.disk && second === undefined &&
+    hellos.some((one) => one.cluster?.works);
+  if (known === undefined || isLeftOver) {
+    return {
+      type: "unknownCluster",
+      cluster,
+      ...(first && first !== hellos[0] && { of: first.name }),
+    };
+  }
+  const here = new Set(hellos.map(({ name, life }) => memberId(name, life)));
+  const missing = known.cluster!.voters.filter(([member]) => !here.has(member));
+  return { type: "noMajority", cluster, missing, newest: known.name };
+}
+
+/**
+ * Whether so many voters lost their memory that the rest is no majority, for ever. Nothing proves it where there are disks.
+ *
+ * @param hellos The own one first.
+ * @param isVacant Whether it is proved that nobody is at an address.
+ */
+export function isLost(
+  id: string,
+  hellos: readonly Omit<Hello, "seeds">[],
+  isVacant: (addr: string) => boolean,
+): boolean {
+  const known = newest(id, hellos)?.cluster;
+  if (known === undefined || hellos.some(({ disk }) => disk)) return false;
+  const here = hellos.map(({ name, life }) => memberId(name, life));
+  const lives = new Map<string, number>();
+  for (const member of [...here, ...hellos.flatMap(({ askers }) => askers.map(([one]) => one))]) {
+    const name = nameOf(member);
+    lives.set(name, Math.max(lives.get(name) ?? 0, incarnationOf(member)));
+  }
+  // A port at which another member answers is as good as closed.
+  const isGone = ([member, addr]: readonly [MemberId, string]) =>
+    (lives.get(nameOf(member)) ?? 0) > incarnationOf(member) ||
+    (!here.includes(member) &&
+      (isVacant(addr) || hellos.some((one) => one.addr === addr)));
+  const outgoing = known.outgoing ?? [];
+  if (outgoing.length > 0 && outgoing.filter(isGone).length >= outgoing.length / 2) return true;
+  return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
+}
+
+/** Those whose cluster works. Members of one that was founded anew say so for a while, too. */
+export function workingOf(
+  hellos: readonly Speaker[],
+  isLost: (id: string) => boolean,
+): readonly Speaker[] {
+  const ids = [...new Set(hellos.flatMap(({ cluster }) => cluster?.id ?? []))];
+  const current = ids.filter((id) => !ids.some((later) => isAfter(later, id) && !isLost(later)));
+  return hellos.filter(({ cluster }) => cluster?.works === true && current.includes(cluster.id));
+}
+
+/** The life of a voter that a member without a cluster replaces, unless its own is higher: only then others see that the voter is gone. */
+export function lifeToOutlive(own: Speaker, hellos: readonly Speaker[]): number | undefined {
+  if (own.cluster !== undefined) return undefined;
+  return hellos.flatMap(({ cluster }) => [...cluster?.voters ?? [], ...cluster?.outgoing ?? []])
+    .flatMap(([member]) => nameOf(member) === own.name ? incarnationOf(member) : [])
+    .find((life) => life >= own.life && Number.isSafeInteger(life + 1));
+}
+
+/** Whom discovery lists. Only an unbroken run of complete lists proves that somebody is gone. */
+export class Listing {
+  readonly #listedMs = new Map<string, number>();
+  #completeSinceMs = Infinity;
+  #latestMs = -Infinity;
+
+  /** Takes a list. */
+  add({ addrs, partial, incomplete }: Seeds, nowMs: number): void {
+    this.#completeSinceMs = !partial || incomplete
+      ? Infinity
+      : Math.min(this.#completeSinceMs, nowMs);
+    this.#latestMs = nowMs;
+    for (const addr of addrs) this.#listedMs.set(addr, nowMs);
+    for (const [addr, atMs] of this.#listedMs) {
+      if (nowMs - atMs >= FOUNDING_TIMES.unlistedMs) this.#listedMs.delete(addr);
+    }
+  }
+
+  /** Whether an address has been missing for long enough, by lists that are still new. */
+  lacks(addr: string, nowMs: number): boolean {
+    const { unlistedMs } = FOUNDING_TIMES;
+    return !this.#listedMs.has(addr) && this.#latestMs - this.#completeSinceMs >= unlistedMs &&
+      nowMs - this.#latestMs < unlistedMs;
+  }
+}

@@ -1,0 +1,264 @@
+/**
+ * What the controller decides: who leads, who holds, what moves. One step at a time, each from the state that the one before made.
+ *
+ * @module
+ */
+import type { Assign, Lead, PartitionChange } from "./commands.ts";
+import { type Move as Copy, nextMoves, type Plan } from "../placement/mod.ts";
+import {
+  canHostReplicas,
+  elected,
+  idsByName,
+  moveOf,
+  planOf,
+  running,
+  sameHolders,
+} from "./planning.ts";
+import type { MemberId, MemberRecord, Move, State } from "./state.ts";
+
+/** Default of the option `rebalanceDelayMs`. */
+export const BALANCE_DELAY_MS = 1_000;
+
+/** Decides for one reign of a controller. */
+export class Control {
+  readonly #calmMs: number;
+  readonly #delayMs: number;
+  #pausedUntilMs: number | undefined;
+  #members: readonly MemberRecord[] = [];
+  #changedMs = -Infinity;
+  /** What nothing was to decide about. */
+  #idle: { readonly state: State; readonly mayBalance: boolean } | undefined;
+  #plan: { readonly state: State; readonly value: Plan } | undefined;
+
+  /**
+   * @param leaseMs How long a leader of before may believe in itself.
+   * @param nowMs When the reign began.
+   * @param delayMs How long balancing waits after the last membership change.
+   */
+  constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
+    this.#delayMs = delayMs;
+    this.#calmMs = nowMs + leaseMs;
+  }
+
+  /** When there may be something to decide though the state did not change. */
+  get deadline(): number {
+    return this.#changedMs + this.#delayMs;
+  }
+
+  /** Who leads next what a session leaves behind. */
+  successors(state: State, session: number): readonly Lead[] {
+    const rest = state.members.map((member) =>
+      member.session?.number === session ? { ...member, session: undefined } : member
+    );
+    const free = state.partitions.flatMap(({ leader }, id) =>
+      leader?.session === session ? [id] : []
+    );
+    return elected(rest as readonly MemberRecord[], state.partitions, free);
+  }
+
+  /**
+   * The next step, if there is one.
+   *
+   * @param nowMs Monotonic.
+   * @param wallMs Wall time, for the record.
+   */
+  next(state: State, nowMs: number, wallMs: number): Assign | undefined {
+    if (state.anew === true) {
+      return nowMs < this.#calmMs ? undefined : { ...assign(wallMs, []), calm: true };
+    }
+    // `rebalance()` commits a pause that has already expired.
+    const isRequested = this.#members.length > 0 && state.pausedUntilMs !== this.#pausedUntilMs &&
+      (state.pausedUntilMs ?? 0) <= wallMs;
+    this.#pausedUntilMs = state.pausedUntilMs;
+    if (state.members !== this.#members) {
+      const grew = !sameHolders(this.#members, state.members);
+      this.#members = state.members;
+      if (grew) this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
+    }
+    if (isRequested) this.#changedMs = -Infinity;
+    const mayBalance = nowMs >= this.deadline && !(wallMs < (state.pausedUntilMs ?? 0));
+    if (this.#idle?.state === state && this.#idle.mayBalance === mayBalance) return undefined;
+    const free = state.partitions.flatMap(({ leader, doubt }, id) =>
+      leader === undefined && doubt === undefined ? [id] : []
+    );
+    const leads = elected(state.members, state.partitions, free);
+    if (leads.length > 0) {
+      return assign(
+        wallMs,
+        leads.map(([partition, lead]) => ({
+          partition,
+          on: state.partitions[partition]!.number,
+          lead,
+        })),
+      );
+    }
+    const moved = this.#moved(state, mayBalance, wallMs) ?? this.#placed(state, wallMs);
+    if (moved === undefined) this.#idle = { state, mayBalance };
+    return moved;
+  }
+
+  /** What would move now. */
+  planned(state: State): readonly Move[] {
+    const ids = idsByName(state.members);
+    const { repairs, moves } = this.#planOf(state);
+    return [...repairs, ...moves].map((copy) => moveOf(copy, ids));
+  }
+
+  /** Names new members that have all that is planned for them. During a pause nobody waits for that. */
+  #placed(state: State, wallMs: number): Assign | undefined {
+    const waiting = state.members.filter(({ awaitsShare, session }) => awaitsShare && session);
+    if (waiting.length === 0) return undefined;
+    const targets = new Set([
+      ...wallMs < (state.pausedUntilMs ?? 0) ? [] : this.planned(state).map(({ to }) => to),
+      ...state.partitions.flatMap(({ behind }) => behind.map(({ member }) => member)),
+    ]);
+    const placed = waiting.map(({ id }) => id).filter((id) => !targets.has(id));
+    return placed.length === 0 ? undefined : { ...assign(wallMs, []), placed };
+  }
+
+  #planOf(state: State): Plan {
+    if (
+      this.#plan?.state.members !== state.members ||
+      this.#plan.state.partitions !== state.partitions
+    ) {
+      this.#plan = { state, value: planOf(state) };
+    }
+    return this.#plan.value;
+  }
+
+  #moved(state: State, mayBalance: boolean, wallMs: number): Assign | undefined {
+    const holders = state.members.filter(canHostReplicas);
+    if (holders.length === 0) return undefined;
+    const { replicas, repairs, moves, surplus, lost } = this.#planOf(state);
+    const ids = idsByName(state.members);
+    const members = new Map(state.members.map((member) => [member.id, member]));
+    // Whoever is to end waits for nobody.
+    const drains = ({ from }: Copy) =>
+      from !== undefined && !canHostReplicas(members.get(ids.get(from)!)!);
+    const copies = [...repairs, ...moves.filter((copy) => mayBalance || drains(copy))];
+    const changes = new Map<number, PartitionChange>();
+    const change = (partition: number, what: Omit<PartitionChange, "partition" | "on">) => {
+      const before = changes.get(partition) ??
+        { partition, on: state.partitions[partition]!.number };
+      changes.set(partition, { ...before, ...what });
+    };
+    const isCopied = (partition: number, to: string) =>
+      state.partitions[partition]!.data === true || members.get(ids.get(to)!)!.copies;
+
+    for (const partition of lost) {
+      const { data, behind, stored } = state.partitions[partition]!;
+      if (data === undefined || stored !== undefined) continue; // the copies of a store decide
+      const target = replicas[partition]!.map((name) => ids.get(name)!);
+      if (target.length === 0 || behind.some(({ member }) => target.includes(member))) continue;
+      change(partition, { lost: true, synced: [], behind: target });
+    }
+    // Copies that cost nothing are all made at once, the others a few at a time.
+    const dear: Copy[] = [];
+    for (const copy of copies) {
+      const { partition, to } = copy;
+      if (changes.get(partition)?.lost) continue;
+      if (isCopied(partition, to)) dear.push(copy);
+      else {
+        const record = state.partitions[partition]!;
+        const synced = changes.get(partition)?.synced ?? record.synced.map(({ member }) => member);
+        change(partition, { synced: [...synced, ids.get(to)!] });
+      }
+    }
+    const begun = [
+      ...dear.filter(({ sources }) => sources.length === 0),
+      ...nextMoves(dear.filter(({ sources }) => sources.length > 0), running(state)),
+    ];
+    for (const { partition, to } of begun) {
+      const record = state.partitions[partition]!;
+      const behind = changes.get(partition)?.behind ?? record.behind.map(({ member }) => member);
+      change(partition, { behind: [...behind, ids.get(to)!] });
+    }
+    for (const { partition, member } of surplus) {
+      const record = state.partitions[partition]!;
+      if (changes.has(partition) || record.behind.some((one) => one.member !== ids.get(member))) {
+        continue; // first the new ones have everything
+      }
+      if (record.leader?.member === ids.get(member)) continue; // it hands on the leadership first
+      change(partition, {
+        synced: without(record.synced, ids.get(member)!),
+        behind: without(record.behind, ids.get(member)!),
+      });
+    }
+    handOver(state, { replicas, ids, mayBalance }, change);
+    // Plans made on the way name other, equally good copies: of those only what begins is noted.
+    const waits = new Set(isMoving(state) ? dear : []);
+    for (const copy of begun) waits.delete(copy);
+    const fresh = unnoted(
+      state,
+      copies.filter((copy) => !waits.has(copy)).map((copy) => moveOf(copy, ids)),
+    );
+    if (changes.size > 0) {
+      return {
+        ...assign(wallMs, [...changes.values()]),
+        ...(fresh.length > 0 && { moves: fresh }),
+      };
+    }
+    const idle = copies.length === 0 && surplus.length === 0 &&
+      state.partitions.every(({ behind }) => behind.length === 0);
+    return idle && isMoving(state) ? { ...assign(wallMs, []), settled: true } : undefined;
+  }
+}
+
+/** Asks leaders to hand on what another one is to lead: at once if they are to hold nothing. */
+function handOver(
+  state: State,
+  { replicas, ids, mayBalance }: {
+    readonly replicas: Plan["replicas"];
+    readonly ids: ReadonlyMap<string, MemberId>;
+    readonly mayBalance: boolean;
+  },
+  change: (partition: number, what: { readonly next: MemberId }) => void,
+): void {
+  const able = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
+  const pinned = new Map(state.pinned);
+  state.partitions.forEach(({ leader, next, synced }, partition) => {
+    if (leader === undefined) return;
+    const isUrgent = !able.has(leader.member);
+    if (!mayBalance && !isUrgent) return;
+    const fits = (id: MemberId | undefined): id is MemberId =>
+      id !== undefined && able.has(id) && synced.some(({ member }) => member === id);
+    const planned = replicas[partition]!.map((name) => ids.get(name));
+    if (!isUrgent && pinned.get(partition) === leader.member && planned.includes(leader.member)) {
+      return;
+    }
+    const wanted = isUrgent
+      ? planned.find(fits) ?? synced.map(({ member }) => member).find(fits)
+      : planned[0];
+    // Somebody may have asked for another one: that is carried out first.
+    if (!fits(next) && fits(wanted) && wanted !== leader.member) {
+      change(partition, { next: wanted });
+    }
+  });
+}
+
+/** Partitions of stores of which the table cannot tell who has everything. */
+export function doubtful({ partitions }: State): readonly number[] {
+  return partitions.flatMap(({ stored, doubt, synced }, id) =>
+    stored !== undefined && (doubt === true || synced.length === 0) ? [id] : []
+  );
+}
+
+function assign(atMs: number, changes: readonly PartitionChange[]): Assign {
+  return { type: "assign", changes, atMs };
+}
+
+/** Whether a rebalancing is under way. */
+export function isMoving({ rebalance }: State): boolean {
+  return rebalance !== undefined && rebalance.durationMs === undefined;
+}
+
+/** Moves that the rebalancing under way does not name yet. */
+function unnoted(state: State, moves: readonly Move[]): readonly Move[] {
+  if (!isMoving(state) || moves.length === 0) return moves;
+  const known = Map.groupBy(state.rebalance!.moves, ({ partition }) => partition);
+  return moves.filter(({ partition, to }) => !known.get(partition)?.some((one) => one.to === to));
+}
+
+function without(replicas: readonly { readonly member: MemberId }[], id: MemberId): MemberId[] {
+  return replicas.flatMap(({ member }) => member === id ? [] : member);
+}

@@ -1,0 +1,148 @@
+/**
+ * What a controller knows from its election to its end, and what it concludes: whose session lives, who may join, what is committed next.
+ *
+ * @module
+ */
+import type { Command, End } from "./commands.ts";
+import { Control } from "./control.ts";
+import { Silence } from "./session_expiry.ts";
+import {
+  hasOnlyDurableReplica,
+  incarnationOf,
+  type MemberId,
+  memberNamed,
+  memberOf,
+  type MemberRecord,
+  nameOf,
+  type State,
+} from "./state.ts";
+
+/** An answer for which nothing has to be committed. */
+export type Verdict =
+  /** The name has a session, which may be that of a process that has just died. */
+  | { readonly type: "wait" }
+  | { readonly type: "refused"; readonly reason: string; readonly detail: string }
+  /** The life must be above this. */
+  | { readonly type: "older"; readonly life: number }
+  | { readonly type: "session"; readonly number: number }
+  /** The asking one is no member. */
+  | { readonly type: "gone" };
+
+/** A member that asks, and how it was told to share out keys. */
+interface Asker {
+  readonly member: MemberId;
+  readonly partitions?: number;
+  readonly hash?: string;
+}
+
+/** One reign of a controller. `nowMs` is monotonic everywhere. */
+export class ControllerTerm {
+  readonly #leaseMs: number;
+  readonly #sessions: Silence<number>;
+  readonly #down: Silence<string>;
+  readonly #control: Control;
+  /** Who wants a name that has a session, and since when. */
+  readonly #wanted = new Map<string, number>();
+
+  constructor(
+    state: State,
+    { leaseMs, evictAfterMs, rebalanceDelayMs }: {
+      readonly leaseMs: number;
+      readonly evictAfterMs: number;
+      readonly rebalanceDelayMs?: number | undefined;
+    },
+    nowMs: number,
+  ) {
+    this.#leaseMs = leaseMs;
+    this.#sessions = new Silence(leaseMs, leaseMs / 4, nowMs);
+    this.#down = new Silence(evictAfterMs, leaseMs / 4, nowMs);
+    const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
+    this.#control = new Control(longestMs, nowMs, rebalanceDelayMs);
+  }
+
+  /** Notes a renewal. @returns The answer, unless a session has to be opened first. */
+  renewed(
+    state: State,
+    asker: Asker & { readonly start: string },
+    nowMs: number,
+  ): Verdict | undefined {
+    const record = memberOf(state, asker.member);
+    if (record === undefined) return { type: "gone" };
+    if (record.session === undefined) return otherSettings(state, asker);
+    if (record.session.start !== asker.start) return this.#taken(record, asker.start, nowMs);
+    return this.#sessions.heard(record.session.number, nowMs)
+      ? { type: "session", number: record.session.number }
+      : { type: "wait" };
+  }
+
+  /** Why somebody cannot join now; `undefined`: it can. */
+  objection(
+    state: State,
+    asker: Asker & { readonly addr: string },
+    nowMs: number,
+  ): Verdict | undefined {
+    if (state.cluster === "") return { type: "wait" };
+    const { member, addr } = asker;
+    const known = memberNamed(state, nameOf(member));
+    const other = otherSettings(state, asker);
+    if (other !== undefined || known === undefined) return other;
+    if (known.id !== member && incarnationOf(member) <= incarnationOf(known.id)) {
+      return { type: "older", life: incarnationOf(known.id) };
+    }
+    const isSame = known.id === member && known.addr === addr;
+    return isSame || known.session === undefined ? undefined : this.#taken(known, member, nowMs);
+  }
+
+  /** Ends a session at its member's wish: it is renewed no more. */
+  end(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
+    this.#sessions.end(what.session, nowMs);
+    return { type: "end", ...what, leads: this.#control.successors(state, what.session) };
+  }
+
+  /** Counts silence. @returns What is to be committed next, if anything. */
+  next(state: State, nowMs: number, wallMs: number): Command | undefined {
+    if (state.cluster === "") return undefined;
+    const live = new Map<number, MemberRecord>();
+    const down: MemberId[] = [];
+    for (const member of state.members) {
+      if (member.session !== undefined) live.set(member.session.number, member);
+      else if (!hasOnlyDurableReplica(state, member.id)) down.push(member.id);
+    }
+    const [session] = this.#sessions.look(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
+    const [gone] = this.#down.look(down, nowMs);
+    if (session !== undefined) {
+      const atMs = wallMs - Math.round(nowMs - this.#sessions.heardMs(session)!);
+      return this.end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
+    }
+    if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
+    return this.#control.next(state, nowMs, wallMs);
+  }
+
+  /** A name with a session is refused once that was renewed well after the first question: a last renewal may outlive its process. */
+  #taken(
+    { session, addr, leaseMs = this.#leaseMs }: MemberRecord,
+    asker: string,
+    nowMs: number,
+  ): Verdict {
+    const key = `${session!.number} ${asker}`;
+    const sinceMs = this.#wanted.get(key) ?? nowMs;
+    this.#wanted.set(key, sinceMs);
+    if (this.#wanted.size > MOST_WANTED) this.#wanted.delete(this.#wanted.keys().next().value!);
+    const heardMs = this.#sessions.heardMs(session!.number) ?? 0;
+    return heardMs <= sinceMs + leaseMs
+      ? { type: "wait" }
+      : { type: "refused", reason: "nameTaken", detail: addr };
+  }
+}
+
+const MOST_WANTED = 1_024;
+
+function otherSettings(state: State, { partitions, hash }: Asker): Verdict | undefined {
+  const { length } = state.partitions;
+  const detail = partitions !== undefined && partitions !== length
+    ? `this cluster has ${length} partitions, and ${partitions} were asked for`
+    : hash !== undefined && hash !== state.hash
+    ? `this cluster finds partitions by ${state.hash}, and ${hash} was asked for`
+    : undefined;
+  return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };
+}

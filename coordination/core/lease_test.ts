@@ -1,0 +1,70 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { Lease } from "./lease.ts";
+import { Silence } from "./session_expiry.ts";
+
+const at = (ms: number, wallMs = ms) => ({ monotonicMs: ms, wallMs });
+
+describe("Lease", () => {
+  it("is believed in for nine tenths, from when it was asked for", () => {
+    const lease = new Lease(1_000);
+    assertEquals(lease.holds(at(0)), false);
+    lease.renewed(7, at(100));
+    assertEquals([lease.session, lease.untilMs], [7, 1_000]);
+    assertEquals([lease.holds(at(999)), lease.holds(at(1_000))], [true, false]);
+  });
+
+  it("ends during a sleep that follows a step back of the wall clock", () => {
+    const lease = new Lease(1_000);
+    lease.renewed(7, at(0));
+    assertEquals([lease.holds(at(10, -9_000)), lease.holds(at(10, -7_000))], [true, false]);
+  });
+
+  it("an answer to an older question makes it no shorter, one about an older session counts for nothing", () => {
+    const lease = new Lease(1_000);
+    lease.renewed(7, at(500));
+    lease.renewed(7, at(100));
+    lease.renewed(6, at(900));
+    assertEquals([lease.session, lease.untilMs], [7, 1_400]);
+  });
+
+  it("ends by whichever clock says more", () => {
+    const lease = new Lease(1_000);
+    lease.renewed(7, at(0, 50_000));
+    assertEquals(lease.holds(at(10, 51_000)), false); // the machine slept
+    assertEquals(lease.holds(at(10, 40_000)), true);
+    assertEquals(lease.holds(at(950, 40_000)), false); // the wall clock was set back
+  });
+});
+
+describe("Silence", () => {
+  it("is over after the limit, counted by looks", () => {
+    const silence = new Silence<number>(1_000, 250, 0);
+    const over = [100, 300, 500, 700, 900, 1_100].map((now) => silence.look([1], now).length);
+    assertEquals(over, [0, 0, 0, 0, 0, 1]);
+    assertEquals(silence.heard(1, 1_100), false); // its end has begun
+  });
+
+  it("a renewal begins it anew", () => {
+    const silence = new Silence<number>(1_000, 250, 0);
+    for (let now = 100; now <= 5_000; now += 100) {
+      if (now % 500 === 0) assertEquals(silence.heard(1, now), true);
+      assertEquals(silence.look([1], now), []);
+    }
+  });
+
+  it("a pause of who looks is nobody's silence", () => {
+    const silence = new Silence<number>(1_000, 250, 0);
+    silence.look([1], 100);
+    assertEquals(silence.look([1], 60_000), []);
+    assertEquals(silence.look([1], 60_100), []);
+  });
+
+  it("one that is ended on purpose is heard no more, and one that is gone is forgotten", () => {
+    const silence = new Silence<number>(1_000, 250, 0);
+    silence.end(1, 0);
+    assertEquals([silence.heard(1, 1), silence.look([1], 2)], [false, [1]]);
+    silence.look([], 3);
+    assertEquals([silence.heard(1, 4), silence.look([1], 5)], [true, []]);
+  });
+});

@@ -1,0 +1,112 @@
+/**
+ * Translates between the state, which names lives, and the planner, which knows names.
+ *
+ * @module
+ */
+import {
+  type Copies,
+  electLeaders,
+  type Holder,
+  type Move as Copy,
+  type Plan,
+  plan,
+} from "../placement/mod.ts";
+import type { Lead } from "./commands.ts";
+import {
+  type MemberId,
+  type MemberRecord,
+  type Move,
+  nameOf,
+  type PartitionRecord,
+  type State,
+} from "./state.ts";
+
+/** Whether a member can be given something. */
+export function canHostReplicas({ session, leaving, weight, disk }: MemberRecord): boolean {
+  return session !== undefined && leaving === undefined && weight > 0 && disk !== "fails";
+}
+
+/** Whether the same members hold the same shares. */
+export function sameHolders(a: readonly MemberRecord[], b: readonly MemberRecord[]): boolean {
+  return a.length === b.length && a.every((one, i) => {
+    const other = b[i]!;
+    return one.id === other.id && one.weight === other.weight && one.zone === other.zone &&
+      one.leaving === other.leaving && canHostReplicas(one) === canHostReplicas(other);
+  });
+}
+
+function holdersOf(members: readonly MemberRecord[]): readonly Holder[] {
+  return members.filter(({ isNew }) => isNew === undefined).map((member) => ({
+    name: member.name,
+    zone: member.zone,
+    weight: member.leaving === "for-good" ? 0 : member.weight,
+    live: member.session !== undefined && member.leaving !== "returns" && member.disk !== "fails",
+  }));
+}
+
+function copiesOf(
+  { leader, next, synced, behind }: PartitionRecord,
+  able?: ReadonlySet<MemberId>,
+): Copies {
+  const names = synced.map(({ member }) => nameOf(member));
+  // A hand-over under way counts as done: else plans undo each other without an end.
+  const first = leader && nameOf(next !== undefined && able?.has(next) ? next : leader.member);
+  return {
+    replicas: first === undefined ? names : [first, ...names.filter((name) => name !== first)],
+    behind: behind.map(({ member }) => nameOf(member)),
+  };
+}
+
+export function planOf(state: State): Plan {
+  const replicas = Math.max(1, ...state.members.map((member) => member.replicas));
+  const minReplicas = Math.min(
+    replicas,
+    Math.max(1, ...state.members.map((member) => member.minReplicas)),
+  );
+  const able = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
+  return plan({
+    members: holdersOf(state.members),
+    partitions: state.partitions.length,
+    replicas,
+    minReplicas,
+    today: state.partitions.map((record) => copiesOf(record, able)),
+  });
+}
+
+/** Leaders for partitions that have none. */
+export function elected(
+  members: readonly MemberRecord[],
+  partitions: readonly PartitionRecord[],
+  free: readonly number[],
+): readonly Lead[] {
+  if (free.length === 0) return [];
+  const ids = idsByName(members);
+  const chosen = electLeaders({
+    members: holdersOf(members),
+    today: partitions.map((record) => copiesOf(record)),
+    partitions: free as never,
+  });
+  return chosen.map(({ partition, leader }) => [partition, ids.get(leader)!]);
+}
+
+export function idsByName(members: readonly MemberRecord[]): ReadonlyMap<string, MemberId> {
+  return new Map(members.map(({ id, name }) => [name, id]));
+}
+
+export function moveOf({ partition, from, to }: Copy, ids: ReadonlyMap<string, MemberId>): Move {
+  const source = from === undefined ? undefined : ids.get(from);
+  return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
+}
+
+/** Copies under way. */
+export function running({ members, partitions }: State): readonly Copy[] {
+  const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
+  return partitions.flatMap(({ leader, synced, behind }, partition) =>
+    behind.filter(({ member }) => live.has(member)).map(({ member }) => ({
+      partition: partition as Copy["partition"],
+      from: undefined,
+      to: nameOf(member),
+      sources: [leader?.member ?? synced[0]?.member ?? ""].map(nameOf),
+    }))
+  );
+}

@@ -1,0 +1,119 @@
+/**
+ * The commands by which lives, sessions and leaderships begin and end.
+ *
+ * @module
+ */
+import {
+  type End,
+  gone,
+  type Join,
+  nameTaken,
+  type Open,
+  type Outcome,
+  outdated,
+  type Release,
+} from "./commands.ts";
+import type { Draft } from "./draft.ts";
+import { incarnationOf, nameOf } from "./state.ts";
+
+/** A new life takes the name from one that is down, and nothing else: whatever that held is gone. */
+export function join(draft: Draft, { member, profile }: Join): Outcome | undefined {
+  const before = draft.named(nameOf(member));
+  if (before?.id === member) return undefined;
+  if (before?.session !== undefined) return nameTaken;
+  if (before !== undefined && incarnationOf(member) <= incarnationOf(before.id)) return outdated;
+  if (before !== undefined) draft.removeMember(before.id);
+  const { lastSeenMs } = before ?? draft.departed(nameOf(member)) ?? {};
+  draft.setMember({
+    ...profile,
+    id: member,
+    name: nameOf(member),
+    ...(lastSeenMs !== undefined && { lastSeenMs }),
+    ...((before === undefined || before.isNew === true) && { isNew: true }),
+  });
+  return undefined;
+}
+
+/** While a member has a session it gets no other one: so nobody is pushed out by a second process of its name. */
+export function open(draft: Draft, { member, start, profile, atMs }: Open): Outcome {
+  const before = draft.member(member);
+  if (before === undefined) return gone;
+  if (before.session !== undefined) {
+    return before.session.start === start
+      ? { done: true, number: before.session.number }
+      : nameTaken;
+  }
+  const { number } = draft;
+  const { id, name, lastSeenMs, weight, leaving } = before;
+  const isSameProcess = before.lastStart === start;
+  const awaitsShare = isSameProcess
+    ? before.awaitsShare
+    : draft.partitions.some(({ data }) => data);
+  if (draft.before.pinned !== undefined) draft.set({ pinned: [] });
+  draft.setMember({
+    ...profile,
+    ...((before.lastStart ?? start) === start && { weight }), // somebody may have drained it
+    id,
+    name,
+    session: Object.freeze({ number, start }),
+    ...(awaitsShare === true && { awaitsShare }),
+    ...(isSameProcess && leaving !== undefined && { leaving }),
+    ...(lastSeenMs !== undefined && { offlineMs: Math.max(0, atMs - lastSeenMs) }),
+  });
+  if (!profile.durable && before.lastStart !== undefined && before.lastStart !== start) {
+    forgetCopies(draft, member);
+  }
+  return { done: true, number };
+}
+
+/** Fewer copies than before are enough where people took somebody out, or where there are no more members. */
+export function lowerFloors(draft: Draft, onlyToMembers: boolean): void {
+  const { holders } = draft;
+  draft.partitions.forEach(({ floor = 0, synced }, partition) => {
+    const enough = Math.max(1, synced.length, onlyToMembers ? Math.min(floor, holders) : 0);
+    if (enough < floor) draft.setPartition(partition, { floor: enough });
+  });
+}
+
+/** A process that starts holds nothing unless it is durable: it keeps its places, and copies anew. */
+function forgetCopies(draft: Draft, id: string): void {
+  draft.partitions.forEach((one, partition) => {
+    const isOwn = ({ member }: { readonly member: string }) => member === id;
+    if (one.data === undefined || ![...one.synced, ...one.behind].some(isOwn)) return;
+    draft.setPartition(partition, {
+      synced: one.synced.filter((replica) => !isOwn(replica)),
+      behind: [
+        ...one.behind.filter((replica) => !isOwn(replica)),
+        Object.freeze({ member: id, added: draft.number }),
+      ],
+    });
+  });
+}
+
+/** Frees what hung on a session. */
+export function end(draft: Draft, { member, session, atMs, leads }: End): Outcome | undefined {
+  const before = draft.member(member);
+  if (before?.session?.number !== session) return outdated;
+  const { session: over, offlineMs: _, ...rest } = before;
+  draft.setMember({ ...rest, lastSeenMs: atMs, lastStart: over!.start });
+  draft.partitions.forEach(({ leader, next }, partition) => {
+    if (leader?.session !== session) return;
+    draft.setPartition(partition, { leader: undefined });
+    draft.lead(partition, next);
+  });
+  for (const [partition, id] of leads) draft.lead(partition, id);
+  return undefined;
+}
+
+/** What was given up goes to whom it was meant for, in the same step. */
+export function release(draft: Draft, { member, tokens }: Release): Outcome | undefined {
+  let any = false;
+  for (const [partition, token] of tokens) {
+    const before = draft.partitions[partition];
+    if (before?.leader?.member !== member || before.leader.token !== token) continue;
+    any = true;
+    draft.setPartition(partition, { leader: undefined });
+    draft.lead(partition, before.next);
+  }
+  return any ? undefined : outdated;
+}

@@ -1,0 +1,30 @@
+import { advertiseAddress } from "../advertise/mod.ts";
+import { systemClock } from "../kit/clock.ts";
+import { hostPort, splitHostPort } from "../kit/ip.ts";
+import { cryptoRandom } from "../kit/random.ts";
+import type { Environment } from "./strategy.ts";
+
+/** Those of the machine. */
+export function systemEnvironment(): Environment {
+  return {
+    clock: systemClock(),
+    wallMs: () => Date.now(),
+    random: cryptoRandom(),
+    defer: (act) => void setImmediate(act),
+  };
+}
+
+/** Where the others reach this member. @throws {NoAddressError} When only the port is given, and the host cannot be found. */
+export async function reachableAt(
+  advertiseAddr: string,
+  seeds: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<string> {
+  const { host, port } = splitHostPort(advertiseAddr.replace(/^:/, "host:"))!;
+  if (!advertiseAddr.startsWith(":")) return hostPort(host, port!);
+  return await advertiseAddress({
+    port: port!,
+    ...(seeds.length > 0 && { seeds }),
+    ...(signal !== undefined && { signal }),
+  });
+}

@@ -1,0 +1,58 @@
+/**
+ * Where the suite of all strategies runs: in virtual time, or on real ports and a real etcd.
+ *
+ * @module
+ */
+import { eventually } from "./client/_harness.ts";
+import { EtcdError } from "./client/key_value.ts";
+import { Cluster } from "../../cluster/cluster.ts";
+import { coordination } from "../coordination.ts";
+import type { JoinOptions } from "../../cluster/join.ts";
+import type { MemoryCoordination } from "../memory/memory.ts";
+import { Members } from "./_harness.ts";
+import { EtcdStrategy, Gateway, keysOf } from "./mod.ts";
+
+/** The place of one cluster. */
+export interface TestBackend {
+  join(name: string, options: JoinOptions): Promise<Cluster>;
+  /** Assertions that hold after so much virtual time. In real time they must come to hold, however slow the machine is. */
+  after(ms: number, check: () => unknown): Promise<unknown>;
+  crash(name: string): void;
+  close(): Promise<void>;
+}
+
+const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+
+export function virtualBackend(coordination: MemoryCoordination): TestBackend {
+  return {
+    join: (name, options) => Cluster.join({ name, coordination, logger, ...options }),
+    after: (ms, check) => coordination.advance(ms).then(check),
+    crash: (name) => coordination.crash(name),
+    close: () => Promise.resolve(),
+  };
+}
+
+/** Who crashes loses all connections at once, to etcd and to the others, for good. */
+export function etcdBackend(endpoints: readonly string[]): TestBackend {
+  const members = new Members({ endpoints });
+  const crashes = new Map<string, () => void>();
+  const crashable = coordination("etcd", {
+    durable: false,
+    load: () =>
+      Promise.resolve((around) => {
+        const etcd = new Gateway({ endpoints, timeoutMs: 700 });
+        const keys = keysOf("/clusterkit", around.clusterName);
+        crashes.set(around.name, () => {
+          etcd.range = etcd.swap = () => Promise.reject<never>(new EtcdError("away", "crashed"));
+          void around.transport.close();
+        });
+        return new EtcdStrategy({ ...around, leaseMs: 5_000, etcd, keys, stores: undefined });
+      }),
+  });
+  return {
+    join: (name, options) => members.join(name, { ...options, coordination: crashable }),
+    after: (_, check) => eventually(check),
+    crash: (name) => crashes.get(name)!(),
+    close: () => members.close(),
+  };
+}

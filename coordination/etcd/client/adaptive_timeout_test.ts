@@ -1,0 +1,17 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { Patience } from "./adaptive_timeout.ts";
+
+describe("Patience", () => {
+  it("lasts while answers are slow, has a limit, and ends when they are fast", () => {
+    const patience = new Patience(8);
+    for (let calls = 0; calls < 20; calls++) {
+      patience.answered(1.5);
+      assert(patience.factor > 1.5);
+    }
+    for (let calls = 0; calls < 20; calls++) patience.failed();
+    assertEquals(patience.factor, 8);
+    for (let calls = 0; calls < 10; calls++) patience.answered(0.01);
+    assertEquals(patience.factor, 1);
+  });
+});

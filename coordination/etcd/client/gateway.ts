@@ -1,0 +1,247 @@
+/**
+ * etcd 3.4 and later, through the JSON gateway on its client port. Numbers come as text, and what is zero, false or empty is left out.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { Durations } from "../../../kit/pure/durations.ts";
+import type { ClientTlsOptions } from "../../../transport/http2.ts";
+import { refusalOf, silenceOf, together } from "./failures.ts";
+import {
+  type Change,
+  EtcdError,
+  type Found,
+  type KeyValue,
+  type Range,
+  type Swap,
+  type Watch,
+} from "./key_value.ts";
+import { Patience } from "./adaptive_timeout.ts";
+import { post } from "./post.ts";
+
+/** Options of {@link Gateway}. */
+export interface GatewayOptions {
+  /** Origins of members of one etcd. */
+  readonly endpoints: readonly string[];
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+  readonly tls?: ClientTlsOptions | undefined;
+  /** For how long an endpoint may be silent before the next one is asked. */
+  readonly timeoutMs: number;
+  /** Told of what happened in etcd and needs nobody's help. */
+  readonly notice?: (message: string) => void;
+}
+
+interface Pair {
+  readonly key: string;
+  readonly value?: string;
+  readonly mod_revision: string;
+}
+
+interface Answer {
+  readonly header: { readonly revision?: string; readonly raft_term?: string };
+  readonly kvs?: readonly Pair[];
+  readonly succeeded?: boolean;
+  readonly responses?: readonly { readonly response_range?: Answer }[];
+  readonly token?: string;
+  readonly events?: readonly { readonly type?: "DELETE"; readonly kv: Pair }[];
+  readonly canceled?: boolean;
+  readonly cancel_reason?: string;
+}
+
+/** A request gets a millisecond more for so many bytes. */
+const BYTES_PER_MS = 1_000;
+/** etcd checks passwords slowly on purpose. */
+const LOGIN_MS = 2_000;
+
+/** Stays with one endpoint for as long as it answers. */
+export class Gateway implements KeyValue {
+  readonly operations: Map<string, Durations> = new Map();
+  readonly #options: GatewayOptions;
+  #endpoint: string;
+  /** Empty: none is needed. */
+  #token: string | undefined;
+  #raftTerm = 0;
+  readonly #reads: Patience = new Patience(3);
+  /** With a slow disk only these are slow. */
+  readonly #writes: Patience = new Patience(8);
+
+  constructor(options: GatewayOptions) {
+    this.#options = options;
+    this.#endpoint = options.endpoints[0]!;
+  }
+
+  async range({ key, revision }: Range, signal: AbortSignal): Promise<Found> {
+    const { header, kvs = [] } = await this.#call("range", { ...keysOf(key), revision }, signal);
+    return { revision: Number(header.revision), entries: new Map(kvs.map(entryOf)) };
+  }
+
+  async swap(swap: Swap, signal: AbortSignal): Promise<boolean> {
+    const { expected, value, changes } = swap;
+    const key = base64(swap.key);
+    const { succeeded, responses } = await this.#call("txn", {
+      compare: [
+        expected === undefined
+          ? { key, result: "EQUAL", target: "CREATE", create_revision: "0" }
+          : { key, result: "EQUAL", target: "VALUE", value: base64(expected) },
+      ],
+      success: [[swap.key, value] as const, ...changes].map(([key, value]) =>
+        value === undefined
+          ? { request_delete_range: { key: base64(key) } }
+          : { request_put: { key: base64(key), value: base64(value) } }
+      ),
+      failure: [{ request_range: { key } }],
+    }, signal);
+    return succeeded === true || responses?.[0]?.response_range?.kvs?.[0]?.value === base64(value);
+  }
+
+  async watch({ key, fromRevision, changed }: Watch, signal: AbortSignal): Promise<never> {
+    const endpoint = this.#endpoint;
+    const body = { create_request: { ...keysOf(key), start_revision: fromRevision } };
+    await this.#asUser(
+      endpoint,
+      signal,
+      () =>
+        this.#post(endpoint, "watch", body, signal, ({ events = [], canceled, cancel_reason }) => {
+          if (canceled) throw refusalOf(endpoint, 503, cancel_reason ?? "it has been compacted");
+          // The revision in the header is etcd's latest, also when older events follow.
+          for (const [revision, all] of Map.groupBy(events, ({ kv }) => Number(kv.mod_revision))) {
+            const changes = all.map(({ type, kv }): Change =>
+              type === "DELETE" ? [entryOf(kv)[0], undefined] : entryOf(kv)
+            );
+            if (!signal.aborted) changed(revision, changes);
+          }
+        }),
+    );
+    throw new EtcdError("away", `etcd at ${endpoint} ended the watch`);
+  }
+
+  /** Asks each endpoint once, at most. */
+  async #call(op: string, body: object, signal: AbortSignal): Promise<Answer> {
+    const { endpoints, notice } = this.#options;
+    const first = endpoints.indexOf(this.#endpoint);
+    const errors: EtcdError[] = [];
+    for (const endpoint of [...endpoints.slice(first), ...endpoints.slice(0, first)]) {
+      try {
+        const ask = () => this.#post(endpoint, `kv/${op}`, body, signal);
+        const answer = await this.#asUser(endpoint, signal, ask);
+        if (errors.length > 0 && this.#endpoint !== endpoint) {
+          this.#endpoint = endpoint;
+          notice?.(`goes on with ${endpoint}, as ${errors[0]!.message}`);
+        }
+        return answer;
+      } catch (error) {
+        const isLocal = error instanceof EtcdError && /away|refused|login/.test(error.reason);
+        if (!isLocal) throw error;
+        errors.push(error);
+      }
+    }
+    this.#patienceOf(op).failed();
+    throw together(errors);
+  }
+
+  /** Logs in first where that is needed, and once more if the token has run out. */
+  async #asUser(
+    endpoint: string,
+    signal: AbortSignal,
+    ask: () => Promise<Answer>,
+  ): Promise<Answer> {
+    const { username: name, password } = this.#options;
+    if (name === undefined) return await ask();
+    try {
+      if (this.#token !== undefined) return await ask();
+    } catch (error) {
+      if ((error as EtcdError).reason !== "login") throw error;
+    }
+    try {
+      const answer = await this.#post(endpoint, "auth/authenticate", { name, password }, signal);
+      this.#token = answer.token ?? "";
+    } catch (error) {
+      if (!String(error).includes("authentication is not enabled")) throw error;
+      this.#token = "";
+    }
+    return await ask();
+  }
+
+  async #post(
+    endpoint: string,
+    path: string,
+    request: object,
+    signal: AbortSignal,
+    each?: (answer: Answer) => void,
+  ): Promise<Answer> {
+    const { tls, timeoutMs } = this.#options;
+    const op = path.split("/").at(-1)!;
+    const isLogin = op === "authenticate";
+    const body = JSON.stringify(request);
+    const usualMs = timeoutMs + (isLogin ? LOGIN_MS : body.length / BYTES_PER_MS);
+    const beganMs = performance.now();
+    let answer: Answer | undefined;
+    try {
+      const status = await post(`${endpoint}/v3/${path}`, {
+        body,
+        token: isLogin ? "" : this.#token ?? "",
+        tls,
+        timeoutMs: Math.floor(usualMs * this.#patienceOf(op).factor),
+        endless: each !== undefined,
+        signal,
+        line: (text, status) => {
+          const isFirst = answer === undefined;
+          answer = answerOf(endpoint, text, status);
+          if (isFirst) this.#count(op, beganMs);
+          this.#heardTerm(Number(answer.header.raft_term ?? 0));
+          each?.(answer);
+        },
+      });
+      if (answer === undefined) throw refusalOf(endpoint, status === 200 ? 503 : status, "");
+      if (!each) this.#patienceOf(op).answered((performance.now() - beganMs) / usualMs);
+      return answer;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (answer === undefined) this.#count(op, beganMs);
+      throw error instanceof EtcdError ? error : silenceOf(endpoint, error);
+    }
+  }
+
+  #patienceOf(op: string): Patience {
+    return op === "txn" ? this.#writes : this.#reads;
+  }
+
+  #count(op: string, beganMs: number): void {
+    if (!this.operations.has(op)) this.operations.set(op, new Durations());
+    this.operations.get(op)!.add(performance.now() - beganMs);
+  }
+
+  #heardTerm(term: number): void {
+    if (!(term > this.#raftTerm)) return;
+    if (this.#raftTerm > 0) this.#options.notice?.(`etcd has elected a leader (term ${term})`);
+    this.#raftTerm = term;
+  }
+}
+
+/** A watch has results and errors one level deeper. */
+function answerOf(endpoint: string, text: string, status: number): Answer {
+  let line;
+  try {
+    line = JSON.parse(text);
+  } catch {
+    // Some refusals are plain text.
+  }
+  const answer = line?.result ?? line;
+  if (status === 200 && answer?.header instanceof Object) return answer;
+  const said = line?.error?.message ?? line?.message ?? text;
+  throw refusalOf(endpoint, line?.error?.message === undefined ? status : 503, String(said));
+}
+
+function base64(value: string | Uint8Array): string {
+  return Buffer.from(value).toString("base64");
+}
+
+function keysOf(key: string): object {
+  const end = `${key.slice(0, -1)}0`; // "0" follows "/"
+  return { key: base64(key), ...(key.endsWith("/") && { range_end: base64(end) }) };
+}
+
+function entryOf({ key, value = "" }: Pair): readonly [string, Uint8Array] {
+  return [Buffer.from(key, "base64").toString(), Buffer.from(value, "base64")];
+}

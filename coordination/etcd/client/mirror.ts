@@ -1,0 +1,164 @@
+/**
+ * A copy of keys of etcd that a watch keeps up to date.
+ *
+ * @module
+ */
+import type { Clock } from "../../../kit/clock.ts";
+import { type Change, EtcdError, type KeyValue, sameValue } from "./key_value.ts";
+import { pause } from "./pause.ts";
+
+/** Options of {@link Mirror}. */
+export interface MirrorOptions {
+  readonly etcd: KeyValue;
+  readonly clock: Clock;
+  /** Where the keys begin; it ends with `/`. */
+  readonly prefix: string;
+  /** One of them that gets a new value with every change: reading it tells whether the copy is right. */
+  readonly pulseKey: string;
+  /** A watch that is silent for so long is checked. */
+  readonly quietMs: number;
+  /** The copy has changed, or was found to be right. */
+  readonly heard: () => void;
+  /** A try failed. The next one follows. */
+  readonly failed: (error: EtcdError) => void;
+  /** Told of what happened in etcd and needs nobody's help. */
+  readonly notice?: (message: string) => void;
+}
+
+/** After a longer break it is cheaper to read everything than to hear all that was missed. */
+const RESUME_WITHIN_MS = 60_000;
+
+/** Follows from `run()` to `close()`, through whatever happens to etcd. */
+export class Mirror {
+  readonly #options: MirrorOptions;
+  #entries = new Map<string, Uint8Array>();
+  #revision = 0;
+  #heardMs = -Infinity;
+  #mayResume = false;
+  #problem: EtcdError | undefined;
+  #round = new AbortController();
+  #closed = false;
+
+  constructor(options: MirrorOptions) {
+    this.#options = options;
+  }
+
+  /** All keys as they were at one revision. A value stays the same object until it is written or read anew. */
+  get entries(): ReadonlyMap<string, Uint8Array> {
+    return this.#entries;
+  }
+
+  /** When `heard` was called last. */
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
+  /** What failed since then. */
+  get problem(): EtcdError | undefined {
+    return this.#problem;
+  }
+
+  /** Resolves after `close()`. */
+  async run(): Promise<void> {
+    const { clock, quietMs, failed } = this.#options;
+    while (!this.#closed) {
+      const { signal } = this.#round = new AbortController();
+      let waitMs = quietMs / 25;
+      try {
+        if (!await this.#resumes(signal)) await this.#load(signal);
+        await Promise.race([this.#watch(signal), this.#untilBehind(signal)]);
+      } catch (error) {
+        if (signal.aborted) continue;
+        this.#problem = error instanceof EtcdError
+          ? error
+          : new EtcdError("away", `what etcd answered cannot be used (${error})`);
+        waitMs = this.#problem.reason === "away" ? quietMs / 4 : quietMs;
+        failed(this.#problem);
+      }
+      this.#round.abort();
+      this.#round = new AbortController();
+      if (!this.#closed) await pause(clock, waitMs, this.#round.signal).catch(() => {});
+    }
+  }
+
+  /** What is heard next is not older than this call. */
+  reload(): void {
+    this.#mayResume = false;
+    this.#round.abort();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#round.abort();
+  }
+
+  /** Whether etcd still has the history that was followed. A watch does not tell: after a restore it waits for its revision to come again. */
+  async #resumes(signal: AbortSignal): Promise<boolean> {
+    const { clock, notice } = this.#options;
+    if (!this.#mayResume || clock.now() - this.#heardMs > RESUME_WITHIN_MS) return false;
+    try {
+      const isSame = await this.#isRight({ revision: this.#revision }, signal);
+      this.#mayResume = false; // until the new watch has shown that it works
+      return isSame;
+    } catch (error) {
+      const { reason, message } = error as EtcdError;
+      if (reason !== "compacted" && reason !== "future") throw error;
+      this.#mayResume = false;
+      notice?.(`reads everything again, as ${message}`);
+      return false;
+    }
+  }
+
+  async #isRight(at: { readonly revision?: number }, signal: AbortSignal): Promise<boolean> {
+    const { etcd, pulseKey: key } = this.#options;
+    const { entries } = await etcd.range({ key, ...at }, signal);
+    signal.throwIfAborted();
+    return sameValue(entries.get(key), this.#entries.get(key));
+  }
+
+  async #load(signal: AbortSignal): Promise<void> {
+    const { revision, entries } = await this.#options.etcd.range(
+      { key: this.#options.prefix },
+      signal,
+    );
+    signal.throwIfAborted();
+    this.#entries = new Map(entries);
+    this.#heard(revision, []);
+  }
+
+  /** A watch that breaks is no problem yet: another endpoint may answer. */
+  async #watch(signal: AbortSignal): Promise<void> {
+    await this.#options.etcd.watch({
+      key: this.#options.prefix,
+      fromRevision: this.#revision + 1,
+      changed: (revision, changes) => this.#heard(revision, changes),
+    }, signal).catch((error) => {
+      if (error?.reason !== "away" && error?.reason !== "compacted") throw error;
+    });
+  }
+
+  /** Resolves when the watch has kept quiet about a change, as that of a frozen endpoint does. */
+  async #untilBehind(signal: AbortSignal): Promise<void> {
+    const { clock, quietMs } = this.#options;
+    const beganMs = clock.now();
+    for (;;) {
+      const revision = this.#revision;
+      await pause(clock, Math.max(beganMs, this.#heardMs) + quietMs - clock.now(), signal);
+      if (revision !== this.#revision) continue;
+      if (await this.#isRight({}, signal)) this.#heard(this.#revision, []);
+      else if (revision === this.#revision) return;
+    }
+  }
+
+  #heard(revision: number, changes: readonly Change[]): void {
+    for (const [key, value] of changes) {
+      if (value === undefined) this.#entries.delete(key);
+      else this.#entries.set(key, value);
+    }
+    this.#revision = revision;
+    this.#heardMs = this.#options.clock.now();
+    this.#mayResume = true;
+    this.#problem = undefined;
+    this.#options.heard();
+  }
+}

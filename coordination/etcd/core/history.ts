@@ -1,0 +1,104 @@
+/**
+ * Whether etcd still has the history that a member knows, and how a controller goes on if it has not.
+ *
+ * Each controller begins with a number that the time and chance give it, and the document lists the numbers that were left out. So no number is
+ * used twice, also not after a restore, and a member whose version was left out knows that etcd has lost something.
+ *
+ * @module
+ */
+import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
+import { reduce } from "../../core/reduce.ts";
+import { NO_STATE, type State } from "../../core/state.ts";
+
+/** What etcd holds of a cluster. */
+export interface Document {
+  readonly state: State;
+  /** The numbers between the two of a pair were never used. Of the latest controllers. */
+  readonly gaps: readonly (readonly [after: number, next: number])[];
+  /** The cluster that a newcomer had begun in an emptied etcd, and that had to give way. */
+  readonly replaced?: string;
+}
+
+/** How far a member has heard. */
+export type Position = Pick<State, "cluster" | "version">;
+
+/** Seconds since 2020 leave room for a million commands each. */
+const BEGINNING_MS = 1_577_836_800_000;
+const MOST_GAPS = 64;
+/** For so long a cluster gives way to an older one whose members still run. */
+const YOUNG_MS = 60_000;
+
+/** What stays of an id when the cluster is founded anew. It begins with the second of the first founding. */
+export function rootOf(cluster: string): string {
+  return cluster.split(".")[0]!;
+}
+
+/** `follows`: the document comes after what is known. `lost`: it lacks something of that. `foreign`: it is another cluster's. */
+export function standingOf(
+  known: Position,
+  stored: Document | undefined,
+): "follows" | "lost" | "foreign" {
+  if (known.cluster === "") return "follows";
+  if (stored === undefined) return "lost";
+  const { state: { cluster, version }, gaps, replaced } = stored;
+  if (rootOf(cluster) !== rootOf(known.cluster)) {
+    return replaced === rootOf(known.cluster) ? "follows" : "foreign";
+  }
+  if (known.version > version) return "lost";
+  if (cluster !== known.cluster) return isAfter(cluster, known.cluster) ? "follows" : "lost";
+  return gaps.some(([after, next]) => after < known.version && known.version < next)
+    ? "lost"
+    : "follows";
+}
+
+/** Whether a foreign cluster was begun only a moment ago, by somebody who came first to an emptied etcd. */
+export function givesWay(foreign: string, to: string, wallMs: number): boolean {
+  return to < foreign && wallMs - parseInt(foreign.slice(0, 9), 16) * 1_000 < YOUNG_MS;
+}
+
+/** What {@link firstDocument} is made of. */
+export interface Beginning {
+  readonly stored: Document | undefined;
+  /** The newest state that a member knows and etcd has lost. */
+  readonly lost: State | undefined;
+  /** For a new cluster. */
+  readonly partitions: number;
+  readonly hash: string;
+  readonly wallMs: number;
+  /** Random, from 0 to below 1. */
+  readonly draw: number;
+}
+
+/** What a new controller writes first. */
+export function firstDocument({ stored, lost, wallMs, draw, ...shape }: Beginning): Document {
+  const before = stored?.state ?? NO_STATE;
+  const byClock = Math.floor((wallMs - BEGINNING_MS) / 1_000) * 2 ** 20;
+  const base = Math.max(byClock, before.version, lost?.version ?? 0) +
+    Math.floor((1 + draw) * 2 ** 18);
+  if (stored !== undefined && lost === undefined) {
+    return {
+      ...stored,
+      state: Object.freeze({ ...before, version: base }),
+      gaps: [...stored.gaps, [before.version, base] as const].slice(-MOST_GAPS),
+    };
+  }
+  const founded = (from: State, cluster: string): Document => ({
+    state: reduce(from, { type: "found", cluster, base, ...shape }, 1).state,
+    gaps: [[0, base]],
+  });
+  if (lost === undefined) {
+    return founded(NO_STATE, `${hex(wallMs / 1_000, 9)}${hex(draw * 2 ** 24, 6)}.1`);
+  }
+  if (stored !== undefined && rootOf(before.cluster) !== rootOf(lost.cluster)) {
+    return { ...founded(lost, nextId(lost.cluster)), replaced: rootOf(before.cluster) };
+  }
+  const later = isAfter(before.cluster, lost.cluster) ? before : lost;
+  return {
+    ...stored,
+    ...founded(before.version > lost.version ? before : lost, nextId(later.cluster)),
+  };
+}
+
+function hex(number: number, digits: number): string {
+  return Math.floor(number).toString(16).padStart(digits, "0");
+}

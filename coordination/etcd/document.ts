@@ -1,0 +1,154 @@
+/**
+ * How a cluster lies in etcd: `controller` is JSON, `state` is gzipped JSON, and so is each setting, under its number. A setting counts once
+ * `state` lists that number: so what is too much for one transaction is still seen whole or not at all.
+ *
+ * @module
+ */
+import { gunzipSync, gzipSync } from "node:zlib";
+import type { Change } from "./client/key_value.ts";
+import { NO_STATE, type SettingRecord, type State } from "../core/state.ts";
+import type { Document } from "./core/history.ts";
+
+/** The keys of one cluster. */
+export interface Keys {
+  readonly prefix: string;
+  readonly controller: string;
+  readonly state: string;
+  /** The number follows. */
+  readonly settings: string;
+}
+
+/** A name with a slash does not reach into the keys of another cluster. */
+export function keysOf(prefix: string, clusterName: string): Keys {
+  const own = `${prefix.replace(/\/$/, "")}/${encodeURIComponent(clusterName.toWellFormed())}/`;
+  return {
+    prefix: own,
+    controller: `${own}controller`,
+    state: `${own}state`,
+    settings: `${own}settings/`,
+  };
+}
+
+/** What the keys hold. `later`: a later version of this library wrote it. */
+export type Stored = Document | "nothing" | "damaged" | "later";
+
+/** Why there is no document, and what helps. */
+export function textOf(stored: Exclude<Stored, Document>, { prefix }: Keys): string {
+  return {
+    nothing:
+      `etcd has no cluster below ${prefix}: start a member, or correct 'prefix' or 'clusterName'`,
+    damaged:
+      `etcd has keys below ${prefix} that are damaged: restore them, or delete them to begin anew`,
+    later: `etcd has keys of a later version below ${prefix}: update this program`,
+  }[stored];
+}
+
+const FORMAT = 1;
+const MOST_UNPACKED_BYTES = 64 * 1024 * 1024;
+
+/**
+ * What to write, in this order.
+ *
+ * @param before What etcd holds.
+ */
+export function changesOf(keys: Keys, before: State, document: Document): readonly Change[] {
+  const { settings } = document.state;
+  const [old, kept] = [new Set(before.settings), new Set(settings)];
+  const state = { ...document.state, settings: settings.map(({ number }) => number) };
+  const keyOf = ({ number }: SettingRecord) => keys.settings + number;
+  return [
+    ...settings.filter((one) => !old.has(one)).map((one): Change => [keyOf(one), packed(one)]),
+    [keys.state, packed({ format: FORMAT, ...document, state })],
+    ...before.settings.filter((one) => !kept.has(one)).map((
+      one,
+    ): Change => [keyOf(one), undefined]),
+  ];
+}
+
+/** Reads documents, and unpacks each value once. */
+export class DocumentReader {
+  readonly #keys: Keys;
+  readonly #settings = new WeakMap<Uint8Array, SettingRecord>();
+  #last: { readonly bytes: Uint8Array; readonly size: number; readonly stored: Stored } | undefined;
+
+  constructor(keys: Keys) {
+    this.#keys = keys;
+  }
+
+  read(entries: ReadonlyMap<string, Uint8Array>): Stored {
+    const bytes = entries.get(this.#keys.state);
+    if (bytes === undefined) return "nothing";
+    if (this.#last?.bytes !== bytes || this.#last.size !== entries.size) {
+      this.#last = { bytes, size: entries.size, stored: this.#read(bytes, entries) };
+    }
+    return this.#last.stored;
+  }
+
+  #read(bytes: Uint8Array, entries: ReadonlyMap<string, Uint8Array>): Stored {
+    try {
+      const { format, ...document } = JSON.parse(unpacked(bytes));
+      if (format !== FORMAT) return format > FORMAT ? "later" : "damaged";
+      document.state.settings = document.state.settings.map((number: number) => {
+        const value = entries.get(this.#keys.settings + number)!;
+        if (!this.#settings.has(value)) this.#settings.set(value, JSON.parse(unpacked(value)));
+        return this.#settings.get(value);
+      });
+      return isState(document.state) && document.gaps.every(Array.isArray) ? document : "damaged";
+    } catch {
+      return "damaged";
+    }
+  }
+}
+
+/** Whether something that was read has the outline of a state. */
+export function isState(value: unknown): value is State {
+  const { cluster, base, version, members, partitions, settings, departed } = Object(
+    value,
+  ) as State;
+  return typeof cluster === "string" && [base, version].every(Number.isSafeInteger) &&
+    [members, partitions, settings, departed].every(Array.isArray) && partitions.length > 0 &&
+    members.every((one) => typeof one?.id === "string" && typeof one.addr === "string") &&
+    partitions.every((one) => Array.isArray(one?.synced) && Array.isArray(one.behind)) &&
+    settings.every((one) => typeof one?.name === "string" && typeof one.text === "string");
+}
+
+/** A state, frozen, with the objects of the one before wherever nothing changed: views, hooks and watchers compare by identity. */
+export function sharing(state: State, before: State = NO_STATE): State {
+  const byName = <T extends { readonly name: string }>(all: readonly T[], old: readonly T[]) => {
+    const named = new Map(old.map((one) => [one.name, one]));
+    const own = all.map((one) => shared(one, named.get(one.name)));
+    const isSame = own.length === old.length && own.every((one, at) => one === old[at]);
+    return isSame ? old : Object.freeze(own);
+  };
+  const { members, settings, partitions } = before;
+  const old = state.cluster === before.cluster ? partitions : [];
+  return Object.freeze({
+    ...shared({
+      ...state,
+      members,
+      settings,
+      partitions: state.partitions.map((one, at) => one.number === old[at]?.number ? old[at] : one),
+    }, before),
+    members: byName(state.members, before.members),
+    settings: byName(state.settings, before.settings),
+  });
+}
+
+function shared<T>(value: T, before: unknown): T {
+  if (value === before || typeof value !== "object" || value === null) return value;
+  const old = Object(before);
+  const parts = Object.entries(value).map(([key, part]) => [key, shared(part, old[key])] as const);
+  const isSame = old === before && Object.keys(old).length === parts.length &&
+    parts.every(([key, part]) => part === old[key]);
+  return isSame ? old : Object.freeze(
+    Array.isArray(value) ? parts.map(([, part]) => part) : Object.fromEntries(parts),
+  ) as T;
+}
+
+function packed(value: unknown): Uint8Array {
+  return gzipSync(JSON.stringify(value), { level: 3 });
+}
+
+function unpacked(bytes: Uint8Array): string {
+  return gunzipSync(bytes, { maxOutputLength: MOST_UNPACKED_BYTES }).toString();
+}

@@ -1,0 +1,200 @@
+/**
+ * Follows the keys of a cluster, and takes the controller's key when it is time.
+ *
+ * @module
+ */
+import type { EtcdError } from "./client/key_value.ts";
+import { Mirror } from "./client/mirror.ts";
+import { memberOf, type State } from "../core/state.ts";
+import { type Holder, holderOf } from "./controller_key.ts";
+import { type Document, givesWay, standingOf } from "./core/history.ts";
+import { Succession } from "./core/succession.ts";
+import { DocumentReader, textOf } from "./document.ts";
+import type { Knowledge } from "./local_state.ts";
+import type { EtcdStrategyOptions } from "./strategy_options.ts";
+import { mostMiss, newestLost, type SurveyQuestion } from "./survey.ts";
+import { Term, type TermOptions } from "./term.ts";
+
+/** Options of {@link Election}. */
+export interface ElectionOptions extends EtcdStrategyOptions, Pick<TermOptions, "askMember"> {
+  readonly knowledge: Knowledge;
+  /** Resolves with `undefined` when there is no answer. */
+  readonly survey: (addr: string, question: SurveyQuestion, timeoutMs: number) => Promise<unknown>;
+  /** Something was heard of etcd. */
+  readonly heard: () => void;
+}
+
+/** Why a member cannot go by what etcd holds. */
+export interface Obstacle {
+  readonly text: string;
+  /** Whether a controller mends it, by writing back what members know. Else a person must. */
+  readonly mendable: boolean;
+}
+
+/** One member's part in it. */
+export class Election {
+  readonly #options: ElectionOptions;
+  readonly #mirror: Mirror;
+  readonly #reader: DocumentReader;
+  readonly #succession: Succession;
+  #stored: Document | undefined;
+  #holder: Holder | undefined;
+  #obstacle: Obstacle | undefined;
+  #term: Term | undefined;
+  /** Whether etcd was read since the start, or since the own term. */
+  #isRead = false;
+  #closed = false;
+
+  constructor(options: ElectionOptions) {
+    this.#options = options;
+    const { keys, leaseMs, logger, heard } = options;
+    this.#reader = new DocumentReader(keys);
+    this.#succession = new Succession(leaseMs);
+    this.#mirror = new Mirror({
+      ...options,
+      prefix: keys.prefix,
+      pulseKey: keys.controller,
+      quietMs: leaseMs / 4,
+      heard: () => {
+        this.#read();
+        heard();
+      },
+      failed: heard,
+      notice: (message) => logger.info(message),
+    });
+  }
+
+  /** The own one, or the try for it. */
+  get term(): Term | undefined {
+    return this.#term;
+  }
+
+  /** Who is the controller. Nobody, for a member that does not hear what is decided: its session must end, or it is given what it never learns of. */
+  get holder(): Holder | undefined {
+    const { clock, leaseMs } = this.#options;
+    if (this.#term?.begun) return this.#term.key.holder;
+    const follows = this.#isRead && this.#stored !== undefined && this.#obstacle === undefined;
+    return follows && clock.now() - this.#mirror.heardMs < leaseMs ? this.#holder : undefined;
+  }
+
+  get obstacle(): Obstacle | undefined {
+    return this.#obstacle;
+  }
+
+  /** Why calls to etcd fail. */
+  get problem(): EtcdError | undefined {
+    return this.#mirror.problem ?? this.#term?.key.problem;
+  }
+
+  start(): void {
+    void this.#mirror.run();
+  }
+
+  /** @param reachedMs When a controller last answered this member. */
+  look(reachedMs: number): void {
+    const { clock, leaseMs, knowledge: { state, member } } = this.#options;
+    const { problem, heardMs } = this.#mirror;
+    if (this.#closed || this.#term !== undefined || this.#obstacle?.mendable === false) return;
+    if (!this.#isRead && problem === undefined) return;
+    const own = memberOf(state, member);
+    const step = this.#succession.look({
+      answers: problem === undefined,
+      slow: clock.now() - heardMs > 0.3 * leaseMs,
+      holder: this.#holder?.id,
+      beat: this.#holder?.beat ?? 0,
+      lost: this.#obstacle !== undefined,
+      role: own === undefined ? "new" : own.leaving === undefined ? "member" : "leaving",
+      others: state.members.some((one) => one !== own && one.session !== undefined),
+      reachedMs,
+    }, clock.now());
+    if (step === "take") this.#take();
+    else if (step === "poll") void this.#poll(this.#holder!);
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.#mirror.close();
+    await this.#term?.resign();
+  }
+
+  #read(): void {
+    const { keys, knowledge } = this.#options;
+    const { entries } = this.#mirror;
+    const value = entries.get(keys.controller);
+    const term = this.#term;
+    if (term?.won) {
+      // The watch is behind the own writes. It only tells whether somebody else has touched the document.
+      const isUpToDate = term.begun && term.key.has(value);
+      if (isUpToDate && typeof this.#reader.read(entries) === "string") void term.resign();
+      return;
+    }
+    const stored = this.#reader.read(entries);
+    const holder = holderOf(value);
+    this.#isRead = true;
+    this.#holder = holder?.resigned ? undefined : holder;
+    this.#stored = typeof stored === "string" ? undefined : stored;
+    this.#obstacle = stored === "later" || (stored === "damaged" && knowledge.state.cluster === "")
+      ? { text: textOf(stored, keys), mendable: false }
+      : this.#obstacleIn(this.#stored);
+    if (this.#stored && this.#obstacle === undefined) knowledge.adopt(this.#stored.state);
+  }
+
+  #obstacleIn(stored: Document | undefined): Obstacle | undefined {
+    const { keys: { prefix }, wallMs, knowledge: { state, seen } } = this.#options;
+    const standing = standingOf(state, stored);
+    const { cluster, partitions, hash } = stored?.state ?? state;
+    const fits = partitions.length === state.partitions.length && hash === state.hash;
+    if (standing === "follows" && (fits || state.cluster === "")) return undefined;
+    const mendable = standing === "lost" || (seen && givesWay(cluster, state.cluster, wallMs()));
+    const text = mendable
+      ? `etcd has lost changes below ${prefix}: it was restored from a backup, or keys were deleted. The members write back what they know`
+      : `etcd holds the cluster ${cluster} below ${prefix}, and this member belongs to ${state.cluster}: correct 'endpoints', or start it again, with an empty 'dir' if it has one`;
+    return { text, mendable };
+  }
+
+  #othersOf(...states: readonly (State | undefined)[]): readonly string[] {
+    const addrs = new Set(states.flatMap((state) => state?.members.map(({ addr }) => addr) ?? []));
+    addrs.delete(this.#options.profile().addr);
+    return [...addrs];
+  }
+
+  async #poll({ id }: Holder): Promise<void> {
+    const { knowledge, survey, leaseMs, random, logger } = this.#options;
+    const most = await mostMiss(
+      { holder: id, addrs: this.#othersOf(knowledge.state), random },
+      (addr, question) => survey(addr, question, leaseMs / 10),
+    );
+    if (!most || this.#closed || this.#term !== undefined || this.holder?.id !== id) return;
+    logger.info(`most members do not reach the controller ${this.holder.name}`);
+    this.#take();
+  }
+
+  #take(): void {
+    const { knowledge, survey, clock, leaseMs, heard } = this.#options;
+    const stored = this.#stored;
+    // Who has followed all along asks briefly, and not the silent one: the leases of all are running out.
+    const isUsual = knowledge.group !== undefined && this.#obstacle === undefined;
+    const addrs = this.#othersOf(knowledge.state, stored?.state)
+      .filter((addr) => !isUsual || addr !== this.#holder?.addr);
+    const ask = (addr: string, question: SurveyQuestion) =>
+      survey(addr, question, leaseMs / (isUsual && question.type === "position" ? 20 : 4));
+    const term = this.#term = new Term({
+      ...this.#options,
+      entries: new Map(this.#mirror.entries),
+      stored,
+      findLost: () => newestLost({ known: knowledge.state, stored, addrs }, ask),
+      written: (state) => {
+        this.#obstacle = undefined;
+        knowledge.adopt(state);
+        heard();
+      },
+    });
+    void term.ended.then(() => {
+      this.#term = undefined;
+      this.#succession.holdBack(clock.now() + (term.won && !term.begun ? leaseMs : leaseMs / 20));
+      if (!term.won) return;
+      this.#isRead = false;
+      this.#mirror.reload();
+    });
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * The choice of etcd. All that it needs is loaded when a member starts.
+ *
+ * @module
+ */
+import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import type { ClientTlsOptions } from "../../transport/http2.ts";
+import { type Coordination, coordination } from "../coordination.ts";
+import type { FollowOptions } from "./follow.ts";
+
+/** Options of {@link etcd}. */
+export interface EtcdOptions {
+  /**
+   * Client URLs of the members of one etcd; an entry may hold several, with commas. Without a scheme: `https` if there is `tls`, else `http`,
+   * and port 2379 unless one is given. @default {["http://127.0.0.1:2379"]}
+   */
+  readonly endpoints?: readonly string[];
+  /** Where the keys begin; the cluster's name follows. Up to 200 characters. @default {"/clusterkit"} */
+  readonly prefix?: string;
+  /** A user of etcd who may read and write below the prefix. @default {undefined} nobody logs in */
+  readonly username?: string;
+  /** That user's password. It is never shown. */
+  readonly password?: string;
+  /** Certificates towards etcd; those between members are an option of the member. @default {undefined} the runtime's authorities */
+  readonly tls?: ClientTlsOptions;
+  /** A directory that outlives the process, one for each member, for the data of stores and objects. @default {undefined} all in memory */
+  readonly dir?: string;
+  /** After a crash, keys have a new leader within twice this. 5,000 to 60,000 ms: longer than an election in etcd. @default {5000} */
+  readonly leaseMs?: number;
+}
+
+const ACTION = "coordinate by etcd";
+const TEXTS = ["prefix", "username", "password", "dir"] as const;
+
+/**
+ * An etcd decides, version 3.4 or later. Members find each other there, and come and go in any number. `clusterName` must be given, as others may
+ * use that etcd, too. A start waits while etcd is away, and fails with the reason `etcdRefused` when it refuses.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, etcd } from "@ck/cluster";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const coordination = etcd({ endpoints: ["http://127.0.0.1:2379"] });
+ * await using cluster = new Cluster({ clusterName: "shop", advertiseAddr: ":8080", coordination });
+ * assertEquals(cluster.config.coordination, "etcd"); // `start()` connects
+ * ```
+ *
+ * @throws {TypeError} When an option is unknown or of the wrong kind.
+ * @throws {RangeError} When a time is out of range.
+ */
+export function etcd(options: EtcdOptions = {}): Coordination {
+  assertKnown(ACTION, options, ["endpoints", ...TEXTS, "tls", "leaseMs"]);
+  const { prefix = "/clusterkit", username, password, tls, dir, leaseMs = 5_000 } = options;
+  for (const name of TEXTS) {
+    const value = options[name];
+    if (value === undefined || (typeof value === "string" && value !== "")) continue;
+    fail(`'${name}' must be a text`, value === "" ? "empty" : `of type ${typeof value}`);
+  }
+  if (!/^\P{C}{1,200}$/u.test(prefix)) {
+    fail("'prefix' must have up to 200 printable characters", JSON.stringify(prefix.slice(0, 220)));
+  }
+  if ((username === undefined) !== (password === undefined)) {
+    fail("'username' and 'password' must be given together", "one of them");
+  }
+  if (tls !== undefined) assertTls(tls);
+  if (typeof leaseMs !== "number" || !(leaseMs >= 5_000 && leaseMs <= 60_000)) {
+    throw new RangeError(misuse(ACTION, "'leaseMs' must be from 5,000 to 60,000", leaseMs));
+  }
+  const urls = urlsOf(options);
+  const endpoints = [...new Set(urls.map(({ origin }) => origin))];
+  const gateway = { endpoints, username, password, tls, timeoutMs: 0.14 * leaseMs };
+  return coordination("etcd", {
+    durable: dir !== undefined,
+    dir,
+    leaseMs,
+    // Only those on other machines tell that members are there, too, and by which network.
+    servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
+      .map(({ hostname, port }) => `${hostname}:${port || 2379}`),
+    load: async () => {
+      const { EtcdStrategy, Gateway, keysOf } = await import("./mod.ts");
+      const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
+      return (around) => {
+        const { name, clusterName, logger } = around;
+        return new EtcdStrategy({
+          ...around,
+          leaseMs,
+          etcd: new Gateway({ ...gateway, notice: (message) => logger.info(message) }),
+          keys: keysOf(prefix, clusterName),
+          stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
+        });
+      };
+    },
+  }, {
+    // For the client, which imports nothing of etcd.
+    [Symbol.for("@ck/cluster follow")]: async (options: FollowOptions) => {
+      const { follow, Gateway, keysOf } = await import("./mod.ts");
+      const keys = keysOf(prefix, options.clusterName);
+      await follow({ etcd: new Gateway(gateway), keys, leaseMs }, options);
+    },
+  });
+}
+
+function assertTls(tls: ClientTlsOptions): void {
+  if (typeof tls !== "object" || tls === null) {
+    fail("'tls' must be an object", `of type ${typeof tls}`);
+  }
+  const pems = ["ca", "cert", "key"] as const;
+  assertKnown(ACTION, tls, [...pems, "certificates", "serverName", "rejectUnauthorized"]);
+  for (const name of pems) {
+    if (tls[name] === undefined || String(tls[name]).includes("-----BEGIN ")) continue;
+    fail(`'tls.${name}' must be the text of a PEM file, and not its path`, "no such text");
+  }
+  if ((tls.cert === undefined) !== (tls.key === undefined)) {
+    fail("'tls.cert' and 'tls.key' must be given together", "one of them");
+  }
+}
+
+function urlsOf({ endpoints = ["127.0.0.1"], tls }: EtcdOptions): readonly URL[] {
+  if (!Array.isArray(endpoints) || endpoints.some((one) => typeof one !== "string")) {
+    fail("'endpoints' must be a list of texts", "something else");
+  }
+  if (endpoints.some((one) => one.includes("@"))) {
+    fail("'endpoints' must not name a user: use 'username' and 'password'", "a URL with @");
+  }
+  const texts = endpoints.join().split(/[\s,]+/).filter((text) => text !== "");
+  if (texts.length === 0) fail("'endpoints' must name at least one", "empty");
+  return texts.map((text) => {
+    const whole = text.includes("://")
+      ? text
+      : `${tls ? "https" : "http"}://${text}${/:\d+\/?$/.test(text) ? "" : ":2379"}`;
+    const url = URL.canParse(whole) ? new URL(whole) : undefined;
+    if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
+      fail("each of 'endpoints' must be like http://host:2379", text);
+    }
+    if (tls && url.protocol === "http:") fail("'endpoints' must be https beside 'tls'", text);
+    return url;
+  });
+}
+
+function fail(rule: string, value: unknown): never {
+  throw new TypeError(misuse(ACTION, rule, value));
+}

@@ -1,0 +1,258 @@
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { after, describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
+import { gzipSync } from "node:zlib";
+import { createClient } from "../../client/mod.ts";
+import { eventually, needsEtcd, sideBySide, startEtcd, type TestEtcd } from "./client/_harness.ts";
+import { Cluster, ClusterError, etcd, type EtcdOptions, raft } from "../../mod.ts";
+import { backendOf } from "../coordination.ts";
+import { internalsOf } from "../../cluster/internals.ts";
+import { encodeValue } from "../../store/values.ts";
+import { decides, Members, settled } from "./_harness.ts";
+import { Gateway, keysOf } from "./mod.ts";
+
+describe("etcd()", () => {
+  it("refuses wrong options by name, and shows no password", () => {
+    const wrong: readonly (readonly [unknown, string])[] = [
+      [{ ttl: 10 }, "no option 'ttl'"],
+      [{ endpoints: [] }, "at least one"],
+      [{ endpoints: "a:1" }, "list of texts"],
+      [{ endpoints: ["unix://a"] }, "like http://host:2379"],
+      [{ endpoints: ["http://a:1/v3"] }, "like http://host:2379"],
+      [{ endpoints: ["http://app:hunter2@a:1"] }, "use 'username'"],
+      [{ endpoints: ["http://a:1"], tls: {} }, "https beside 'tls'"],
+      [{ password: "hunter2" }, "together"],
+      [{ username: "app", password: ["hunter2"] }, "'password' must be a text"],
+      [{ tls: { ca: "./ca.pem" } }, "not its path"],
+      [{ prefix: "/a\n" }, "'prefix'"],
+      [{ dir: "" }, "'dir'"],
+      [{ leaseMs: 4_999 }, "5,000 to 60,000"],
+      [{ leaseMs: "6000" }, "5,000 to 60,000"],
+    ];
+    for (const [options, text] of wrong) {
+      assert(
+        !assertThrows(() => etcd(options as EtcdOptions), Error, text).message.includes("hunter2"),
+      );
+    }
+    const unnamed = { advertiseAddr: ":1", coordination: etcd() };
+    assertThrows(() => new Cluster(unnamed), TypeError, "'clusterName' must be given");
+  });
+
+  it("takes endpoints as people write them, and knows which are on other machines", () => {
+    const endpoints = [
+      "\ufeffa, b:1,\r\n",
+      "HTTPS://C:2/",
+      "[2001:db8::1]",
+      "localhost",
+      "[::1]:3",
+    ];
+    assertEquals(backendOf(etcd({ endpoints }))!.servers, [
+      "a:2379",
+      "b:1",
+      "c:2",
+      "[2001:db8::1]:2379",
+    ]);
+  });
+
+  it("keeps the keys of one cluster out of another's", () => {
+    assertEquals(keysOf("/p/", "a/settings").state, "/p/a%2Fsettings/state");
+  });
+});
+
+describe("a cluster on a real etcd", needsEtcd(), () => {
+  const test = sideBySide();
+  let shared: Promise<TestEtcd> | undefined;
+  after(async () => await (await shared)?.close());
+  const it = (
+    name: string,
+    run: (members: Members, etcd: TestEtcd, dir: string) => Promise<void>,
+  ) =>
+    test(name, async () => {
+      const etcd = await (shared ??= startEtcd());
+      const dir = await mkdtemp(`${tmpdir()}/ck-members-`);
+      try {
+        await using members = new Members({ endpoints: etcd.endpoints });
+        await run(members, etcd, dir);
+      } finally {
+        await rm(dir, { recursive: true });
+      }
+    });
+  const gatewayOf = ({ endpoints }: TestEtcd) => new Gateway({ endpoints, timeoutMs: 20_000 });
+  const signal = new AbortController().signal;
+
+  test("waits for an etcd that is away and says so, logs in, and fails where it refuses", async () => {
+    await using server = await startEtcd({ flags: ["--bcrypt-cost=4"] });
+    await server.addUser("app:secret", "/apps/");
+    await server.kill();
+    const user = { username: "app", password: "secret", prefix: "/apps" };
+    await using members = new Members({ endpoints: server.endpoints, ...user });
+    const joining = [members.join("a"), members.join("b")];
+    await members.logged(/does not answer: start it, or correct 'endpoints'/);
+    await server.start();
+    await settled(await Promise.all(joining));
+    for (const wrong of [{ password: "wrong" }, { prefix: "/other" }]) {
+      const { reason } = await assertRejects(() => members.join("c", {}, wrong), ClusterError);
+      assertEquals(reason, "etcdRefused");
+    }
+  });
+
+  test("members and a client show their certificate, and a member without one stays out", async () => {
+    const path = (name: string) =>
+      fileURLToPath(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url));
+    const pem = (name: string) => readFile(path(name), "utf8");
+    await using server = await startEtcd({
+      tls: { ca: path("ca"), cert: path("node"), key: path("node-key") },
+    });
+    const tls = { ca: await pem("ca"), cert: await pem("node"), key: await pem("node-key") };
+    const options = { endpoints: server.endpoints, tls };
+    await using members = new Members(options);
+    const a = await members.join("a", { partitions: 4 });
+    const b = await members.join("b", {}, { tls: { certificates: () => tls } });
+    await a.store("s").set("key", "kept");
+
+    const distrusting = members.join("c", {}, { tls: { ...tls, ca: await pem("ca-old-cert") } });
+    assertEquals((await assertRejects(() => distrusting, ClusterError)).reason, "etcdRefused");
+    // It fails or waits: the connection may end before etcd's reason is read.
+    members.join("d", {}, { tls: { ca: tls.ca } })
+      .catch((error) => members.log.push(`d: ${error}`));
+    await members.logged(/^d: .* in 'tls'/);
+
+    const { clusterName } = members;
+    await using client = await createClient({
+      etcd: etcd(options),
+      clusterName,
+      timeoutMs: 45_000,
+    });
+    await a.close();
+    await eventually(() => assertEquals(client.members.map(({ name }) => name), ["b"]));
+    await b.setting("decided").set(true);
+    assertEquals(await b.store("s").get("key"), "kept");
+  });
+
+  test("reports no consensus leader while etcd is paused", async () => {
+    const server = await startEtcd();
+    try {
+      await using members = new Members({ endpoints: server.endpoints, leaseMs: 5_000 });
+      const all = [await members.join("a"), await members.join("b")];
+      const answers = (status: number) =>
+        eventually(async () => {
+          for (const one of all) {
+            assertEquals((await one.api().request("/consensus/leader")).status, status);
+          }
+        });
+      await answers(200);
+      server.signal("SIGSTOP");
+      await answers(404).finally(() => server.signal("SIGCONT"));
+      await answers(200);
+    } finally {
+      await server.close();
+    }
+  });
+
+  it("a controller that closes hands on, and the last member leaves nobody behind", async (members) => {
+    const [a, b] = [await members.join("a"), await members.join("b")];
+    await b.setting("stays").set(1);
+    assert(decides(a));
+    await a.close();
+    await eventually(() => assert(decides(b)));
+    await b.close();
+    const c = await members.join("c");
+    assertEquals([c.members.length, c.setting("stays").value], [1, 1]);
+    const metrics = await (await c.metricsRoutes().request("/metrics")).text();
+    assertMatch(metrics, /clusterkit_etcd_operations_total\{op="txn"\} [1-9]/);
+    assertMatch(metrics, /clusterkit_etcd_operation_duration_seconds_count\{op="range"\} [1-9]/);
+  });
+
+  it(
+    "has more settings than one transaction holds, and writes back one that is deleted",
+    async (members, etcd) => {
+      const a = await members.join("a");
+      const large = randomBytes(700_000).toString("base64");
+      const values = Array.from({ length: 200 }, (_, at) => at < 3 ? large : at);
+      // All at once, as if by many members: one member changes one setting after the other.
+      const runtime = internalsOf(a, "set").running("set");
+      await Promise.all(
+        values.map((value, at) =>
+          runtime.propose({ type: "set", name: `${at}`, text: encodeValue(value) })
+        ),
+      );
+      await a.setting("199").set(199);
+      const wide = Buffer.from(randomBytes(1_600_000).map((byte) => byte | 0x10)).toString(
+        "utf16le",
+      );
+      const tooLarge = await assertRejects(
+        () => a.setting("wide").set(wide.toWellFormed()),
+        ClusterError,
+      );
+      assertEquals(tooLarge.reason, "tooLarge");
+      const { entries } = await gatewayOf(etcd).range(
+        { key: `${members.prefix}settings/` },
+        signal,
+      );
+      assertEquals(entries.size, 200);
+      await etcd.ctl("del", [...entries.keys()][0]!);
+      await members.logged(/wrote the newest state/);
+      const b = await members.join("b");
+      assert(values.every((value, at) => b.setting(`${at}`).value === value));
+    },
+  );
+
+  for (const isEmptied of [false, true]) {
+    it(
+      `with 'dir' a store outlives a stop of all${isEmptied ? ", and a loss of all keys" : ""}`,
+      async (members, etcd, dir) => {
+        const start = () =>
+          Promise.all(
+            ["a", "b"].map((name) =>
+              members.join(name, { partitions: 2 }, { dir: `${dir}/${name}` })
+            ),
+          );
+        const before = await start();
+        await before[0]!.store("s").set("key", "kept");
+        await Promise.all(before.map((one) => one.close()));
+        if (isEmptied) await etcd.ctl("del", "--prefix", members.prefix);
+        for (const one of await start()) assertEquals(await one.store("s").get("key"), "kept");
+      },
+    );
+  }
+
+  it(
+    "does not take the directory of raft(), nor carry one into another cluster",
+    async (members, _, dir) => {
+      await (await members.join("a", { coordination: raft({ dir: `${dir}/a` }) })).close();
+      await assertRejects(
+        () => members.join("a", {}, { dir: `${dir}/a` }),
+        Error,
+        "written with raft()",
+      );
+      await (await members.join("b", {}, { dir: `${dir}/b`, prefix: "/other" })).close();
+      const c = await members.join("c");
+      void members.join("b", {}, { dir: `${dir}/b` });
+      await members.logged(/b: etcd holds the cluster .* and this member belongs to/);
+      assertEquals(c.members.length, 1);
+    },
+  );
+
+  for (const [text, said] of [['{"format":2}', "of a later version"], ["[", "damaged"]]) {
+    it(
+      `leaves keys alone that are ${said}, and begins once they are gone`,
+      async (members, etcd) => {
+        const key = `${members.prefix}state`;
+        await gatewayOf(etcd).swap({
+          key,
+          expected: undefined,
+          value: gzipSync(text!),
+          changes: [],
+        }, signal);
+        const joining = members.join("a");
+        await members.logged(new RegExp(said!));
+        assertEquals(await etcd.ctl("del", "--prefix", members.prefix), "1\n");
+        await joining;
+      },
+    );
+  }
+});

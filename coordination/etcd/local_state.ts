@@ -1,0 +1,140 @@
+/**
+ * Who a member is, and the latest state that it has seen. A directory keeps both, so that a cluster outlives a loss in etcd also while all of its
+ * members are stopped.
+ *
+ * @module
+ */
+import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
+import type { Belongs } from "../controller/session.ts";
+import type { MemberIdentity } from "../storage/member_storage.ts";
+import { rootOf } from "./core/history.ts";
+import { isState, sharing } from "./document.ts";
+import type { EtcdStrategyOptions } from "./strategy_options.ts";
+
+type Kept = MemberIdentity & { readonly state?: State };
+
+/** The state is written to the directory no more often. */
+const KEEP_EVERY_MS = 1_000;
+
+/** What one member knows. */
+export class Knowledge implements Belongs {
+  readonly #options: EtcdStrategyOptions;
+  readonly #left: () => void;
+  #life: number;
+  #state: State = NO_STATE;
+  #group: Belongs["group"];
+  #seen = false;
+  #keeping: Promise<unknown> = Promise.resolve();
+  #cancelKeeping: (() => void) | undefined;
+
+  /** @param left What was known of the own session is over. */
+  constructor(options: EtcdStrategyOptions, left: () => void) {
+    this.#options = options;
+    this.#left = left;
+    this.#life = Math.floor(options.wallMs());
+  }
+
+  get member(): MemberId {
+    return memberId(this.#options.name, this.#life);
+  }
+
+  get state(): State {
+    return this.#state;
+  }
+
+  get group(): Belongs["group"] {
+    return this.#group;
+  }
+
+  /** Whether this process saw the state in etcd, and has it not only from its directory. */
+  get seen(): boolean {
+    return this.#seen;
+  }
+
+  /** Goes on where the process before ended. @throws {Error} When the directory cannot be used. */
+  async wake(): Promise<void> {
+    const opening = this.#options.stores?.open();
+    this.#keeping = Promise.allSettled([opening]);
+    const kept: Kept | undefined = await opening;
+    if (kept === undefined) return;
+    if (!isState(kept.state)) {
+      throw new Error(
+        `Cannot use 'dir' as its member.json ${
+          kept.state === undefined ? "was written with raft()" : "is damaged"
+        }: give etcd() an empty directory`,
+      );
+    }
+    this.#life = kept.life;
+    this.#state = sharing(kept.state);
+  }
+
+  /** Goes by a state that etcd holds. */
+  adopt(state: State): void {
+    const { stores, clock, changed, logger } = this.#options;
+    const before = this.#state;
+    if (this.#seen && state.version === before.version) return;
+    this.#seen = true;
+    this.#state = sharing(state, before);
+    if (before.cluster !== "" && state.cluster !== before.cluster) {
+      if (rootOf(state.cluster) !== rootOf(before.cluster)) {
+        logger.warn(
+          "gives up the cluster that it joined, and its data: etcd had lost an older one",
+        );
+        this.outlive(this.#life);
+      }
+      this.#leave();
+    }
+    changed(this.#state);
+    if (stores === undefined || this.#group === undefined) return;
+    this.#cancelKeeping ??= clock.setTimer(KEEP_EVERY_MS, () => void this.#keepOrWarn());
+  }
+
+  async enter(cluster: string): Promise<void> {
+    await this.#keep();
+    if (cluster !== this.#state.cluster) return; // it asks again
+    this.#group = { cluster };
+    this.#options.logger.info("joined a cluster", { cluster });
+  }
+
+  outlive(life: number): void {
+    this.#life = Math.max(Math.floor(this.#options.wallMs()), life + 1);
+  }
+
+  forget(cluster: string): Promise<void> {
+    this.#options.logger.warn("this member was taken out; it joins again", { cluster });
+    this.outlive(this.#life);
+    this.#leave();
+    return Promise.resolve();
+  }
+
+  async close(): Promise<void> {
+    if (this.#cancelKeeping !== undefined) await this.#keepOrWarn();
+    await this.#keeping;
+    await this.#options.stores?.close();
+  }
+
+  #leave(): void {
+    this.#group = undefined;
+    this.#left();
+  }
+
+  #keepOrWarn(): Promise<void> {
+    return this.#keep().catch((error) =>
+      this.#options.logger.warn("member.json was not written", { error })
+    );
+  }
+
+  #keep(): Promise<void> {
+    const { stores, name, clusterName } = this.#options;
+    this.#cancelKeeping?.();
+    this.#cancelKeeping = undefined;
+    const done = this.#keeping.then(() => {
+      const state = this.#state;
+      // By `only`, raft() founds no cluster over the data of this directory.
+      const kept: Kept = { name, clusterName, life: this.#life, only: state.cluster, state };
+      return stores?.remember(kept);
+    });
+    this.#keeping = done.catch(() => {});
+    return done;
+  }
+}

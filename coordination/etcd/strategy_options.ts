@@ -1,0 +1,13 @@
+import type { KeyValue } from "./client/key_value.ts";
+import type { MemberStorage } from "../storage/member_storage.ts";
+import type { StrategyOptions } from "../strategy.ts";
+import type { Keys } from "./document.ts";
+
+/** What the parts of this strategy are told. */
+export interface EtcdStrategyOptions extends StrategyOptions {
+  readonly leaseMs: number;
+  readonly etcd: KeyValue;
+  readonly keys: Keys;
+  /** The member's directory, if it has one. */
+  readonly stores: Pick<MemberStorage, "open" | "remember" | "close"> | undefined;
+}

@@ -1,0 +1,158 @@
+/**
+ * One try to become the controller, and the time as the controller if it succeeds.
+ *
+ * @module
+ */
+import type { EtcdError } from "./client/key_value.ts";
+import { pause } from "./client/pause.ts";
+import { NO_STATE, type State } from "../core/state.ts";
+import { Controller, type ControllerOptions } from "../controller/controller.ts";
+import type { ControllerAnswer, ControllerQuestion } from "../controller/messages.ts";
+import { ControllerKey } from "./controller_key.ts";
+import { type Document, firstDocument } from "./core/history.ts";
+import { changesOf, sharing } from "./document.ts";
+import { DocumentWriter, GAP_MS } from "./document_writer.ts";
+import type { EtcdStrategyOptions } from "./strategy_options.ts";
+
+/** Options of {@link Term}. */
+export interface TermOptions extends EtcdStrategyOptions, Pick<ControllerOptions, "askMember"> {
+  /** The keys as they were seen. If the controller's key can be taken, nobody has written since. */
+  readonly entries: ReadonlyMap<string, Uint8Array>;
+  readonly stored: Document | undefined;
+  /** Asks the members for the newest state that etcd has lost. */
+  readonly findLost: () => Promise<State | undefined>;
+  /** Told of each state that etcd has taken. */
+  readonly written: (state: State) => void;
+}
+
+/** A term of this member. */
+export class Term {
+  readonly #options: TermOptions;
+  readonly key: ControllerKey;
+  readonly #writer: DocumentWriter;
+  readonly #controller: Controller;
+  readonly #begun = Promise.withResolvers<void>();
+  #state: State = NO_STATE;
+  #verifiedMs = -Infinity;
+  /** Resolves when it is over, for whatever reason. */
+  readonly ended: Promise<void>;
+
+  constructor(options: TermOptions) {
+    this.#options = options;
+    const { clock, random, name, profile, keys, entries } = options;
+    const key = this.key = new ControllerKey({
+      ...options,
+      key: keys.controller,
+      before: entries.get(keys.controller),
+      holder: { name, addr: profile().addr, id: Math.floor(random() * 2 ** 52).toString(36) },
+    });
+    this.#writer = new DocumentWriter({ ...options, key, written: (one) => this.#written(one) });
+    this.#controller = new Controller({
+      ...options,
+      clock: { now: () => key.answeredMs, setTimer: (ms, fire) => clock.setTimer(ms, fire) },
+      state: () => this.#state,
+      log: {
+        propose: (command) => this.#writer.propose(command),
+        verifyLeader: () => this.#verify(),
+        leaderAddr: () => undefined,
+        admit: () => Promise.resolve(true),
+        idle: () => {},
+      },
+    });
+    this.ended = this.#run();
+  }
+
+  /** Whether it got the key. */
+  get won(): boolean {
+    return this.key.holder.beat > 0;
+  }
+
+  /** Whether it has written its first document. */
+  get begun(): boolean {
+    return this.#state !== NO_STATE;
+  }
+
+  /** Members see the key before the term has begun: their questions wait for that. */
+  async answer(question: ControllerQuestion): Promise<ControllerAnswer> {
+    if (this.key.problem === undefined) await this.#begun.promise;
+    // Who has not yet seen that the cluster was founded anew must not hear that it is out.
+    const isBehind = "cluster" in question && question.cluster !== this.#state.cluster;
+    return isBehind ? { type: "notController" } : await this.#controller.answer(question);
+  }
+
+  /** Gives the key back, if etcd takes that soon. */
+  async resign(): Promise<void> {
+    const { clock, leaseMs } = this.#options;
+    this.#writer.stop();
+    if (this.key.problem !== undefined) this.key.end();
+    await this.ended.finally(clock.setTimer(leaseMs / 4, () => this.key.end()));
+  }
+
+  async #run(): Promise<void> {
+    try {
+      await this.key.write([]);
+      const document = await this.#begin();
+      this.#begun.resolve();
+      await this.#writer.run(document);
+      this.#controller.close();
+      await this.key.resign();
+    } catch (error) {
+      if (!this.key.signal.aborted) this.#options.logger.warn("gives up as controller", { error });
+    } finally {
+      this.key.end();
+      this.#controller.close();
+      this.#begun.resolve();
+    }
+  }
+
+  async #begin(): Promise<Document> {
+    const { stored, findLost, wallMs, random, keys, entries, logger } = this.#options;
+    const { partitions = 64, hash = "xxh64" } = this.#options;
+    const lost = await findLost();
+    const first = firstDocument({
+      stored,
+      lost,
+      partitions,
+      hash,
+      wallMs: wallMs(),
+      draw: random(),
+    });
+    const listed = new Set(first.state.settings.map(({ number }) => keys.settings + number));
+    const strays = [...entries.keys()]
+      .filter((key) => key.startsWith(keys.settings) && !listed.has(key));
+    await this.key.write([
+      ...changesOf(keys, lost === undefined ? first.state : NO_STATE, first),
+      ...strays.map((key) => [key, undefined] as const),
+    ]);
+    const { cluster } = first.state;
+    if (lost !== undefined) {
+      logger.warn("wrote the newest state that a member knew back to etcd", { cluster });
+    } else logger.info(stored ? "is the controller now" : "founded a cluster", { cluster });
+    const document = { ...first, state: sharing(first.state) };
+    this.#written(document);
+    this.#controller.begin();
+    return document;
+  }
+
+  #written({ state }: Document): void {
+    this.#state = state;
+    this.#options.written(state);
+    this.#controller.changed();
+  }
+
+  /** Tries for as long as an election in etcd takes: the members' next renewal may be too late for their leaderships. */
+  async #verify(): Promise<boolean> {
+    const { clock, leaseMs } = this.#options;
+    for (const untilMs = clock.now() + leaseMs / 2;;) {
+      const waitMs = this.#verifiedMs + GAP_MS - clock.now();
+      if (waitMs > 0) await pause(clock, waitMs, this.key.signal);
+      this.#verifiedMs = clock.now();
+      try {
+        return await this.key.verify();
+      } catch (error) {
+        if ((error as EtcdError).reason !== "away" || clock.now() > untilMs) throw error;
+        await pause(clock, leaseMs / 25, this.key.signal);
+      }
+    }
+  }
+}

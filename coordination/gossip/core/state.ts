@@ -1,0 +1,196 @@
+/**
+ * The state of a cluster as one member computes it from what all say, without asking anybody.
+ *
+ * @module
+ */
+import { stringKey } from "../../../shard/key.ts";
+import {
+  type Departed,
+  type MemberId,
+  memberId,
+  type MemberRecord,
+  type Move,
+  NO_STATE,
+  type PartitionRecord,
+  type RebalanceRecord,
+  type Replica,
+  type State,
+} from "../../core/state.ts";
+import { type Facts, isWhole, type Layout } from "./announcement.ts";
+import { tableOf } from "./table.ts";
+
+/** The session of this member, in its own view; all others have the next number. */
+export const OWN_SESSION = 1;
+
+/** A member, as this one knows it. */
+export interface Known {
+  readonly name: string;
+  /** Whether it is heard from. */
+  readonly live: boolean;
+  readonly facts: Facts;
+  /** How long it was silent before it was heard again. */
+  readonly offlineMs?: number | undefined;
+}
+
+/** What a state is made from. */
+export interface Seen {
+  /** Sorted by name, this one included. Their layout is that of the cluster. */
+  readonly members: readonly Known[];
+  readonly departed: readonly Departed[];
+  readonly layout: Layout;
+  /** Wall time. */
+  readonly nowMs: number;
+}
+
+/** So many versions that differ are made within a second. */
+const MARKS = 2 ** 20;
+
+/** The id of a member: nobody counts its lives. */
+export const idOf = (name: string): MemberId => memberId(name, 0);
+
+/** Makes one state after the other, for one member. */
+export class States {
+  readonly #self: string;
+  #state: State = NO_STATE;
+  #seen = "";
+  #table: { readonly takers: string; readonly rows: readonly (readonly string[])[] } | undefined;
+
+  /** @param self The own name. */
+  constructor(self: string) {
+    this.#self = self;
+  }
+
+  /** The state now; the same object while nothing changes. */
+  of({ members, departed, layout, nowMs }: Seen): State {
+    const seen = JSON.stringify(members.map(({ name, live, facts }) => [name, live, facts]));
+    if (seen === this.#seen) return this.#state;
+    this.#seen = seen;
+    const before = this.#state;
+    const version = versionOf(seen, before.version, nowMs);
+    const partitions = this.#partitions(members, layout, version);
+    const rebalance = rebalanceOf(before, partitions, { number: version, nowMs });
+    const records = new Map(before.members.map((record) => [record.name, record]));
+    return this.#state = Object.freeze({
+      ...NO_STATE,
+      cluster: "gossip",
+      version,
+      hash: layout.hash,
+      members: Object.freeze(
+        members.map((member) => kept(records.get(member.name), this.#recordOf(member))),
+      ),
+      partitions: Object.freeze(partitions),
+      departed: Object.freeze(departed),
+      ...(rebalance !== undefined && { rebalance }),
+    });
+  }
+
+  #recordOf({ name, live, facts, offlineMs }: Known): MemberRecord {
+    const { whole: _, leaving, partitions: __, hash: ___, ...profile } = facts;
+    const number = this.#sessionOf(name);
+    return Object.freeze({
+      ...profile,
+      id: idOf(name),
+      name,
+      ...(live && { session: Object.freeze({ number, start: "" }) }),
+      ...(offlineMs !== undefined && { offlineMs }),
+      ...(leaving && { leaving: "for-good" as const }),
+    });
+  }
+
+  #sessionOf(name: string): number {
+    return name === this.#self ? OWN_SESSION : OWN_SESSION + 1;
+  }
+
+  /** Who is given a copy holds it once it says so; until then those who have one keep it, though others are to have it. */
+  #partitions(
+    members: readonly Known[],
+    { partitions }: Layout,
+    version: number,
+  ): readonly PartitionRecord[] {
+    const live = members.filter((member) => member.live);
+    const facts = new Map(live.map((member) => [member.name, member.facts]));
+    return this.#tableOf(live, partitions).map((row, partition) => {
+      const behind = row.filter((name) => !isWhole(facts.get(name)!, partition));
+      const synced = row.filter((name) => !behind.includes(name));
+      if (behind.length > 0) {
+        for (const { name, facts } of live) {
+          if (facts.copies && isWhole(facts, partition) && !row.includes(name)) synced.push(name);
+        }
+      }
+      const before = this.#state.partitions[partition];
+      const places = new Map([...before?.synced ?? [], ...before?.behind ?? []]
+        .map((replica) => [replica.member, replica]));
+      const replicas = (names: readonly string[]): readonly Replica[] =>
+        Object.freeze(names.map((name) => {
+          const member = idOf(name);
+          return places.get(member) ?? Object.freeze({ member, added: version });
+        }));
+      const [first] = synced;
+      return kept<PartitionRecord>(
+        before,
+        Object.freeze({
+          number: 0, // nobody decides on a record
+          synced: replicas(synced),
+          behind: replicas(behind),
+          ...(first !== undefined && {
+            leader: Object.freeze({
+              member: idOf(first),
+              session: this.#sessionOf(first),
+              token: 0,
+            }),
+          }),
+        }),
+      );
+    });
+  }
+
+  #tableOf(live: readonly Known[], partitions: number): readonly (readonly string[])[] {
+    const takers = live.filter(({ facts }) => facts.weight > 0 && !facts.leaving)
+      .map(({ name, facts: { zone, weight, replicas } }) => ({ name, zone, weight, replicas }));
+    const key = JSON.stringify(takers);
+    if (this.#table?.takers !== key) {
+      this.#table = { takers: key, rows: tableOf(takers, partitions) };
+    }
+    return this.#table.rows;
+  }
+}
+
+/** Grows, and is the same on two members only if they see the same. */
+function versionOf(seen: string, before: number, nowMs: number): number {
+  const mark = Number(stringKey(seen) % BigInt(MARKS));
+  const version = Math.floor(nowMs / 1_000) * MARKS + mark;
+  return version > before ? version : (Math.floor(before / MARKS) + 1) * MARKS + mark;
+}
+
+/** The one before, if it says the same: who compares objects sees no change. */
+function kept<T>(before: T | undefined, after: T): T {
+  return JSON.stringify(before) === JSON.stringify(after) ? before! : after;
+}
+
+/** Copies that moved with the last change, or still do. */
+function rebalanceOf(
+  before: State,
+  after: readonly PartitionRecord[],
+  { number, nowMs }: { readonly number: number; readonly nowMs: number },
+): RebalanceRecord | undefined {
+  const last = before.rebalance;
+  const goesOn = last !== undefined && last.durationMs === undefined;
+  const holders = ({ synced, behind }: PartitionRecord) =>
+    [...synced, ...behind].map(({ member }) => member);
+  const moves = before.partitions.flatMap((old, partition): readonly Move[] => {
+    if (old === after[partition]) return [];
+    const [had, has] = [holders(old), holders(after[partition]!)];
+    const from = had.filter((id) => !has.includes(id));
+    return has.filter((id) => !had.includes(id)).map((to, i) =>
+      Object.freeze({ partition, to, ...(from[i] !== undefined && { from: from[i] }) })
+    );
+  });
+  if (moves.length === 0 && !goesOn) return last;
+  const startedMs = goesOn ? last.startedMs : nowMs;
+  return Object.freeze({
+    number: goesOn ? last.number : number,
+    startedMs,
+    moves: Object.freeze([...goesOn ? last.moves : [], ...moves]),
+    ...(after.every(({ behind }) => behind.length === 0) && { durationMs: nowMs - startedMs }),
+  });
+}

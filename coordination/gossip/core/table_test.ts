@@ -1,0 +1,88 @@
+import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
+import fc from "fast-check";
+import { describe, it } from "node:test";
+import { digitsOf, isWhole, readFacts } from "./announcement.ts";
+import { tableOf, type Taker } from "./table.ts";
+
+const SEED = 20261221;
+
+const members = fc.array(
+  fc.record({
+    zone: fc.constantFrom(undefined, "a", "b"),
+    weight: fc.constantFrom(1, 1, 2, 0.5),
+    replicas: fc.integer({ min: 1, max: 4 }),
+  }),
+  { minLength: 1, maxLength: 9 },
+).map((list) => list.map((one, i): Taker => ({ name: `m${i}`, ...one })));
+
+describe("the table of a cluster without agreement", () => {
+  it("depends on the members alone, not on their order", () => {
+    fc.assert(
+      fc.property(
+        members.chain((all) =>
+          fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length }))
+        ),
+        ([all, shuffled]) => {
+          const table = tableOf(all, 16);
+          assertEquals(tableOf(shuffled, 16), table);
+          const copies = Math.min(all.length, Math.max(...all.map(({ replicas }) => replicas)));
+          assert(table.every((row) => new Set(row).size === copies));
+        },
+      ),
+      { seed: SEED, numRuns: 60 },
+    );
+  });
+
+  it("is even, and leaves most copies where they were when a member comes", () => {
+    const named = (count: number) =>
+      Array.from({ length: count }, (_, i) => ({
+        name: `m${i}`,
+        zone: undefined,
+        weight: 1,
+        replicas: 3,
+      }));
+    for (let count = 3; count <= 10; count++) {
+      const [before, after] = [tableOf(named(count), 64), tableOf(named(count + 1), 64)];
+      const loads = named(count + 1).map(({ name }) =>
+        after.filter((row) => row.includes(name)).length
+      );
+      assertLessOrEqual(Math.max(...loads) - Math.min(...loads), 1);
+      const moved = after.flatMap((row, i) => row.filter((name) => !before[i]!.includes(name)));
+      // The new one's share has to move; twice that is the price of remembering nothing.
+      assertLessOrEqual(moved.length, 2 * 64 * 3 / (count + 1), `${count} members`);
+    }
+  });
+});
+
+describe("what members say of themselves", () => {
+  const facts = {
+    addr: "10.0.0.1:7946",
+    weight: 1,
+    services: {},
+    metadata: { gpu: "yes" },
+    replicas: 3,
+    minReplicas: 2,
+    copies: true,
+    durable: false,
+    partitions: 10,
+    hash: "xxh64",
+    leaving: false,
+    whole: digitsOf(new Set([0, 5, 9]), 10),
+  };
+
+  it("is read as it was written, with the partitions that are whole", () => {
+    const read = readFacts(JSON.stringify({ ...facts, session: "not theirs to say" }))!;
+    assertEquals(read, facts);
+    assertEquals([...Array(12).keys()].filter((id) => isWhole(read, id)), [0, 5, 9]);
+  });
+
+  it("is passed over where no member would say it", () => {
+    const wrong = [undefined, "", "{", "null", "[]", "1"];
+    const fields = [["weight", -1], ["weight", "1"], ["weight", 1e9], ["replicas", 0]] as const;
+    const more = [["services", null], ["metadata", { a: 1 }], ["partitions", 1e9]] as const;
+    const changed = [...fields, ...more, ["whole", 1], ["zone", 1], ["copies", 1]].map(
+      ([name, value]) => JSON.stringify({ ...facts, [name as string]: value }),
+    );
+    for (const text of [...wrong, ...changed]) assertEquals(readFacts(text), undefined, text);
+  });
+});

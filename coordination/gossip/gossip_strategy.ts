@@ -1,0 +1,218 @@
+/**
+ * Nobody decides: members hear of each other by gossip, and each computes who has what.
+ *
+ * @module
+ */
+import { StoppedError } from "../../kit/stopped_error.ts";
+import type { Node } from "../../membership/node.ts";
+import { Protocols } from "../../transport/protocols/protocols.ts";
+import type { Command, Outcome } from "../core/commands.ts";
+import type { MemberId, Profile, State } from "../core/state.ts";
+import { ClusterError } from "../errors.ts";
+import { digitsOf, type Facts, type Layout, readFacts } from "./core/announcement.ts";
+import { Roster } from "./core/roster.ts";
+import { idOf, OWN_SESSION, States } from "./core/state.ts";
+import { GossipEntry } from "./join.ts";
+import { Rpc } from "../../transport/rpc/rpc.ts";
+import type { Strategy, StrategyOptions } from "../strategy.ts";
+
+/** The key under which each member says all that it says. */
+const KEY = "member";
+/** How long another member may take to answer. */
+const ANSWER_MS = 5_000;
+/** Nobody ends a leadership but the leader; timers want a number. */
+const LEASE_MS = 3_600_000;
+
+/** One member that decides for itself. */
+export class GossipStrategy implements Strategy {
+  readonly member: MemberId;
+  readonly leaseMs = LEASE_MS;
+  readonly hasVote = false;
+  readonly controller = undefined;
+  readonly #options: StrategyOptions;
+  readonly protocols: Protocols;
+  readonly #states: States;
+  readonly #closing = new AbortController();
+  readonly #entry: GossipEntry;
+  readonly #asking: Rpc;
+  readonly #roster: Roster;
+  /** Partitions that this member has a whole copy of. */
+  readonly #whole = new Set<number>();
+  #node: Node | undefined;
+  #layout: Layout;
+  #started = false;
+  #changes: Partial<Profile> = {};
+  #leaving = false;
+  #cancel: () => void = () => {};
+
+  constructor(options: StrategyOptions) {
+    const { name, transport, partitions = 64, hash = "xxh64", evictAfterMs } = options;
+    this.#options = options;
+    this.member = idOf(name);
+    this.protocols = new Protocols(transport);
+    const asked = this.protocols.transport("topics");
+    this.#asking = new Rpc({
+      transport: asked,
+      clock: options.clock,
+      handle: options.handleRequest,
+    });
+    asked.serve({ packet: () => {}, connection: (conn) => void this.#asking.serve(conn) });
+    this.#entry = new GossipEntry(options);
+    this.#states = new States(name);
+    this.#roster = new Roster(evictAfterMs);
+    this.#layout = { partitions, hash };
+  }
+
+  get session(): number {
+    return this.#started ? OWN_SESSION : 0;
+  }
+
+  get holdsLease(): boolean {
+    return this.#started;
+  }
+
+  get hasQuorum(): boolean {
+    return this.#started;
+  }
+
+  get leaseExpiresMs(): number {
+    return this.#options.clock.now() + LEASE_MS;
+  }
+
+  get waiting(): readonly string[] {
+    const isolated = this.#started && this.#node!.health.isolated;
+    return [
+      ...this.#entry.waitsFor,
+      ...isolated ? ["has never heard another member, and shares out the keys alone"] : [],
+      ...this.#roster.strangers.map((name) =>
+        `passes over ${name}, which has other 'partitions' or another 'hash': start it again with those of the others`
+      ),
+    ];
+  }
+
+  async start(signal?: AbortSignal): Promise<void> {
+    const scope = AbortSignal.any([this.#closing.signal, ...signal === undefined ? [] : [signal]]);
+    scope.throwIfAborted();
+    const node = await this.#entry.node(this.protocols, scope);
+    this.#node = node;
+    await this.#entry.join(node, scope);
+    this.#agreeOnLayout();
+    this.#started = true;
+    this.#say();
+    this.#look();
+    this.#options.sessionChanged();
+    void this.#follow(node);
+  }
+
+  // deno-lint-ignore require-await -- what fails is a rejection
+  async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
+    signal?.throwIfAborted();
+    if (this.#closing.signal.aborted) throw new StoppedError("change the cluster");
+    if (command.type === "leave") this.#leaving = true;
+    else if (command.type === "update" && command.name === this.#options.name) {
+      this.#changes = { ...this.#changes, ...command.profile };
+    } else if (command.type === "copied") {
+      for (const [partition] of command.copies) this.#whole.add(partition);
+    } else return { done: false, reason: "outdated" };
+    this.#say();
+    return { done: true, number: this.#look().version };
+  }
+
+  request(addr: string, question: unknown): Promise<unknown> {
+    return this.#asking.request(addr, question, { timeoutMs: ANSWER_MS });
+  }
+
+  recover(): Promise<void> {
+    this.#entry.beginAlone();
+    return Promise.resolve();
+  }
+
+  async close(): Promise<void> {
+    if (this.#closing.signal.aborted) return;
+    this.#closing.abort(new StoppedError("start"));
+    this.#started = false;
+    this.#cancel();
+    await this.#node?.stop();
+    this.#asking.close();
+    await this.protocols.close();
+  }
+
+  /** Takes over how the others share out keys. @throws {ClusterError} When this member was told another way. */
+  #agreeOnLayout(): void {
+    const { partitions, hash } = this.#options;
+    const other =
+      this.#node!.keys.nodes().flatMap(({ id, left, down }) =>
+        left || down ? [] : readFacts(this.#textOf(id)) ?? []
+      )[0];
+    if (other === undefined) return;
+    if (
+      (partitions ?? other.partitions) !== other.partitions || (hash ?? other.hash) !== other.hash
+    ) {
+      throw new ClusterError(
+        "otherSettings",
+        `Cannot join as the settings must be the cluster's: it has ${other.partitions} partitions by ${other.hash}`,
+      );
+    }
+    this.#layout = { partitions: other.partitions, hash: other.hash };
+  }
+
+  /** What a member said last. */
+  #textOf(name: string): string | undefined {
+    return this.#node!.keys.of(name)?.entries
+      .find(({ key, deleted }) => key === KEY && !deleted)?.value;
+  }
+
+  /** Tells the others all that there is to say of this member. */
+  #say(): void {
+    const facts: Facts = {
+      ...this.#options.profile(),
+      ...this.#changes,
+      ...this.#layout,
+      leaving: this.#leaving,
+      whole: digitsOf(this.#whole, this.#layout.partitions),
+    };
+    this.#node!.keys.set(KEY, JSON.stringify(facts));
+  }
+
+  async #follow(node: Node): Promise<void> {
+    for await (const _ of node.keys.watch()) {
+      if (this.#started) this.#look();
+    }
+  }
+
+  /** Computes the state anew, and tells it. */
+  #look(): State {
+    const { clock, wallMs, changed } = this.#options;
+    const nodes = this.#node!.keys.nodes();
+    const now = clock.now();
+    const nowMs = wallMs();
+    const heard = nodes.filter(({ left }) => !left)
+      .map(({ id: name, down }) => ({ name, down, text: this.#textOf(name) }));
+    const state = this.#states.of({
+      members: this.#roster.update(heard, this.#layout, now),
+      departed: nodes.filter(({ left }) => left)
+        .map(({ id: name }) => ({ name, reason: "left", lastSeenMs: nowMs })),
+      layout: this.#layout,
+      nowMs,
+    });
+    changed(state);
+    this.#forget(state);
+    this.#cancel();
+    const deadline = this.#roster.deadline(now);
+    if (deadline < Infinity && this.#started) {
+      this.#cancel = clock.setTimer(deadline - now, () => this.#look());
+    }
+    return state;
+  }
+
+  /** What others have by now is no copy of this member any more. */
+  #forget({ partitions }: State): void {
+    const before = this.#whole.size;
+    for (const partition of [...this.#whole]) {
+      const { synced, behind } = partitions[partition]!;
+      const isOwn = ({ member }: { readonly member: MemberId }) => member === this.member;
+      if (!synced.some(isOwn) && !behind.some(isOwn)) this.#whole.delete(partition);
+    }
+    if (this.#whole.size < before) this.#say();
+  }
+}

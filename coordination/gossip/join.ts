@@ -1,0 +1,102 @@
+import { resolveAll } from "../../discovery/resolve_all.ts";
+import { scuttlebutt } from "../../gossip/scuttlebutt/scuttlebutt.ts";
+import { abortable } from "../../kit/abortable.ts";
+import { listed } from "../../kit/pure/words.ts";
+import { JoinError } from "../../membership/errors.ts";
+import { Node } from "../../membership/node.ts";
+import type { Protocols } from "../../transport/protocols/protocols.ts";
+import { ClusterError } from "../errors.ts";
+import type { StrategyOptions } from "../strategy.ts";
+import { withPackets } from "../../transport/rpc/packets.ts";
+import { SecretError } from "../../transport/rpc/secret.ts";
+import { withPort } from "../seeds/seed_list.ts";
+
+/** A crash is seen after some twenty rounds. */
+const ROUND_MS = 250;
+/** How often it looks for seeds that are no members. */
+const REJOIN_MS = 5_000;
+
+/** How a member of `gossip()` finds the others. */
+export class GossipEntry {
+  readonly #options: StrategyOptions;
+  readonly #alone = Promise.withResolvers<void>();
+  #denied: SecretError | undefined;
+  /** What the start waits for, one line each. */
+  waitsFor: readonly string[] = [];
+
+  constructor(options: StrategyOptions) {
+    this.#options = options;
+  }
+
+  /** Makes the node that gossips. */
+  async node(protocols: Protocols, signal: AbortSignal): Promise<Node> {
+    const { name, clusterName, clock, wallMs, random, logger, profile } = this.#options;
+    const { discovery, minClusterSize = 1, evictAfterMs } = this.#options;
+    const [advertiseAddr] = await resolveAll([profile().addr], { signal });
+    return new Node({
+      name,
+      clusterName,
+      advertiseAddr: advertiseAddr!,
+      gossip: scuttlebutt({
+        gossipIntervalMs: ROUND_MS,
+        maxPacketBytes: 16_384,
+        warnValueBytes: 16_384,
+        downExpiryMs: Math.max(900_000, evictAfterMs),
+      }),
+      transport: withPackets(protocols, (error) => {
+        if (error instanceof SecretError) this.#denied = error;
+      }),
+      ...(discovery !== undefined && { discovery: withPort(discovery, advertiseAddr!) }),
+      minClusterSize,
+      rejoinIntervalMs: REJOIN_MS,
+      generation: Math.floor(wallMs()),
+      clock,
+      random,
+      logger,
+    });
+  }
+
+  /** Lets `join()` resolve, whoever is missing. */
+  beginAlone(): void {
+    this.#alone.resolve();
+  }
+
+  /** Resolves when somebody else is heard, or nobody else has to be. */
+  async join(node: Node, signal: AbortSignal): Promise<void> {
+    const { seeds, minClusterSize = 1 } = this.#options;
+    const heard = async () => {
+      for await (const { length } of node.watch({ signal })) if (length > 1) return;
+    };
+    try {
+      await node.start(seeds, { signal });
+    } catch (error) {
+      if (!(error instanceof JoinError)) throw error;
+      this.#refuseOtherSecret(node);
+      // Who meets its own name has met itself, at another address.
+      if (!error.failures.some(({ cause }) => cause === "name")) {
+        this.#waitFor(
+          `${
+            listed(seeds, ", ")
+          }, where nobody answers: start one, or begin without them by recover()`,
+        );
+        await abortable(Promise.race([heard(), this.#alone.promise]), signal);
+      }
+    }
+    this.#refuseOtherSecret(node);
+    if (!node.admitted) {
+      this.#waitFor(`${minClusterSize} members (minClusterSize)`);
+      await abortable(Promise.race([node.ready, this.#alone.promise]), signal);
+    }
+    this.waitsFor = [];
+  }
+
+  #waitFor(whom: string): void {
+    this.waitsFor = [`waits for ${whom}`];
+    this.#options.logger.warn(this.waitsFor[0]!);
+  }
+
+  #refuseOtherSecret(node: Node): void {
+    if (this.#denied === undefined || node.peers.length > 1) return;
+    throw new ClusterError("otherSecret", this.#denied.message);
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * The interface between the control plane and the modules that run on it.
+ *
+ * @module
+ */
+import type { Calls } from "../kit/calls.ts";
+import type { Logger } from "../kit/logger.ts";
+import type { Watchers } from "../kit/watch.ts";
+import type { Topics } from "../transport/rpc/topics.ts";
+import type { Coordination } from "./coordination.ts";
+import type { Command, Outcome } from "./core/commands.ts";
+import type { State } from "./core/state.ts";
+import type { Leaderships } from "./leaderships.ts";
+import type { Environment, Strategy } from "./strategy.ts";
+import type { ClusterView } from "./view.ts";
+
+/** This member's identity, session and lease. Each read gives the current value. */
+export type LocalMember = Pick<
+  Strategy,
+  "member" | "session" | "holdsLease" | "leaseExpiresMs" | "leaseMs" | "hasQuorum"
+>;
+
+/** What the store, jobs and objects may use of a running member. */
+export interface MemberContext extends Environment {
+  readonly logger: Logger;
+  readonly coordination: Coordination;
+  readonly local: LocalMember;
+  /** The latest committed state that this member has applied. */
+  readonly state: State;
+  /** The same state, as the application sees it. */
+  readonly view: ClusterView;
+  /** Notifies of state changes, which may be coalesced, and of the member's shutdown. */
+  readonly watchers: Pick<Watchers, "subscribe">;
+  readonly leaderships: Pick<Leaderships, "of" | "tokenOf" | "countOf" | "add" | "isEnding">;
+  /** Named requests between members. */
+  readonly rpc: Topics;
+  /** Authenticated streams between members, by protocol name. */
+  readonly protocols: Strategy["protocols"];
+  /** Calls that are aborted when the member closes. */
+  readonly calls: Calls;
+  /** Work that `close()` awaits after handoff. `signal` aborts after `drainTimeoutMs`. */
+  readonly drains: Set<(signal: AbortSignal) => unknown>;
+  /** Commits a command. When this resolves, {@link state} includes it. */
+  propose(command: Command, signal?: AbortSignal): Promise<Outcome>;
+  /** Resolves once the state satisfies a condition. Rejects on abort or shutdown. */
+  until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void>;
+  /** Returns the member's one instance of a service, shared by all loaded copies of the package. */
+  service<T>(name: string, create: () => T): T;
+}

@@ -1,0 +1,265 @@
+/**
+ * Looks for other members, and says hello to those who look: gives {@link Founding} its clock and its network.
+ *
+ * @module
+ */
+import { ClusterError } from "../errors.ts";
+import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
+import { SeedWatch } from "../seeds/seed_watch.ts";
+import type { Rpc } from "../../transport/rpc/rpc.ts";
+import { Founding } from "../core/bootstrap/bootstrap.ts";
+import type { FoundingInput, Own } from "../core/bootstrap/contract.ts";
+import { type Hello, readHello } from "../core/bootstrap/hello.ts";
+import type { MemberRecord } from "../core/state.ts";
+import type { Answer } from "../controller/messages.ts";
+import { type Transport, UnreachableError } from "../../transport/transport.ts";
+import { SecretError } from "../../transport/rpc/secret.ts";
+import { textOf } from "./bootstrap_status.ts";
+
+/** Options of {@link Search}. */
+export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
+  readonly clusterName: string;
+  readonly dir?: string | undefined;
+  /** For {@link SeedWatch}. */
+  readonly watching: Transport;
+  /** When it will hear a leader no more, unless one answers. */
+  readonly worksUntilMs: () => number;
+  readonly asking: Rpc;
+  readonly own: () => Own["hello"];
+  readonly members: () => readonly MemberRecord[];
+  readonly join: (addrs: readonly string[]) => void;
+  readonly met: (hello: Hello) => void;
+  readonly found: () => void;
+  readonly outlive: (life: number) => void;
+  readonly out: (cluster: string) => void;
+  /** Somebody who hears the leader of the own cluster answers at an address. */
+  readonly hint: (addr: string) => void;
+  /** Nobody answered yet but one who has another secret, or another cluster. */
+  readonly denied: (error: ClusterError) => void;
+}
+
+/** How long an answer to a hello may take. */
+const HELLO_TIMEOUT_MS = 2_000;
+/** What a member waits for is said after so long, and again each so often. */
+const SAY_AFTER_MS = 2_000;
+const SAY_EVERY_MS = 30_000;
+/** So many members call seeds that are none, for all. */
+const CALLERS = 10;
+
+/** Looks until it is stopped: for itself, and for those that begin after it. */
+export class Search {
+  readonly #options: SearchOptions;
+  readonly #founding: Founding;
+  /** Names of members that answered at addresses by which they do not call themselves. */
+  readonly #aliases = new Map<string, string>();
+  #cancel: () => void = () => {};
+  readonly #foreign = new Set<string>();
+  readonly #list: SeedList;
+  readonly #watch: SeedWatch;
+  #seeds: readonly string[] = [];
+  #running = false;
+  /** Whether the last round asked anybody. */
+  #asked = false;
+  /** With a leader, and nobody to call, there are no rounds. */
+  #resting = false;
+  /** Whether anybody but itself answered. */
+  #answered = false;
+  #sayMs: number;
+
+  constructor(options: SearchOptions) {
+    this.#options = options;
+    this.#watch = new SeedWatch(options.watching, () => this.changed());
+    this.#list = new SeedList({
+      ...options,
+      listed: (seeds) => {
+        this.#seeds = seeds.addrs;
+        this.#feed({ type: "seeds", ...seeds });
+        this.changed();
+      },
+    });
+    const now = options.clock.now();
+    this.#founding = new Founding(this.#own(), now);
+    this.#sayMs = now + SAY_AFTER_MS;
+  }
+
+  /** What this member waits for, one line each. */
+  get waiting(): readonly string[] {
+    if (this.#options.works()) return [];
+    return this.#founding.waiting.map((waiting) => textOf(waiting, this.#options));
+  }
+
+  /** Who answered lately. */
+  get answering(): readonly Hello[] {
+    return this.#founding.answers(-Infinity);
+  }
+
+  /** Begins. */
+  start(): void {
+    this.#running = true;
+    this.#list.start();
+    this.#tick();
+  }
+
+  /** There may be somebody to call now. */
+  changed(): void {
+    if (!this.#resting || !this.#running) return;
+    const { clock } = this.#options;
+    this.#resting = false;
+    this.#cancel();
+    this.#cancel = clock.setTimer(
+      Math.max(0, this.#founding.deadline - clock.now()),
+      () => this.#tick(),
+    );
+  }
+
+  /** Tells the others at once what has changed here. */
+  wake(): void {
+    this.#cancel();
+    this.#feed({ type: "wake" });
+    this.#tick();
+  }
+
+  /** Looks no more. */
+  stop(): void {
+    this.#running = false;
+    this.#list.stop();
+    this.#cancel();
+  }
+
+  /** Somebody says hello. @returns What to answer; `undefined` when it is none. */
+  heard(value: unknown): Hello | undefined {
+    const hello = readHello(value);
+    // Before the start it does not know yet what its directory holds.
+    if (hello === undefined || !this.#running) return undefined;
+    const isOurs = hello.clusterName === this.#options.clusterName;
+    if (isOurs) this.#feed({ type: "hello", hello });
+    return this.#founding.hello(this.#options.clock.now());
+  }
+
+  #own(): Own {
+    const hello = this.#options.own();
+    const members = this.#options.members();
+    const live = members.filter(({ session }) => session !== undefined);
+    const names = new Set(live.map(({ name }) => name));
+    const aliases = [...this.#aliases].flatMap(([addr, name]) => names.has(name) ? addr : []);
+    const addrs = [...live.map(({ addr }) => addr), ...aliases];
+    return {
+      hello,
+      memberAddrs: new Set(
+        this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
+      ),
+      calls: live.findIndex(({ name }) => name === hello.name) < CALLERS,
+    };
+  }
+
+  /** A seed need not watch the others: they ask it before they found anything. */
+  #isSeed(name: string): boolean {
+    return this.#seeds.some((addr) =>
+      addr === this.#options.addr || this.#aliases.get(addr) === name
+    );
+  }
+
+  #tick(): void {
+    if (!this.#running) return;
+    const { clock } = this.#options;
+    const { deadline } = this.#founding;
+    this.#cancel();
+    this.#asked = false;
+    this.#feed({ type: "timeout" });
+    this.#say();
+    this.#resting = !this.#asked && this.#options.works();
+    const dueMs = this.#resting && clock.now() >= deadline
+      ? this.#options.worksUntilMs()
+      : this.#founding.deadline;
+    this.#cancel = clock.setTimer(Math.max(1, dueMs - clock.now()), () => this.#tick());
+  }
+
+  #feed(input: FoundingInput): void {
+    const now = this.#options.clock.now();
+    if ("hello" in input) this.#options.met(input.hello);
+    this.#founding.step({ type: "own", own: this.#own() }, now);
+    for (const effect of this.#founding.step(input, now)) {
+      switch (effect.type) {
+        case "ask":
+          this.#asked = true;
+          for (const addr of effect.addrs) void this.#ask(effect.round, addr);
+          break;
+        case "join":
+          this.#options.join(effect.addrs);
+          break;
+        case "found":
+          this.#options.found();
+          break;
+        case "outlive":
+          this.#options.outlive(effect.life);
+          break;
+        case "out":
+          this.#options.out(effect.cluster);
+          break;
+      }
+    }
+  }
+
+  async #ask(round: number, addr: string): Promise<void> {
+    const { asking, clock, clusterName } = this.#options;
+    const question = { type: "hello", hello: this.#founding.hello(clock.now()) };
+    try {
+      const answer = await asking.request(addr, question, {
+        timeoutMs: HELLO_TIMEOUT_MS,
+      }) as Answer;
+      const hello = answer.type === "hello" ? readHello(answer.hello) : undefined;
+      if (!this.#running) return;
+      if (hello?.clusterName !== clusterName) {
+        if (hello !== undefined) this.#foreignAt(addr, hello.clusterName);
+        const why = hello === undefined
+          ? "another program answers there"
+          : `it belongs to the cluster '${hello.clusterName}', not to '${clusterName}'`;
+        return this.#feed({ type: "failed", round, addr, refused: false, why });
+      }
+      const { cluster, start, name } = this.#options.own();
+      this.#answered ||= hello.start !== start;
+      if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
+      if (hello.cluster?.works && hello.cluster.id === cluster?.id) {
+        this.#options.hint(addr);
+        if (cluster.works && !this.#isSeed(name)) this.#watch.add(addr);
+      }
+      this.#feed({ type: "answer", round, addr, hello });
+    } catch (error) {
+      if (!this.#running) return;
+      this.#watch.delete(addr);
+      const refused = error instanceof UnreachableError &&
+        (error as { readonly refused?: boolean }).refused === true;
+      const why = error instanceof SecretError ? error.message : undefined;
+      this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
+      if (error instanceof SecretError && !this.#answered) {
+        this.#options.denied(new ClusterError("otherSecret", error.message));
+      }
+    }
+  }
+
+  /** Gives up a start when all other seeds belong to a cluster of another name. */
+  #foreignAt(addr: string, other: string): void {
+    const { seeds, clusterName, denied, addr: own } = this.#options;
+    if (!seeds.includes(addr) || this.#answered) return;
+    this.#foreign.add(addr);
+    if (!seeds.every((seed) => seed === own || this.#foreign.has(seed))) return;
+    denied(
+      new ClusterError(
+        "otherSettings",
+        `Cannot join as the settings must be the cluster's: ${addr} belongs to '${other}', and 'clusterName' is '${clusterName}'`,
+      ),
+    );
+  }
+
+  /** Says what it waits for: once it has taken a while, and now and then. */
+  #say(): void {
+    const { clock, logger } = this.#options;
+    const now = clock.now();
+    const { waiting } = this;
+    if (waiting.length === 0) this.#sayMs = now + SAY_AFTER_MS;
+    else if (now >= this.#sayMs) {
+      this.#sayMs = now + SAY_EVERY_MS;
+      for (const line of waiting) logger.warn(line);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import type { Waiting } from "../core/bootstrap/contract.ts";
+import { nameOf } from "../core/state.ts";
+
+/** What a member waits for, and what helps, in one line. */
+export function textOf(
+  waiting: Waiting,
+  { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
+): string {
+  switch (waiting.type) {
+    case "silent":
+      if (waiting.why !== undefined) return `waits for ${waiting.addr}: ${waiting.why}`;
+      return `waits for ${waiting.addr}, which does not answer: start it, or take it out of the seeds; if it is gone for good, recover() on one member begins without it`;
+    case "few":
+      return `sees ${waiting.seen.length} of ${waiting.needed} members that a new cluster needs (minClusterSize): ${
+        waiting.seen.join(", ")
+      }`;
+    case "first":
+      return `waits for ${waiting.addr}, which begins the cluster`;
+    case "seeds":
+      return waiting.obstacle;
+    case "noMajority": {
+      const { cluster, missing, newest } = waiting;
+      if (missing.length === 0) return `waits for cluster ${cluster} to elect a leader`;
+      const voters = missing.map(([id, addr]) => `${nameOf(id)} (${addr})`).join(" or ");
+      return `waits for cluster ${cluster}, which has no majority: start ${voters}` +
+        (dir === undefined
+          ? ""
+          : `; if they are gone for good: recover() on one member, with the newest state: ${newest}`);
+    }
+    case "unknownCluster": {
+      const kept = waiting.of === undefined ? dir : `the directory of ${waiting.of}`;
+      return kept === undefined
+        ? `waits for cluster ${waiting.cluster}, which nobody answers for: start its members`
+        : `${kept} belongs to cluster ${waiting.cluster}, which nobody answers for: start its members, or delete ${kept} to begin anew`;
+    }
+    case "two": {
+      const { length } = waiting.clusters;
+      const all = waiting.clusters.map(([id, addr]) => `${id} at ${addr}`).join(", ");
+      return `found ${
+        length === 2 ? "two" : length
+      } clusters named ${clusterName}: ${all}. Stop the members of one`;
+    }
+  }
+}

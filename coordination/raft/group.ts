@@ -1,0 +1,224 @@
+/**
+ * This member's part in the Raft group of one cluster.
+ *
+ * @module
+ */
+import { RaftNode, recoverCluster } from "../../raft/mod.ts";
+import type { Transport } from "../../transport/transport.ts";
+import { encodeCommand, type Outcome } from "../core/commands.ts";
+import { type Hello, NOWHERE, type Position } from "../core/bootstrap/hello.ts";
+import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
+import type { StrategyOptions } from "../strategy.ts";
+import type { Controller } from "../controller/controller.ts";
+import type { AskMember } from "../controller/replica_recovery.ts";
+import { Machine } from "./state_machine.ts";
+import { type Moved, raftController } from "./raft_controller.ts";
+import { memberOfRaftId, raftId } from "./raft_id.ts";
+import type { RaftStores } from "../storage/member_storage.ts";
+
+/** Options of {@link Group}. */
+export interface GroupOptions {
+  readonly cluster: string;
+  readonly member: MemberId;
+  /** Its name in the group, if it has one from an earlier cluster. */
+  readonly id?: string;
+  readonly addr: string;
+  readonly transport: Transport;
+  readonly stores: RaftStores;
+  /** Whether it begins the group, alone. */
+  readonly founds: boolean;
+  readonly leaseMs: number;
+  readonly snapshotEntries: number | undefined;
+  readonly around: StrategyOptions;
+  readonly askMember: AskMember;
+}
+
+/** Seconds since 2020 leave room for a million commands each. */
+const BEGINNING_MS = Date.UTC(2020, 0, 1);
+
+const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
+
+/** A member of one cluster. */
+export class Group {
+  readonly cluster: string;
+  readonly node: RaftNode<Outcome>;
+  readonly controller: Controller;
+  readonly #machine: Machine;
+  readonly #moved: Moved;
+  readonly #complete: () => Promise<void>;
+
+  private constructor(
+    cluster: string,
+    { node, machine, controller, complete, moved }: {
+      readonly moved: Moved;
+      readonly complete: () => Promise<void>;
+      readonly node: RaftNode<Outcome>;
+      readonly machine: Machine;
+      readonly controller: Controller;
+    },
+  ) {
+    this.cluster = cluster;
+    this.node = node;
+    this.controller = controller;
+    this.#machine = machine;
+    this.#moved = moved;
+    this.#complete = complete;
+  }
+
+  /** Takes part. */
+  static async open(options: GroupOptions): Promise<Group> {
+    const { cluster, member, addr, transport, stores, founds, leaseMs, around, askMember } =
+      options;
+    const { clock, wallMs, random, defer, logger, evictAfterMs, rebalanceDelayMs } = around;
+    const { snapshotEntries = 1_024 } = options;
+    const id = options.id ?? raftId(member, cluster);
+    const parts: { controller?: Controller } = {};
+    const machine = new Machine((state) => {
+      around.changed(state);
+      parts.controller?.changed();
+    });
+    const electionTimeoutMs = electionTimeoutOf(leaseMs);
+    const node = await RaftNode.open<Outcome>({
+      id,
+      clusterName: cluster,
+      formerClusterName: stores.log.owner?.cluster,
+      address: addr,
+      transport,
+      ...stores,
+      stateMachine: machine,
+      ...(founds && { bootstrap: [{ id, address: addr }] }),
+      maxCommandBytes: 4 * 1024 * 1024, // a setting of 1 MiB, escaped
+      // Whoever joins reads the log from the last snapshot on.
+      snapshotEntries,
+      trailingEntries: snapshotEntries / 4,
+      learnerHeartbeatIntervalMs: 2 * electionTimeoutMs,
+      electionTimeoutMs,
+      heartbeatIntervalMs: electionTimeoutMs / 3,
+      clock,
+      random,
+      defer,
+      // Raft warns of streams for earlier lives and of members that have left: here both are normal.
+      logger: {
+        ...logger,
+        warn: (message, fields) => logger[ROUTINE.has(message) ? "info" : "warn"](message, fields),
+      },
+    }).catch(async (error) => {
+      await transport.close(); // the next try needs the port
+      throw error;
+    });
+    const moved: Moved = new Map();
+    let completing: Promise<void> | undefined;
+    const complete = () =>
+      completing ??= completeFounding(node, machine, options).finally(() => completing = undefined);
+    const controller = parts.controller = raftController(node, {
+      state: () => machine.state,
+      clock,
+      wallMs,
+      leaseMs,
+      evictAfterMs,
+      rebalanceDelayMs,
+      logger,
+      askMember,
+    }, { prepare: complete, moved });
+    return new Group(cluster, { node, machine, controller, complete, moved });
+  }
+
+  /** What is committed, as far as this member has heard. */
+  get state(): State {
+    return this.#machine.state;
+  }
+
+  /** How new that is. */
+  get position(): Position {
+    const { lastIndex, lastTerm } = this.node.status;
+    return lastIndex === 0 ? NOWHERE : [this.state.base, lastTerm, lastIndex];
+  }
+
+  /** Who votes, and where they are reached. */
+  get voters(): readonly (readonly [MemberId, string])[] {
+    return this.#placed(this.node.status.config.voters);
+  }
+
+  /** Who voted before a change that is under way. */
+  get outgoing(): Group["voters"] {
+    return this.#placed(this.node.status.config.votersOutgoing);
+  }
+
+  #placed(ids: readonly string[]): Group["voters"] {
+    const { config } = this.node.status;
+    const addrs = new Map(config.addresses);
+    const latest = new Map(this.state.members.map(({ id, addr }) => [id, addr]));
+    return ids.map((id) => {
+      const member = memberOfRaftId(id);
+      return [member, latest.get(member) ?? addrs.get(id) ?? ""];
+    });
+  }
+
+  /** Members with disks may come back elsewhere, all at once: only their hellos say where. */
+  met({ name, life, addr }: Hello): void {
+    for (const [id, known] of this.node.status.config.addresses) {
+      if (memberOfRaftId(id) === memberId(name, life)) {
+        this.node.suggestAddress(id, addr);
+        this.#moved.set(id, { from: known, to: addr });
+      }
+    }
+  }
+
+  /** Begins a cluster: leads alone, and waits for the first commands. */
+  async found(): Promise<void> {
+    this.node.campaign();
+    for await (const { role } of this.node.watch()) {
+      if (role === "leader") return await this.#complete();
+    }
+    throw this.node.failure ?? new Error("Cannot found a cluster as this member was closed");
+  }
+
+  /** Takes part no more. What the stores hold stays. */
+  async close(): Promise<void> {
+    this.controller.close();
+    await this.node.close();
+  }
+}
+
+/** Commits the first commands of a cluster, as far as they are missing: its founder may have died between them. */
+async function completeFounding(
+  node: RaftNode<Outcome>,
+  machine: Machine,
+  { cluster, member, around }: GroupOptions,
+): Promise<void> {
+  const { partitions = 64, hash = "xxh64", wallMs, profile } = around;
+  if (machine.state.cluster !== cluster) {
+    await node.barrier();
+    const base = Math.max(
+      Math.floor((wallMs() - BEGINNING_MS) / 1_000) * 2 ** 20,
+      machine.state.version + 2 ** 20,
+    );
+    await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
+  }
+  if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
+    await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
+  }
+}
+
+/** An election is over before a lease is, so it costs nobody a leadership. */
+export function electionTimeoutOf(leaseMs: number): number {
+  return Math.min(1_000, Math.max(100, leaseMs / 5));
+}
+
+/** Makes a survivor the only voter. */
+export async function survive(
+  before: { readonly cluster: string; readonly id: string; readonly addr: string },
+  stores: RaftStores,
+  logger: StrategyOptions["logger"],
+): Promise<void> {
+  await recoverCluster({
+    id: before.id,
+    address: before.addr,
+    ...stores,
+    iAcceptThat: "acknowledged writes may be lost and the other members never come back",
+    logger: { ...logger, warn: logger.debug }, // it speaks to who recovers by hand
+  });
+  logger.warn("goes on without the lost majority: what only those members had is gone", {
+    cluster: before.cluster,
+  });
+}

@@ -1,0 +1,67 @@
+/**
+ * Raft's leader is the controller.
+ *
+ * @module
+ */
+import type { RaftNode } from "../../raft/mod.ts";
+import { encodeCommand, type Outcome } from "../core/commands.ts";
+import { Controller, type ControllerOptions } from "../controller/controller.ts";
+import { Votes } from "./voter_changes.ts";
+
+/** Where members said last that they are, and what the configuration said then. */
+export type Moved = Map<string, { readonly from: string; readonly to: string }>;
+
+/** A controller that decides while its node leads the Raft group. `prepare` is awaited before each reign. */
+export function raftController(
+  node: RaftNode<Outcome>,
+  options: Omit<ControllerOptions, "log">,
+  { prepare, moved }: { readonly prepare: () => Promise<void>; readonly moved: Moved },
+): Controller {
+  const { leaseMs } = options;
+  const votes = new Votes({ ...options, node });
+  let reignTerm = 0;
+  const controller = new Controller({
+    ...options,
+    log: {
+      propose: async (command) => {
+        if (command.type === "evict" && await votes.keeps(command)) {
+          throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
+        }
+        return (await node.propose(encodeCommand(command))).result;
+      },
+      verifyLeader: async () => {
+        await node.verifyLeader({ timeoutMs: leaseMs });
+        return node.status.term === reignTerm;
+      },
+      leaderAddr: () => {
+        const { leader, id } = node.status;
+        if (leader === undefined || leader.id === id) return undefined;
+        return moved.get(leader.id)?.to ?? leader.address;
+      },
+      admit: (member, addr) => votes.admit(member, addr),
+      idle: () => votes.look(),
+    },
+  });
+  // A reign begins once everything from before is applied here.
+  const roleChanged = () => {
+    const { role, term } = node.status;
+    if (controller.active && (role !== "leader" || term !== reignTerm)) controller.end();
+    if (role !== "leader" || controller.active) return;
+    node.barrier().then(prepare).then(() => {
+      if (node.status.role !== "leader" || node.status.term !== term || controller.active) return;
+      reignTerm = term;
+      controller.begin();
+    }, () => {
+      const { role, term: now } = node.status;
+      // A timeout: no event will tell of this term again.
+      if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
+    });
+  };
+  node.events.addEventListener("config", ({ detail }) => {
+    const addresses = new Map(detail.config.addresses);
+    for (const [id, { from }] of moved) if (addresses.get(id) !== from) moved.delete(id);
+  });
+  node.events.addEventListener("role", roleChanged);
+  roleChanged();
+  return controller;
+}

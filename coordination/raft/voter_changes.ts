@@ -1,0 +1,180 @@
+import type { Clock } from "../../kit/clock.ts";
+import type { Logger } from "../../kit/logger.ts";
+import type { RaftNode } from "../../raft/mod.ts";
+import type { Evict, Outcome } from "../core/commands.ts";
+import { nextSeats, type Seat, type SeatChange } from "../core/voters.ts";
+import { type MemberId, memberOf, type State } from "../core/state.ts";
+import { memberOfRaftId, raftId } from "./raft_id.ts";
+
+/** What {@link Votes} needs. */
+export interface VotesOptions {
+  readonly node: RaftNode<Outcome>;
+  readonly state: () => State;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A learner that lacks at most so many entries can vote. */
+const LAG = 64;
+
+/** Keeps the Raft group in step with the members: who learns, who votes, who is out. One change at a time. */
+export class Votes {
+  readonly #options: VotesOptions;
+  /** Who waits to be let in. */
+  #waiting: {
+    readonly id: string;
+    readonly addr: string;
+    readonly done: (in_: boolean) => void;
+  }[] = [];
+  #changing = false;
+  /** Members for whom nothing is left to change, until the group does. */
+  #settled: State["members"] | undefined;
+
+  constructor(options: VotesOptions) {
+    this.#options = options;
+    options.node.events.addEventListener("config", () => this.#settled = undefined);
+  }
+
+  /** Lets a member into the Raft group, without a vote. All who come meanwhile are one change. */
+  async admit(member: MemberId, addr: string): Promise<boolean> {
+    const { node, state } = this.#options;
+    const id = raftId(member, state().cluster);
+    const { config } = node.status;
+    const known = config.addresses.find(([one]) => one === id);
+    if (known?.[1] === addr) return true;
+    return await new Promise((done) => {
+      this.#waiting.push({ id, addr, done });
+      this.look();
+    });
+  }
+
+  /** Whether somebody must stay a member for the sake of its vote: who is taken out drops its log. */
+  async keeps({ member, reason }: Evict): Promise<boolean> {
+    if (reason !== "left") return reason === "removed" && await this.#needs(member);
+    // Nobody stayed to take its vote, and with disks a lost majority does not heal by itself.
+    const { node, state } = this.#options;
+    return memberOf(state(), member)?.disk !== undefined &&
+      node.status.config.voters.some((id) => memberOfRaftId(id) === member);
+  }
+
+  /** Whether no majority of members answers without one that is down. It is coming back then. */
+  async #needs(member: MemberId): Promise<boolean> {
+    const { node, state } = this.#options;
+    const { lastIndex } = node.status;
+    await node.barrier();
+    const record = memberOf(state(), member);
+    if (record === undefined || record.session !== undefined) return false;
+    const { config: { voters }, peers, id: own } = node.status;
+    const others = [own, ...peers.filter(({ match }) => match > lastIndex).map(({ id }) => id)]
+      .filter((id) => voters.includes(id)).map(memberOfRaftId)
+      .filter((one) => one !== member && memberOf(state(), one) !== undefined);
+    return new Set(others).size <= voters.length / 2;
+  }
+
+  /** Makes the next change, if there is one to make. */
+  look(): void {
+    const isSettled = this.#waiting.length === 0 && this.#settled === this.#options.state().members;
+    if (!this.#changing && !isSettled) void this.#change();
+  }
+
+  async #change(): Promise<void> {
+    const { node, logger } = this.#options;
+    this.#changing = true;
+    const admitted = this.#waiting;
+    this.#waiting = [];
+    try {
+      if (admitted.length > 0) {
+        await node.changeMembership(
+          admitted.map(({ id, addr }) => ({ type: "addLearner", id, address: addr })),
+        );
+        for (const { done } of admitted) done(true);
+      } else await this.#seat();
+    } catch (error) {
+      logger.debug("the votes did not change", { error });
+      for (const { done } of admitted) done(false);
+    } finally {
+      this.#changing = false;
+    }
+    if (this.#waiting.length > 0) this.look();
+  }
+
+  async #seat(): Promise<void> {
+    const { node } = this.#options;
+    const { status } = node;
+    if (status.role !== "leader") return;
+    const seats = this.#seats();
+    const own = seats.find(({ id }) => id === status.id);
+    const others = seats.filter(({ id, votes, stays }) => id !== status.id && votes && stays);
+    // Not to just anybody: several who end together would pass it around for ever.
+    const heir = others.find(({ ready }) => ready) ?? others[0];
+    if (own?.leaving && heir !== undefined) return await node.transferLeadership(heir.id);
+    const unreached = [...this.#moved(), ...this.#missing()];
+    if (unreached.length > 0) return void await node.changeMembership(unreached);
+    const change = nextSeats(seats, status.id);
+    if (change === undefined) {
+      if (seats.every(({ ready }) => ready)) this.#settled = this.#options.state().members;
+      return;
+    }
+    const changes = changesOf(change, seats, new Map(status.config.addresses));
+    if (changes.length > 0) {
+      await node.changeMembership(changes, { expectedConfigIndex: status.configIndex });
+    }
+  }
+
+  /** Members that are reached elsewhere than the group was told. */
+  #moved(): Parameters<RaftNode["changeMembership"]>[0] {
+    const { config } = this.#options.node.status;
+    return config.addresses.flatMap(([id, address]) => {
+      const record = memberOf(this.#options.state(), memberOfRaftId(id));
+      if (record?.session === undefined || record.addr === address) return [];
+      const type = config.voters.includes(id) ? "addVoter" : "addLearner";
+      return [{ type, id, address: record.addr } as const];
+    });
+  }
+
+  /** Members that came back while the group was letting them go. */
+  #missing(): Parameters<RaftNode["changeMembership"]>[0] {
+    const { cluster, members } = this.#options.state();
+    const known = new Set(
+      this.#options.node.status.config.addresses.map(([id]) => memberOfRaftId(id)),
+    );
+    return members.filter(({ id, session }) => session !== undefined && !known.has(id))
+      .map(({ id, addr }) => ({ type: "addLearner", id: raftId(id, cluster), address: addr }));
+  }
+
+  #seats(): readonly Seat[] {
+    const { node, state } = this.#options;
+    const { config, commitIndex, peers, id: own } = node.status;
+    const matches = new Map(peers.map(({ id, match }) => [id, match]));
+    return [...config.voters, ...config.learners].map((id) => {
+      const record = memberOf(state(), memberOfRaftId(id));
+      const heard = record?.session !== undefined;
+      return {
+        id,
+        votes: config.voters.includes(id),
+        stays: heard && record.leaving === undefined,
+        ready: id === own || (matches.get(id) ?? 0) + LAG >= commitIndex,
+        leaving: record?.leaving !== undefined,
+        gone: record === undefined,
+        zone: record?.zone,
+      };
+    });
+  }
+}
+
+function changesOf(
+  { promote, demote, remove }: SeatChange,
+  seats: readonly Seat[],
+  addrs: ReadonlyMap<string, string>,
+): Parameters<RaftNode["changeMembership"]>[0] {
+  const isGone = (id: string) => seats.find((seat) => seat.id === id)?.gone === true;
+  return [
+    ...promote.map((id) => ({ type: "addVoter", id, address: addrs.get(id)! }) as const),
+    ...demote.map((id) =>
+      isGone(id)
+        ? { type: "remove", id } as const
+        : { type: "addLearner", id, address: addrs.get(id)! } as const
+    ),
+    ...remove.map((id) => ({ type: "remove", id }) as const),
+  ];
+}

@@ -1,0 +1,45 @@
+import type { Clock } from "../../kit/clock.ts";
+import { Protocols } from "../../transport/protocols/protocols.ts";
+import type { Transport } from "../../transport/transport.ts";
+import { Rpc } from "../../transport/rpc/rpc.ts";
+
+/** Options of {@link assertOwnAddress}. */
+export interface OwnAddressOptions {
+  /** What this process answers when it is asked who it is. */
+  readonly start: string;
+  readonly clock: Clock;
+  readonly newTransport: () => Transport;
+}
+
+/** Workers that share a port get its connections by turns, or by chance. */
+const CONNECTIONS = 8;
+const TIMEOUT_MS = 3_000;
+
+/**
+ * Asks who answers at the own address. Silence proves nothing: not every machine reaches its own public address.
+ *
+ * @throws {Error} When another process does.
+ */
+export async function assertOwnAddress(
+  addr: string,
+  { start, clock, newTransport }: OwnAddressOptions,
+): Promise<void> {
+  const answers = await Promise.all(Array.from({ length: CONNECTIONS }, async () => {
+    const protocols = new Protocols(newTransport());
+    const asking = new Rpc({
+      transport: protocols.transport("cluster"),
+      clock,
+      handle: () => Promise.resolve(),
+    });
+    const answer = await asking.request(addr, { type: "who" }, { timeoutMs: TIMEOUT_MS }).catch(
+      () => start,
+    );
+    asking.close();
+    protocols.close().catch(() => {});
+    return answer;
+  }));
+  if (answers.every((answer) => answer === start)) return;
+  throw new Error(
+    `${addr} is answered by another process: give each worker a port of its own, or correct advertiseAddr`,
+  );
+}

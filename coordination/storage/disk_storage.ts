@@ -1,0 +1,140 @@
+/**
+ * What a member keeps in its directory: `member.json`, a folder with the log of its Raft group, and `state.json`, a copy for people.
+ *
+ * @module
+ */
+import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock.ts";
+import { FileLogStore, FileSnapshotStore } from "../../raft/mod.ts";
+import { type FileSystem, readIfPresent, writeAtomically } from "../../kit/files/file_system.ts";
+import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
+import type { State } from "../core/state.ts";
+import type { MemberIdentity, MemberStorage, RaftStores } from "./member_storage.ts";
+
+/** What `member.json` holds. */
+interface MemberFile extends MemberIdentity {
+  readonly format: 1;
+  /** The folder of the log, and the cluster and name that it was made for. */
+  readonly log?: { readonly folder: string; readonly cluster: string; readonly nodeId: string };
+}
+
+const FILE = "member.json";
+
+/** Options of {@link DiskStorage}. */
+export interface DiskStoresOptions {
+  /** A directory of this member alone. Made if missing. */
+  readonly directory: string;
+  readonly name: string;
+  readonly clusterName: string;
+  /** @default {the machine's own} */
+  readonly files?: FileSystem;
+}
+
+/** Keeps all in a directory. */
+export class DiskStorage implements MemberStorage {
+  readonly durable = true;
+  readonly #options: DiskStoresOptions;
+  readonly #files: FileSystem;
+  #lock: DirectoryLock | undefined;
+  #file: MemberFile | undefined;
+
+  constructor(options: DiskStoresOptions) {
+    this.#options = options;
+    this.#files = options.files ?? nodeFileSystem;
+  }
+
+  async open(): Promise<MemberIdentity | undefined> {
+    const { directory, name, clusterName } = this.#options;
+    await this.#files.makeDirectory(directory);
+    this.#lock = await lockDirectory(
+      directory,
+      this.#files === nodeFileSystem ? {} : { files: this.#files },
+    );
+    try {
+      const bytes = await readIfPresent(this.#files, `${directory}/${FILE}`);
+      if (bytes === undefined) return undefined;
+      const file = read(bytes, `${directory}/${FILE}`);
+      if (file.name !== name || file.clusterName !== clusterName) {
+        throw new Error(
+          `Cannot use ${directory} as it must be this member's: it belongs to ${file.name} of the cluster '${file.clusterName}'`,
+        );
+      }
+      this.#file = file;
+      return file;
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  async remember(memory: MemberIdentity): Promise<void> {
+    const log = this.#file?.log;
+    await this.#write({ ...memory, format: 1, ...(log !== undefined && { log }) });
+  }
+
+  async fresh(memory: MemberIdentity): Promise<RaftStores> {
+    const { directory } = this.#options;
+    const before = this.#file?.log;
+    const { cluster = "", raftId: nodeId = "" } = memory;
+    // The number is above those before: what is left of a folder that was given up is never taken for a log.
+    const folder = `log-${Number(before?.folder.slice(4) ?? 0) + 1}`;
+    await this.#removeAll(`${directory}/${folder}`);
+    await this.#write({ ...memory, format: 1, log: { folder, cluster, nodeId } });
+    if (before !== undefined) {
+      await this.#removeAll(`${directory}/${before.folder}`).catch(() => {});
+    }
+    return this.again();
+  }
+
+  async show(state: State): Promise<void> {
+    const bytes = new TextEncoder().encode(`${JSON.stringify(state, null, 2)}\n`);
+    await writeAtomically(this.#files, this.#options.directory, { name: "state.json", bytes });
+  }
+
+  again(): RaftStores {
+    const { folder, cluster, nodeId } = this.#file!.log!;
+    const directory = `${this.#options.directory}/${folder}`;
+    const files = this.#files;
+    return {
+      log: new FileLogStore({ directory, cluster, nodeId, files }),
+      snapshots: new FileSnapshotStore({ directory: `${directory}/snap`, files }),
+    };
+  }
+
+  async close(): Promise<void> {
+    const lock = this.#lock;
+    this.#lock = undefined;
+    await lock?.close();
+  }
+
+  async #write(file: MemberFile): Promise<void> {
+    const bytes = new TextEncoder().encode(`${JSON.stringify(file, null, 2)}\n`);
+    await writeAtomically(this.#files, this.#options.directory, { name: FILE, bytes });
+    this.#file = file;
+  }
+
+  /** Removes the files of a log that is not needed any more. */
+  async #removeAll(folder: string): Promise<void> {
+    for (const at of [`${folder}/snap`, folder]) {
+      const names = await this.#files.list(at).catch(() => []);
+      for (const name of names) await this.#files.remove(`${at}/${name}`).catch(() => {});
+    }
+  }
+}
+
+function read(bytes: Uint8Array, path: string): MemberFile {
+  let file: Partial<MemberFile> | undefined;
+  try {
+    file = JSON.parse(new TextDecoder().decode(bytes));
+  } catch {
+    // told below
+  }
+  if (file?.format !== undefined && file.format !== 1) {
+    throw new Error(
+      `Cannot read ${path} as its format must be 1: current value is ${file.format}, of a later version`,
+    );
+  }
+  if (typeof file?.life !== "number" || typeof file.name !== "string") {
+    throw new Error(`Cannot read ${path} as it is damaged: delete the directory to begin anew`);
+  }
+  return file as MemberFile;
+}

@@ -1,0 +1,272 @@
+import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
+import { duesBetween, type Schedule } from "./schedule.ts";
+import { type Effect, type Replied, type RunTurn, type Saved, savedBelow } from "./grant.ts";
+
+/** What became of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
+export interface JobStats {
+  /** The job returned. */
+  readonly done: number;
+  /** The job threw, or exceeded `timeoutMs`. */
+  readonly failed: number;
+  /** Its member died or was cut off before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
+  readonly lost: number;
+  /** It fell into an outage, and was not made up for. Estimated where more than 1,000 follow each other. */
+  readonly missed: number;
+  /** The run before was still at work. */
+  readonly skipped: number;
+  /** It is under way, or waits for its next attempt: 0 or 1. */
+  readonly running: number;
+}
+
+/** The last declaration of a job was withdrawn. A member also does that when it shuts down, so it counts only if the member stays. */
+interface Disposal {
+  readonly session: number;
+  readonly atMs: number;
+  /** The job's token then. Older versions keep this record without reading it; a run under one of them invalidates it. */
+  readonly token: number;
+  /** The member has stayed for {@link SHUTDOWN_WINDOW_MS}. */
+  readonly isFinal?: true;
+}
+
+/** What is stored of a job. */
+interface JobRecord {
+  plan: Plan;
+  /** Every run up to this instant was given to somebody or counted. Never goes back. */
+  handledMs: number;
+  token: number;
+  turn?: RunTurn | undefined;
+  /** A run that is to be given again. */
+  again?: Pick<RunTurn, "dueMs" | "attempt"> | undefined;
+  disposal?: Disposal | undefined;
+  readonly counts: Record<Exclude<keyof JobStats, "running">, number>;
+}
+
+export type RunsInput =
+  | { readonly type: "begin" }
+  | { readonly type: "assigned"; readonly jobs: ReadonlyMap<string, Assignment> }
+  | { readonly type: "time" }
+  | Replied<RunTurn>;
+
+/** Options of {@link Runs}. */
+export interface RunsOptions {
+  readonly reign: number;
+  /** A run that is no later than this has not fallen into an outage. */
+  readonly graceMs: number;
+  readonly scheduleOf: (plan: Plan) => Schedule;
+  /** Whether a session has reported to this leader, is alive and is not shutting down. */
+  readonly isStaying: (session: number) => boolean;
+}
+
+const PREFIX = "job ";
+/** A disposal that precedes the end of its member by less than this is part of a restart. */
+const SHUTDOWN_WINDOW_MS = 60_000;
+const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });
+const WARNINGS = Object.freeze({
+  lost: "a run of a job was lost with its member; 'retry: true' would begin it again",
+  missed: "runs of a job were missed, as no member could begin them in time",
+  skipped: "runs of a job were skipped, as the run before was still at work",
+  ahead: "a job waits, as a clock that was ahead has used up its runs; rename it to begin anew",
+});
+
+/** The jobs of one partition. `now` is wall time. */
+export class Runs {
+  readonly #options: RunsOptions;
+  readonly #records: Map<string, JobRecord>;
+  /** When the jobs that rest are due. */
+  readonly #nextMs = new Map<string, number>();
+  #assigned: ReadonlyMap<string, Assignment> = new Map();
+  #deadline = Infinity;
+  #effects: Effect[] = [];
+
+  constructor(saved: Saved, options: RunsOptions) {
+    this.#options = options;
+    this.#records = savedBelow<JobRecord>(saved, PREFIX);
+  }
+
+  get deadline(): number {
+    return this.#deadline;
+  }
+
+  stats(name: string): JobStats {
+    const { counts = NO_RUNS, turn, again } = this.#records.get(name) ?? {};
+    return { ...counts, running: (turn ?? again) === undefined ? 0 : 1 };
+  }
+
+  /** Whether a session has a run, or may be given one. */
+  reliesOn(session: number): boolean {
+    return [...this.#records].some(([name, { turn }]) =>
+      turn?.session === session || this.#assigned.get(name)?.session === session
+    );
+  }
+
+  step(input: RunsInput, now: number): readonly Effect[] {
+    this.#effects = [];
+    switch (input.type) {
+      case "begin":
+        for (const { turn } of this.#records.values()) if (turn !== undefined) this.#offer(turn);
+        this.#settleDisposals(now);
+        break;
+      case "assigned":
+        for (const [name, { session }] of this.#assigned) {
+          if (!input.jobs.has(name)) this.#dispose(name, session, now);
+        }
+        this.#assigned = input.jobs;
+        for (const [name, { plan }] of input.jobs) this.#declare(name, plan, now);
+        break;
+      case "time":
+        if (now < this.#deadline) break;
+        this.#deadline = Infinity;
+        for (const name of [...this.#nextMs.keys()]) this.#look(name, now);
+        this.#settleDisposals(now);
+        break;
+      case "replied":
+        this.#replied(input, now);
+    }
+    return this.#effects;
+  }
+
+  #dispose(name: string, session: number, now: number): void {
+    if (!this.#options.isStaying(session)) return;
+    const record = this.#records.get(name)!;
+    record.disposal = { session, atMs: now, token: record.token };
+    this.#deadline = Math.min(this.#deadline, now + SHUTDOWN_WINDOW_MS);
+    this.#save(name);
+  }
+
+  #settleDisposals(now: number): void {
+    for (const [name, record] of this.#records) {
+      const { disposal } = record;
+      if (disposal === undefined || disposal.isFinal) continue;
+      const finalMs = disposal.atMs + SHUTDOWN_WINDOW_MS;
+      if (now < finalMs) this.#deadline = Math.min(this.#deadline, finalMs);
+      else if (this.#options.isStaying(disposal.session)) {
+        record.disposal = { ...disposal, isFinal: true };
+        this.#save(name);
+      }
+    }
+  }
+
+  /** A job that was switched off is owed no runs for that time. */
+  #resume(name: string, { session, token, isFinal }: Disposal, now: number): void {
+    const record = this.#records.get(name)!;
+    record.disposal = undefined;
+    if (token === record.token && (isFinal || this.#options.isStaying(session))) {
+      record.handledMs = Math.max(record.handledMs, now);
+      this.#nextMs.delete(name);
+      if (record.again?.attempt === 1) {
+        record.again = undefined;
+        this.#count(name, "missed", 1);
+      }
+    }
+    this.#save(name);
+  }
+
+  #declare(name: string, plan: Plan, now: number): void {
+    const { graceMs, scheduleOf } = this.#options;
+    const record = this.#records.get(name);
+    if (record?.disposal !== undefined) this.#resume(name, record.disposal, now);
+    if (record === undefined) {
+      this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
+      this.#save(name);
+    } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
+      // Another schedule has missed nothing.
+      if (!isSameSchedule(plan, record.plan)) {
+        const { latestMs } = duesBetween(scheduleOf(plan), now - graceMs, now);
+        record.handledMs = Math.max(record.handledMs, latestMs - 1);
+      }
+      record.plan = plan;
+      this.#nextMs.delete(name);
+      this.#save(name);
+    } else if (record.handledMs > now + graceMs) this.#warn(name, "ahead");
+    this.#look(name, now);
+  }
+
+  /** Gives a run that is due, or notes when the next one is. */
+  #look(name: string, now: number): void {
+    const record = this.#records.get(name)!;
+    const known = this.#nextMs.get(name);
+    this.#nextMs.delete(name);
+    if (record.turn !== undefined || !this.#assigned.has(name)) return;
+    if (record.again !== undefined) return this.#give(name, record.again);
+    const { scheduleOf, graceMs } = this.#options;
+    const next = scheduleOf(record.plan);
+    const nextMs = known ?? next(record.handledMs);
+    if (nextMs > now) {
+      this.#nextMs.set(name, nextMs);
+      this.#deadline = Math.min(this.#deadline, nextMs);
+      return;
+    }
+    if (now - nextMs <= graceMs) {
+      record.handledMs = nextMs;
+      return this.#give(name, { dueMs: nextMs, attempt: 1 });
+    }
+    const { count, latestMs } = duesBetween(next, record.handledMs, now);
+    const runs = record.plan.missed === "latest" || now - latestMs <= graceMs;
+    record.handledMs = latestMs;
+    this.#count(name, "missed", runs ? count - 1 : count);
+    if (runs) this.#give(name, { dueMs: latestMs, attempt: 1 });
+    else this.#look(name, now);
+  }
+
+  #give(name: string, run: NonNullable<JobRecord["again"]>): void {
+    const record = this.#records.get(name)!;
+    const { reign } = this.#options;
+    const { session } = this.#assigned.get(name)!;
+    const token = record.token = Math.max(record.token + 1, reign);
+    record.again = undefined;
+    record.turn = { kind: "job", name, session, reign, token, ...run };
+    this.#save(name);
+    this.#offer(record.turn);
+  }
+
+  #replied({ turn, outcome, agoMs = 0, tookMs = 0 }: Replied<RunTurn>, now: number): void {
+    const { name, dueMs, attempt } = turn;
+    const record = this.#records.get(name)!;
+    if (outcome !== "declined" && outcome !== "lost") {
+      this.#skip(turn, now - agoMs - tookMs, tookMs);
+    }
+    if (outcome === "busy") return this.#offer(turn);
+    record.turn = undefined;
+    if (outcome === "declined") record.again = { dueMs, attempt };
+    else if (outcome === "lost" && record.plan.retry) {
+      record.again = { dueMs, attempt: attempt + 1 };
+    } else this.#count(name, outcome, 1);
+    this.#save(name);
+    this.#look(name, now);
+  }
+
+  /**
+   * Counts what fell due while a run worked. One that was only held up is taken to have begun on time: so a quick job catches up, and a slow
+   * one falls no further behind. After an outage, what was due before the run began belongs to that.
+   */
+  #skip({ name, dueMs }: RunTurn, begunMs: number, tookMs: number): void {
+    const record = this.#records.get(name)!;
+    const next = this.#options.scheduleOf(record.plan);
+    const fromMs = begunMs - dueMs <= this.#options.graceMs ? dueMs : begunMs;
+    if (next(record.handledMs) <= fromMs) return;
+    const { count, latestMs } = duesBetween(next, record.handledMs, fromMs + tookMs);
+    record.handledMs = latestMs;
+    this.#count(name, "skipped", count);
+  }
+
+  #count(name: string, what: keyof JobRecord["counts"], count: number): void {
+    if (count === 0) return;
+    this.#records.get(name)!.counts[what] += count;
+    this.#save(name);
+    if (what !== "done" && what !== "failed") this.#warn(name, what);
+  }
+
+  #warn(name: string, what: keyof typeof WARNINGS): void {
+    this.#effects.push({ type: "warn", name, message: WARNINGS[what] });
+  }
+
+  #save(name: string): void {
+    const record = this.#records.get(name)!;
+    const value = { ...record, counts: { ...record.counts } };
+    this.#effects.push({ type: "save", key: PREFIX + name, value });
+  }
+
+  #offer(turn: RunTurn): void {
+    this.#effects.push({ type: "offer", turn, after: PREFIX + turn.name });
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * The live page of a `Node`.
+ *
+ * @module
+ */
+import type { Hono } from "hono";
+import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import type { Peer } from "../../shard/peer.ts";
+import type { Dashboard } from "../../dashboard/dashboard.ts";
+import { pageRoutes } from "../../dashboard/routes.ts";
+import type { NodeJournal } from "./journal.ts";
+
+/** Options of `node.page()`. */
+export interface NodePageOptions {
+  /**
+   * The URL of another node's page, or `undefined` for one that has none. With it the page asks up to 128 others what they see, for which gossip
+   * has no message.
+   *
+   * @default {undefined} the page shows only what this node sees
+   */
+  readonly urlOf?: (peer: Peer) => string | undefined;
+  /** Asks those pages: your own can add a password or a certificate. @default {fetch} */
+  readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
+}
+
+/** The page, `/status`, and `/report` for the pages of other nodes. */
+export function nodePageRoutes(journal: NodeJournal, options: NodePageOptions): Hono {
+  assertKnown("make a page", options, ["urlOf", "fetch"]);
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined || typeof value === "function") continue;
+    throw new TypeError(misuse("make a page", `'${name}' must be a function`, value));
+  }
+  let dashboard: Promise<Dashboard> | undefined;
+  const load = () =>
+    dashboard ??= import("./status.ts").then(({ dashboardOf }) => dashboardOf(journal, options));
+  const app = pageRoutes(load);
+  app.get("/", async () => await (await load()).page());
+  app.get("/report", async (c) => {
+    const { reportOf } = await import("./status.ts");
+    return c.json(reportOf(journal, c.req.query("view")), 200, { "cache-control": "no-store" });
+  });
+  return app;
+}

@@ -1,0 +1,96 @@
+/**
+ * Faults that are aimed at narrow windows, which chance alone hits once in thousands of seeds.
+ *
+ * @module
+ */
+import { type Process, TIMES } from "./process.ts";
+import type { ClusterWorld, Slot } from "./world.ts";
+
+/** Something that may happen to a process, and how often beside the others. */
+export type WeightedFault = readonly [
+  weight: number,
+  fault: (world: ClusterWorld, process: Process, other: Slot) => void,
+];
+
+const { leaseMs } = TIMES;
+
+export const AIMED_FAULTS: readonly WeightedFault[] = [
+  [4, (world, process) => {
+    const controller = controllerOf(world) ?? process;
+    if (controller === process) return;
+    world.say(`delays the last answer of the controller ${controller.name} to ${process.name}`);
+    world.cut(controller.addr, process.addr);
+    world.after(0.25 * leaseMs, () => world.cut(process.addr, controller.addr));
+    world.after(0.45 * leaseMs, () => {
+      world.mend(controller.addr, process.addr);
+      world.isolate(process);
+    });
+  }],
+  [3, (world) => {
+    const controller = controllerOf(world);
+    if (controller === undefined) return;
+    world.say(`suspends the controller ${controller.name}, which wakes where nobody reaches it`);
+    world.pause(controller, 2 * leaseMs, true);
+    const isolate = () => world.isolate(controller);
+    isolate();
+    world.after(2 * leaseMs - 1, isolate);
+  }],
+  [5, confirmLate],
+  [6, (world, process) => {
+    world.say(`stalls ${process.name} until its session is about to end`);
+    world.pause(process, (0.8 + 0.25 * world.random()) * leaseMs, false);
+  }],
+  [4, (world, process) => {
+    world.say(`restarts ${process.name}`);
+    restart(world, process);
+  }],
+  [2, (world, spared) => {
+    const some = [...world.living.values()].filter((one) => one !== spared && world.chance(0.7));
+    world.say(`restarts ${some.map(({ name }) => name)} at once`);
+    if (world.chance(0.5)) world.pause(spared, 3 * leaseMs * world.random(), false);
+    for (const process of some) restart(world, process);
+  }],
+  [3, (world) => {
+    const side = world.slots.filter(() => world.chance(0.5));
+    world.say(`splits ${side.map(({ name }) => name)} from the others`);
+    for (const other of world.slots.filter((slot) => !side.includes(slot))) {
+      for (const { addr } of side) {
+        world.cut(addr, other.addr);
+        world.cut(other.addr, addr);
+      }
+    }
+  }],
+];
+
+/** A last renewal is confirmed after the end of the session was proposed, and before that is committed. */
+function confirmLate(world: ClusterWorld, process: Process): void {
+  const controller = controllerOf(world);
+  const { sim, strategy, name } = process;
+  if (controller === undefined || controller === process || !sim.awake || !strategy?.holdsLease) {
+    return;
+  }
+  world.say(`stalls ${name}, whose last renewal ${controller.name} confirms late`);
+  const wakesMs = strategy.leaseExpiresMs - sim.clock.now() + 0.13 * leaseMs;
+  world.pause(process, wakesMs, false);
+  // The renewal has come, the heartbeats have arrived, and their answers are on the way.
+  const askedMs = wakesMs + 2.5 * world.network.latencyMs();
+  world.after(askedMs, () => world.isolate(controller));
+  world.after(askedMs + 0.15 * leaseMs, () => {
+    for (const { addr } of world.slots) world.mend(addr, controller.addr);
+  });
+  world.after(askedMs + 0.16 * leaseMs, () => world.heal());
+}
+
+function controllerOf(world: ClusterWorld): Process | undefined {
+  return [...world.living.values()].find(({ sim, strategy }) =>
+    sim.awake && strategy?.controller?.self
+  );
+}
+
+/** Kills a process, and starts the next one within 300 ms. */
+export function restart(world: ClusterWorld, process: Process): void {
+  world.kill(process);
+  world.after(1 + 300 * world.random(), () => {
+    if (!world.living.has(process.addr)) world.start(process);
+  });
+}

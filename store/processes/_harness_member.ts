@@ -1,0 +1,63 @@
+/** A member with a store, as far as tests and benchmarks use it from another process. */
+import { setTimeout } from "node:timers/promises";
+import { Cluster, raft, type RaftCoordinationOptions } from "../../cluster/mod.ts";
+
+/** How it starts. */
+export interface MemberStart extends RaftCoordinationOptions {
+  readonly port: number;
+  readonly seeds: readonly number[];
+  /** By port. @default {"127.0.0.1" for each} */
+  readonly hosts?: Readonly<Record<number, string>>;
+  readonly partitions?: number;
+  readonly replicas?: number;
+}
+
+const silent = () => {};
+const lost: number[] = [];
+/** Once it has joined. */
+export let cluster: Cluster;
+
+export const member = {
+  async join({ port, seeds, hosts, partitions = 64, replicas = 3, ...rest }: MemberStart) {
+    const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
+    cluster = await Cluster.join({
+      name: `m${port}`,
+      listen: addrOf(port),
+      seeds: seeds.map(addrOf),
+      coordination: raft(rest),
+      partitions,
+      replicas,
+      signal: AbortSignal.timeout(90_000),
+      logger: { debug: silent, info: silent, warn: silent, error: silent },
+    });
+    cluster.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
+  },
+  /** Waits until so many members live and lead their shares, and no copy is missing. */
+  async settled(count: number, withinMs: number = 90_000) {
+    const isSettled = ({ members, partitions, health }: Cluster) =>
+      health.status === "healthy" && health.ready && members.length === count &&
+      partitions.every(({ adding }) => adding === undefined) &&
+      members.every((one) =>
+        partitions.filter(({ leader }) => leader === one).length >=
+          Math.floor(partitions.length / count)
+      );
+    for (const untilMs = performance.now() + withinMs; !isSettled(cluster); await setTimeout(50)) {
+      if (performance.now() > untilMs) throw new Error(`not settled: ${cluster.health.reasons}`);
+    }
+  },
+  /** Waits until some members have no session. */
+  async down(ports: readonly number[]) {
+    const isUp = (port: number) =>
+      cluster.members.some(({ name, live }) => name === `m${port}` && live);
+    for (const untilMs = performance.now() + 30_000; ports.some(isUp); await setTimeout(50)) {
+      if (performance.now() > untilMs) throw new Error(`not down: ${ports.filter(isUp)}`);
+    }
+  },
+  lost: () => lost,
+  close: () => cluster.close(),
+  leave: () => cluster.leave(),
+  get: (key: string) => cluster.store<string>("texts").get(key),
+  set: (key: string, text: string) => cluster.store("texts").set(key, text),
+  append: (key: string, text: string) =>
+    cluster.store<string>("texts").update(key, (old = "") => old + text),
+};

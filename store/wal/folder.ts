@@ -1,0 +1,107 @@
+/**
+ * The files of a journal. `snapshot-N` has all that was before `log-N`; then come `log-N`, `log-N+1`, …. The first log has no snapshot.
+ *
+ * @module
+ */
+import type { FileSystem } from "../../kit/files/file_system.ts";
+import { BatchReader, type FileHead, FORMAT } from "./batches.ts";
+
+/** Where a journal lies. */
+export interface Folder {
+  readonly files: FileSystem;
+  readonly directory: string;
+}
+
+/** Where a journal goes on. */
+export interface Recovered {
+  /** Of the last log; 0: there is none. */
+  readonly number: number;
+  /** Where that ends. */
+  readonly offset: number;
+  /** Of all files that were read. */
+  readonly bytes: number;
+}
+
+const NAME = /^(log|snapshot)-([1-9]\d*)(\.tmp)?$/;
+
+/** Tells every record that was synced, in order. @throws {Error} When a file is damaged, missing, or of a later format. */
+export async function recover(folder: Folder, apply: (record: never) => void): Promise<Recovered> {
+  const { files, directory } = folder;
+  const names = await files.list(directory);
+  const highest = (kind: string) =>
+    names.map((name) => NAME.exec(name))
+      .reduce((most, it) => it?.[1] === kind && !it[3] ? Math.max(most, Number(it[2])) : most, 0);
+  const first = highest("snapshot");
+  const last = Math.max(first, highest("log"));
+  const snapshot = first > 0 ? await replay(folder, `snapshot-${first}`, apply) : undefined;
+  if (snapshot && !snapshot.end) throw damaged(folder, `snapshot-${first}`, "ends too early");
+  let bytes = snapshot?.offset ?? 0;
+  let offset = 0;
+  for (let number = Math.max(1, first); number <= last; number++) {
+    const name = `log-${number}`;
+    if (!names.includes(name)) throw damaged(folder, name, "is missing");
+    const log = await replay(folder, name, apply);
+    if (number === first && log.offset < snapshot!.end!.logBytes) {
+      throw damaged(folder, name, "ends too early");
+    }
+    if (number > first && log.head.logBytes !== offset) {
+      throw damaged(folder, `log-${number - 1}`, "ends too early");
+    }
+    offset = log.offset;
+    bytes += offset;
+  }
+  await files.syncDirectory(directory);
+  await clearBelow(folder, first);
+  return { number: last, offset, bytes };
+}
+
+/** Removes what a snapshot has replaced, and what was never finished. With `prefix` it is renamed instead, and never read again. */
+export async function clearBelow(
+  { files, directory }: Folder,
+  snapshot: number,
+  prefix?: string,
+): Promise<void> {
+  for (const name of await files.list(directory)) {
+    const [, , number, unfinished] = NAME.exec(name) ?? [];
+    if (unfinished === undefined && !(Number(number) < snapshot)) continue;
+    if (prefix === undefined) await files.remove(`${directory}/${name}`);
+    else await files.rename(`${directory}/${name}`, `${directory}/${prefix}${name}`);
+  }
+}
+
+async function replay(
+  folder: Folder,
+  name: string,
+  apply: (record: never) => void,
+): Promise<{ head: FileHead; end: FileHead | undefined; offset: number }> {
+  const path = `${folder.directory}/${name}`;
+  const file = await folder.files.open(path, "write");
+  try {
+    const reader = new BatchReader(file, await file.sizeBytes());
+    const head = await reader.next() as FileHead | undefined;
+    if (head === undefined) throw damaged(folder, name, "is damaged at its beginning");
+    if (head.format !== FORMAT) {
+      throw new Error(
+        `Cannot read ${path} as its format must be ${FORMAT}: current value is ${head.format}, of a later version`,
+      );
+    }
+    let batch = await reader.next();
+    for (; Array.isArray(batch); batch = await reader.next()) {
+      for (const record of batch) apply(record as never);
+    }
+    const { offset, last } = reader;
+    if (await reader.goesOn()) throw damaged(folder, name, `is damaged at byte ${offset}`);
+    // The process before may have ended before its last sync, or after one that failed.
+    await file.write(last, offset - last.length);
+    await file.sync();
+    return { head, end: batch as FileHead | undefined, offset };
+  } finally {
+    await file.close();
+  }
+}
+
+function damaged({ directory }: Folder, name: string, how: string): Error {
+  return new Error(
+    `Cannot read the data as ${directory}/${name} ${how}: move ${directory} away and start again, and this member gets its partitions from the others`,
+  );
+}

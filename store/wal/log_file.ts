@@ -1,0 +1,70 @@
+import type { Clock } from "../../kit/clock.ts";
+import { type OpenFile, writeAtomically } from "../../kit/files/file_system.ts";
+import { InlineSync, MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
+import { batchOf, headOf } from "./batches.ts";
+import type { Folder, Recovered } from "./folder.ts";
+
+/** Options of {@link LogFile}. */
+export interface LogFileOptions extends Folder {
+  readonly clock: Clock;
+  /** Zeros written ahead of small batches: a sync that does not change the length of its file is quicker. @default {262144} */
+  readonly aheadBytes?: number;
+}
+
+/** The log that is being written. What fails can be called again: it writes the same bytes to the same place. */
+export class LogFile {
+  readonly #options: LogFileOptions;
+  readonly #inline = new InlineSync(1);
+  #file: OpenFile | undefined;
+  #sizeBytes = 0;
+  number: number;
+  /** Up to where it is synced. */
+  offset: number;
+
+  constructor(options: LogFileOptions, { number, offset }: Recovered) {
+    this.#options = options;
+    this.number = number;
+    this.offset = offset;
+  }
+
+  /** Goes on in the next file. */
+  async roll(): Promise<void> {
+    const { files, directory } = this.#options;
+    const bytes = batchOf(headOf(this.offset), 0);
+    await this.close();
+    await writeAtomically(files, directory, { name: `log-${this.number + 1}`, bytes });
+    this.number++;
+    this.offset = this.#sizeBytes = bytes.length;
+  }
+
+  /** Writes and syncs one batch. @returns Its bytes. */
+  async append(text: string): Promise<number> {
+    const { files, directory, clock, aheadBytes = 256 * 1024 } = this.#options;
+    const file = this.#file ??= await files.open(`${directory}/log-${this.number}`, "write");
+    const bytes = batchOf(text, this.offset);
+    const end = this.offset + bytes.length;
+    const isSmall = bytes.length <= MAX_INLINE_BYTES;
+    if (isSmall && end > this.#sizeBytes) {
+      await file.write(new Uint8Array(aheadBytes), end);
+      this.#sizeBytes = end + aheadBytes;
+    }
+    const sinceMs = clock.now();
+    const isInline = file.syncInline !== undefined && this.#inline.allows(bytes.length, sinceMs);
+    if (isInline) {
+      file.writeInline!(bytes, this.offset);
+      file.syncInline!();
+    } else {
+      await file.write(bytes, this.offset);
+      await file.sync();
+    }
+    if (isSmall) this.#inline.took(clock.now() - sinceMs, isInline, clock.now());
+    this.offset = end;
+    return bytes.length;
+  }
+
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
+  }
+}

@@ -1,0 +1,18 @@
+import { lockDirectory } from "../../kit/lock/directory_lock.ts";
+import { nodeFileSystem as files } from "../../kit/files/node_file_system.ts";
+import { Journal, type JournalOptions } from "./journal.ts";
+
+/** Opens a journal in a directory of the machine. @throws {Error} When another process has it, or it is damaged. */
+export async function openJournal<R>(
+  directory: string,
+  options: Omit<JournalOptions<R>, "files" | "directory">,
+): Promise<{ readonly journal: Journal<R>; readonly lock: AsyncDisposable }> {
+  await files.makeDirectory(directory);
+  const lock = await lockDirectory(directory);
+  try {
+    return { journal: await Journal.open({ ...options, files, directory }), lock };
+  } catch (error) {
+    await lock.close();
+    throw error;
+  }
+}

@@ -1,0 +1,184 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { describe, it } from "node:test";
+import { needs } from "../../tests/_needs.ts";
+import { nameOf } from "../../coordination/core/state.ts";
+import { Cluster, ClusterError, type ClusterOptions, raft } from "../../cluster/mod.ts";
+import { runtimeOf, withDisks } from "./_harness.ts";
+
+const KEYS = Array.from({ length: 40 }, (_, i) => `key-${i}`);
+const NAMES = ["a", "b", "c"];
+const write = (to: Cluster, value: number) =>
+  Promise.all(KEYS.map((key) => to.store("numbers").set(key, value)));
+const read = async (of: Cluster, from: "leader" | "nearest" = "leader") => [
+  ...new Set(await Promise.all(KEYS.map((key) => of.store("numbers").get(key, { from })))),
+];
+
+async function three(options: Partial<ClusterOptions> = {}) {
+  const made = withDisks(options);
+  const [a, b, c] = [await made.join("a"), await made.join("b"), await made.join("c")];
+  await made.world.advance(5_000);
+  await write(a, 1);
+  return { ...made, a, b, c };
+}
+
+describe("stores on disks", () => {
+  for (const hooks of [{}, { partitionAssigned() {} }]) {
+    it(`outlive a power failure of all, with ${Object.keys(hooks).length} hooks`, async () => {
+      const { world, join, a } = await three({ hooks });
+      const add = (to: Cluster) =>
+        to.store<number>("n").update("n", (old = 0) => old + 1, { id: "1" });
+      await add(a);
+      for (const name of NAMES) world.crash(name);
+      const [again] = await Promise.all(NAMES.map((name) => join(name)));
+      assertEquals([await read(again!), await add(again!)], [[1], 1]);
+    });
+  }
+
+  for (const role of ["leader", "follower"]) {
+    it(`a write is not acknowledged before the ${role} has synced it`, async () => {
+      const { world, a, b, c } = await three({ partitions: 1 });
+      const member = [a, b, c].find((one) => one.isLeader("") === (role === "leader"))!;
+      await world.advance(1_000);
+      const { persistence: keeping, clock } = runtimeOf(member);
+      let isSynced = false;
+      keeping.copies.journal!.synced = () =>
+        new Promise((resolve) => clock.setTimer(500, () => (isSynced = true, resolve())));
+      await write(a, 2);
+      assert(isSynced);
+    });
+  }
+
+  it("close() keeps a member's replicas, and leave() gives them away", async () => {
+    const { world, join, a, c } = await three({ replicas: 1 });
+    const held = () =>
+      runtimeOf(a).state.partitions.filter(({ synced }) => nameOf(synced[0]!.member) === "c")
+        .length;
+    await c.close();
+    assertEquals(held(), 2);
+    await (await join("c")).leave();
+    await world.advance(1_000);
+    assertEquals([held(), await read(a)], [0, [1]]);
+  });
+
+  it("remove() gives up the data of the last replica", async () => {
+    const { world, a, said } = await three({ replicas: 1 });
+    world.crash("c");
+    await world.advance(5_000);
+    await a.remove("c");
+    assertEquals([(await read(a)).toSorted(), said.includes("partitionLost")], [
+      [1, undefined],
+      true,
+    ]);
+  });
+
+  it("a member gets a snapshot if the leader no longer has the changes that it missed", async () => {
+    const { world, join, a, b } = await three({ partitions: 1 });
+    world.crash("c");
+    await write(a, 2);
+    for (const one of [a, b]) runtimeOf(one).data.copy(0)!.forget({ bytes: 0, changes: 0 });
+    const c = await join("c");
+    await world.advance(5_000);
+    assertEquals([await read(c, "nearest"), runtimeOf(c).data.copy(0)?.attempt[1]], [[2], 1]);
+  });
+
+  it("who comes back gets only what it lacks", async () => {
+    const { world, join, a, said } = await three();
+    world.crash("c");
+    for (const value of [2, 3]) await write(a, value);
+    const c = await join("c");
+    await world.advance(5_000);
+    const fillings = c.partitions.map(({ id }) => runtimeOf(c).data.copy(id)?.attempt[1]);
+    assertEquals([await read(c, "nearest"), fillings, said], [[3], [0, 0, 0, 0, 0, 0], []]);
+  });
+
+  it("writes do not wait for a member that has closed", async () => {
+    const { a, c } = await three();
+    const { clock } = runtimeOf(a);
+    await c.close();
+    const sinceMs = clock.now();
+    await write(a, 2);
+    assert(clock.now() - sinceMs < 500);
+  });
+
+  it("when most close at once, those who stay get what they need to go on", async () => {
+    const { world, join, a, b, c } = await three({ partitions: 12 });
+    const [d, e] = [await join("d"), await join("e")];
+    const f = await join("f");
+    await world.advance(4_000);
+    assert(a.partitions.some(({ replicas }) => replicas.every(({ name }) => name < "e")));
+    await Promise.all([a, b, c, d].map((one) => one.close()));
+    assertEquals(await read(e), [1]);
+    await write(f, 2);
+  });
+
+  it("the only copy is waited for beyond evictAfterMs", async () => {
+    const { world, join, a, said } = await three({ replicas: 1, evictAfterMs: 10_000 });
+    world.crash("c");
+    await world.advance(20_000);
+    await join("c");
+    assertEquals([await read(a), said], [[1], []]);
+  });
+
+  it("a member whose data was deleted gets it again", async () => {
+    const { world, disks, join } = await three();
+    world.crash("c");
+    disks.get("c")!.data.empty();
+    const c = await join("c");
+    await world.advance(8_000);
+    assertEquals([await read(c, "nearest"), c.health.ready], [[1], true]);
+  });
+
+  it("the last replica reports the loss when its data was deleted", async () => {
+    const { world, disks, join, said } = await three({ replicas: 1 });
+    world.crash("c");
+    disks.get("c")!.data.empty();
+    await join("c");
+    await world.advance(8_000);
+    assert(said.includes("partitionLost"));
+  });
+
+  it("the others go on without a full disk, and it catches up when there is room", async () => {
+    const { world, disks, a, c } = await three();
+    disks.get("c")!.data.failure = "ENOSPC";
+    await write(c, 2);
+    assert(a.health.reasons.join().includes("the disk of c takes no writes"));
+    disks.get("c")!.data.failure = undefined;
+    await world.advance(5_000);
+    assertEquals([await read(c, "nearest"), a.health.status], [[2], "healthy"]);
+  });
+
+  it("when all disks are full writes are refused, and reads go on", async () => {
+    const { world, disks, join } = withDisks();
+    const a = await join("a");
+    await write(a, 1);
+    disks.get("a")!.data.failure = "ENOSPC";
+    await world.advance(1_000);
+    const { reason, outcome } = await assertRejects(() => write(a, 2), ClusterError);
+    assertEquals([reason, outcome, await read(a)], ["diskFailed", "not-done", [1]]);
+  });
+});
+
+describe("stores in a directory", needs("net", "read", "write", "env", "sys"), () => {
+  it("outlive close(), and another cluster sets them aside", { timeout: 120_000 }, async () => {
+    const dir = await mkdtemp(`${tmpdir()}/store-`);
+    const silent = () => {};
+    const logger = { debug: silent, info: silent, warn: silent, error: silent };
+    const session = async (act: (cluster: Cluster) => Promise<unknown>) => {
+      const coordination = raft({ dir, leaseMs: 500 });
+      const options = { name: "a", listen: "127.0.0.1:0", partitions: 2, closeOnSignals: false };
+      await using cluster = await Cluster.join({ ...options, coordination, logger });
+      return await act(cluster);
+    };
+    try {
+      await session((cluster) => write(cluster, 1));
+      assertEquals(await session(read), [1]);
+      await rm(`${dir}/member.json`);
+      assertEquals(await session(read), [undefined]);
+      assert((await readdir(`${dir}/data`)).some((name) => /^former-.*log-1$/.test(name)));
+    } finally {
+      await rm(dir, { recursive: true });
+    }
+  });
+});

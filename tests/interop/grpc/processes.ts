@@ -1,0 +1,91 @@
+/**
+ * Starts the Go client and the member that it talks to.
+ *
+ * @module
+ */
+import { packages, rootFolder, run, runtime, type RuntimeName } from "../../../tasks/runtimes.ts";
+import { freePorts, MemberProcess } from "../../_harness_members.ts";
+import { goTool } from "../kinds.ts";
+import type { MemberOptions } from "./member.ts";
+
+/** What the Go client prints. */
+export interface Moved {
+  readonly count: number;
+  readonly checksum: number;
+  readonly breaks: number;
+  readonly seconds: number;
+  readonly status: string;
+  readonly message: string;
+}
+
+/** Runs the Go client once. */
+export type GoClient = (
+  verb: "push" | "pull" | "put" | "get",
+  addr: string,
+  options?: {
+    readonly entries?: number;
+    readonly bytes?: number;
+    readonly partition?: number;
+    readonly secret?: string;
+  },
+) => Promise<Moved>;
+
+/** Builds it. */
+export async function goClient(): Promise<GoClient> {
+  const binary = `${rootFolder}.runtimes/grpc-client`;
+  await run(
+    await goTool(),
+    ["build", "-buildvcs=false", "-o", binary, "."],
+    `${rootFolder}tests/interop/grpc`,
+  );
+  return async (verb, addr, { secret = "wonder", ...flags } = {}) => {
+    const args = [...Object.entries(flags).map(([name, value]) => `-${name}=${value}`), verb, addr];
+    const { stdout } = await new Deno.Command(binary, {
+      args,
+      env: { CLUSTER_SECRET: secret },
+      stderr: "inherit",
+    }).output();
+    return JSON.parse(new TextDecoder().decode(stdout));
+  };
+}
+
+/** How to run a program on a runtime. */
+export async function commandOf(name: RuntimeName): Promise<readonly string[]> {
+  await packages();
+  return [await runtime(name), ...name === "deno" ? ["run", "-A", "--no-check"] : []];
+}
+
+/** A member that runs, and its addresses. */
+export interface Running extends AsyncDisposable {
+  readonly process: MemberProcess;
+  readonly addr: string;
+  readonly grpc: string;
+  readonly http: string;
+}
+
+/** Starts one. */
+export async function startMember(
+  name: RuntimeName,
+  options: MemberOptions = {},
+): Promise<Running> {
+  const [port, grpc, http] = await freePorts(3);
+  const args = [`${grpc}`, `${http}`, JSON.stringify(options)];
+  const process = new MemberProcess(
+    port!,
+    args,
+    await commandOf(name),
+    new URL("./member.ts", import.meta.url),
+  );
+  const end = () => process.end("SIGKILL");
+  await process.until("it serves", () => true).catch(async (error) => {
+    await end();
+    throw error;
+  });
+  return {
+    process,
+    addr: `127.0.0.1:${port}`,
+    grpc: `127.0.0.1:${options.onePort ? port : grpc}`,
+    http: `127.0.0.1:${http}`,
+    [Symbol.asyncDispose]: end,
+  };
+}
