@@ -1,5 +1,5 @@
 /**
- * Who decides in a cluster: chosen when a member is made.
+ * The coordination strategies that a member can be created with.
  *
  * @module
  */
@@ -10,27 +10,31 @@ import type { Clock } from "../kit/clock.ts";
 import type { FileSystem } from "../kit/files/file_system.ts";
 import type { Environment, Strategy, StrategyOptions } from "./strategy.ts";
 
-/** What is inside a {@link Coordination}. */
+/** The implementation behind a {@link Coordination}. */
 export interface Backend {
-  /** Whether a member that stops may come back with all that it had. */
+  /** Whether a member keeps its state across a restart. */
   readonly durable: boolean;
-  /** Where the data of stores and objects lies: in the folder `data` of this directory, which has a lock of its own. */
+  /** Stores and objects persist in the `data` subdirectory, which has its own lock. */
   readonly dir?: string | undefined;
-  /** `false`: each member decides for itself, so that nothing is promised that all have to agree on. See {@link assertConsensus}. */
+  /** `false` if each member computes its own state. See {@link assertConsensus}. */
   readonly hasConsensus?: false;
-  /** `host:port` of servers outside the cluster that decide. Others may use them, too, so the cluster needs a name. */
+  /**
+   * `host:port` of external coordination servers. They may be shared, so the cluster needs a name.
+   */
   readonly servers?: readonly string[];
-  /** Loads Raft, which whoever imports the front door for something else does without, and tells how the part of one member is made. */
+  /**
+   * Loads the strategy lazily, to keep the package's entry point light, and returns its factory.
+   */
   readonly load: () => Promise<(options: StrategyOptions) => Strategy>;
-  /** Its lease, where the user chooses one. */
+  /** The lease duration, if it is configurable. */
   readonly leaseMs?: number;
-  /** Keeps virtual time still while a hook does real work. */
+  /** Stops virtual time while a hook does real work. */
   readonly hold?: (work: unknown) => unknown;
-  /** A place in a world of its own, where there is one. */
+  /** Creates a host in the backend's simulated network, if it has one. */
   readonly simulatedHost?: (name: string | undefined) => SimulatedHost;
 }
 
-/** Where a member of a simulated cluster lives. */
+/** The host of a simulated member. */
 export interface SimulatedHost extends Environment {
   readonly name: string;
   readonly addr: string;
@@ -38,20 +42,20 @@ export interface SimulatedHost extends Environment {
   readonly transport: Transport;
   /** Its disk, if it has one. */
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
-  /** Lets virtual time pass while somebody waits. */
+  /** Advances virtual time until the promise settles. */
   readonly during: <T>(promise: Promise<T>) => Promise<T>;
 }
 
-/** Where it is kept: nobody else can make one. */
+/** The key under which a coordination stores its backend. */
 const INSIDE = Symbol.for("@ck/cluster/backend");
 
-/** Who decides: made by `raft()`, `etcd()`, `gossip()` or `memory()`. */
+/** A coordination strategy, created by `raft()`, `etcd()`, `gossip()` or `memory()`. */
 export interface Coordination {
-  /** Its kind. */
+  /** The strategy's name, such as `raft`. */
   readonly name: string;
 }
 
-/** Makes a coordination of what is inside. */
+/** Wraps a backend in its public handle. */
 export function coordination<More extends object>(
   name: string,
   inside: Backend,
@@ -60,16 +64,16 @@ export function coordination<More extends object>(
   return Object.freeze({ ...more, name, [INSIDE]: inside });
 }
 
-/** What is inside; `undefined` when it was made by somebody else. */
+/** The backend, or `undefined` if this package did not create the object. */
 export function backendOf(made: Coordination): Backend | undefined {
   return (made as { readonly [INSIDE]?: Backend } | undefined)?.[INSIDE];
 }
 
 /**
- * Refuses what only members that agree can promise.
+ * Rejects an operation that needs consensus if the strategy has none.
  *
- * @param action What the caller wants: `use a setting`.
- * @throws {ClusterError} `noAgreement`, where each member decides for itself.
+ * @param action The operation, such as `use a setting`.
+ * @throws {ClusterError} `noAgreement`.
  */
 export function assertConsensus(made: Coordination, action: string): void {
   if (backendOf(made)?.hasConsensus !== false) return;
@@ -81,14 +85,19 @@ export function assertConsensus(made: Coordination, action: string): void {
 
 /** Options of {@link raft}. */
 export interface RaftCoordinationOptions {
-  /** A directory that outlives the process, one for each member: the cluster and its data then survive a stop of all. @default {undefined} all in memory */
+  /**
+   * A persistent directory, one per member. With it, the cluster and its data survive a full
+   * restart.
+   *
+   * @default {undefined} all in memory
+   */
   readonly dir?: string;
   /** After a crash, keys have a new leader within twice this. 500 to 60,000 ms. @default {2500} */
   readonly leaseMs?: number;
 }
 
 /**
- * The members decide by majority; nothing else is needed.
+ * Coordinates the members with embedded Raft. It needs no external service.
  *
  * @example Usage
  * ```ts
@@ -131,9 +140,10 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
 }
 
 /**
- * Nobody decides: members hear of each other by gossip, and each computes by itself who leads what. Both sides of a cut go on, and for the
- * moment in which members see different ones, two may lead the same partition. Settings and whatever else all have to agree on need
- * {@link raft}.
+ * Coordinates without consensus: members discover each other by gossip, and each computes the
+ * partition table itself. Both sides of a network partition stay available, and two members may
+ * lead the same partition while their views differ. Settings and other features that need consensus
+ * require {@link raft}.
  *
  * @example Usage
  * ```ts
@@ -148,10 +158,10 @@ export function gossip(): Coordination {
   return coordination("gossip", GOSSIP);
 }
 
-/** Each member decides for itself. */
+/** The backend of {@link gossip}. */
 export const GOSSIP: Backend = Object.freeze({
   durable: false,
-  agrees: false,
+  hasConsensus: false,
   load: async () => {
     const { GossipStrategy } = await import("./gossip/gossip_strategy.ts");
     return (options: StrategyOptions) => new GossipStrategy(options);

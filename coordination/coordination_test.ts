@@ -4,8 +4,8 @@ import { Cluster } from "../cluster/cluster.ts";
 import { coordination } from "./coordination.ts";
 import { ClusterError } from "./errors.ts";
 
-describe("a coordination without agreement", () => {
-  it("refuses a setting at the first call, and says what helps", () => {
+describe("a coordination without consensus", () => {
+  it("rejects a setting at the first call and names the remedy", () => {
     const load = () => Promise.reject(new Error("is not started"));
     const none = coordination("alone", { durable: false, hasConsensus: false, load });
     const cluster = new Cluster({ advertiseAddr: "127.0.0.1:1", coordination: none });

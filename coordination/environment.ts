@@ -4,7 +4,7 @@ import { hostPort, splitHostPort } from "../kit/ip.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import type { Environment } from "./strategy.ts";
 
-/** Those of the machine. */
+/** The system's clocks and randomness. */
 export function systemEnvironment(): Environment {
   return {
     clock: systemClock(),

@@ -1,4 +1,4 @@
-/** Why a call did not succeed, for a program. More reasons may come. */
+/** Machine-readable cause of a failure. Later releases may add reasons. */
 export type ClusterFailure =
   | "noMajority"
   | "noAgreement"
@@ -19,7 +19,7 @@ export class ClusterError extends Error {
   override readonly name = "ClusterError";
   /** `not-done`: nothing happened, try again. `unknown`: it may have happened, or may yet. */
   readonly outcome: "not-done" | "unknown";
-  /** Why, for a program. More reasons may come. */
+  /** Machine-readable cause. Later releases may add reasons. */
   readonly reason: ClusterFailure;
 
   /** Creates the error. */

@@ -1,5 +1,5 @@
 /**
- * What this member leads: for how long, who works under it, and how it is handed on.
+ * This member's partition leaderships: their lifetime, their tasks and their handoff.
  *
  * @module
  */
@@ -9,15 +9,18 @@ import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
 
-/** What one holder has at a time: a leadership, a lock, a duty. */
+/** Exclusive ownership of a leadership, lock or singleton task. */
 export interface Held {
-  /** Larger than that of every holder before. Give it to outside systems, and have them refuse smaller ones. */
+  /**
+   * Fencing token, larger than every previous owner's. Pass it to external systems and have them
+   * reject smaller ones.
+   */
   readonly token: number;
-  /** Aborts before anybody else can hold it. */
+  /** Aborts before another owner can take over. */
   readonly signal: AbortSignal;
 }
 
-/** Works under a leadership until its signal aborts. */
+/** A task that runs under a leadership until its signal aborts. */
 export type LeaderWork = (partition: number, held: Held) => unknown;
 
 /** Options of {@link Leaderships}. */
@@ -25,18 +28,18 @@ export interface LeadershipsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly drainTimeoutMs: number;
-  /** The own session, if it lives for certain. */
+  /** The local session, while its lease is valid. */
   readonly session: () => number | undefined;
-  /** Until when it does, if nothing renews it. */
+  /** When the lease expires unless renewed. */
   readonly untilMs: () => number;
-  /** Has leaderships given up for good. */
+  /** Commits the release of leaderships. */
   readonly release: (tokens: readonly (readonly [partition: number, token: number])[]) => void;
 }
 
 interface Leadership {
   readonly held: Held;
   readonly abort: AbortController;
-  /** What works under it. */
+  /** Its running tasks. */
   readonly works: Set<Promise<void>>;
 }
 
@@ -44,29 +47,29 @@ interface Leadership {
 export class Leaderships {
   readonly #options: LeadershipsOptions;
   readonly #led = new Map<number, Leadership>();
-  /** Tokens that were given up, and are to be released until that is committed. */
+  /** Tokens that were given up and whose release is not committed yet. */
   readonly #givenUp = new Map<number, { readonly token: number; asked: boolean }>();
-  /** What still works under a leadership that is over. */
+  /** Tasks that are still running after their leadership ended. */
   readonly #ending = new Map<number, Promise<unknown>>();
   readonly #work = new Set<LeaderWork>();
   readonly #counts: number[] = [];
   #state: State | undefined;
-  /** The own session at the last update. */
+  /** The local session at the last update. */
   #session: number | undefined;
   #cancel: () => void = () => {};
-  /** Whether everything was given up, as the member ends. */
+  /** Whether all leaderships were given up for shutdown. */
   isEnding: boolean = false;
 
   constructor(options: LeadershipsOptions) {
     this.#options = options;
   }
 
-  /** How many there are. */
+  /** The number of partitions led. */
   get size(): number {
     return this.#led.size;
   }
 
-  /** The leadership of a partition, if it is held now. Looks at the clock. */
+  /** The leadership of a partition, if it is held and the lease is valid now. */
   of(partition: number): Held | undefined {
     const leadership = this.#led.get(partition);
     return leadership !== undefined && this.#options.session() !== undefined
@@ -74,7 +77,7 @@ export class Leaderships {
       : undefined;
   }
 
-  /** The token under which this member may write now: also while what works under a leadership that was asked back comes to its end. */
+  /** The token under which this member may write, also while tasks drain during a handoff. */
   tokenOf(partition: number): number | undefined {
     const leader = this.#state?.partitions[partition]?.leader;
     if (leader === undefined || leader.session !== this.#options.session()) return undefined;
@@ -82,19 +85,23 @@ export class Leaderships {
     return isOwn ? leader.token : undefined;
   }
 
-  /** How many leaderships of a partition this member has seen, of any member. Watchers skip tables; this does not. */
+  /**
+   * How many leader epochs of a partition this member has seen. Unlike watchers, it skips no state.
+   */
   countOf(partition: number): number {
     return this.#counts[partition] ?? 0;
   }
 
-  /** Adds work for every leadership: those that are held already, and all that come. Returns what takes it back. */
+  /**
+   * Runs a task under every current and future leadership. Returns a function that unregisters it.
+   */
   add(work: LeaderWork): () => void {
     this.#work.add(work);
     for (const [partition, leadership] of this.#led) this.#begin(partition, leadership, work);
     return () => this.#work.delete(work);
   }
 
-  /** Takes a new state, or another belief in the own session. */
+  /** Applies a change of the state or of the lease. */
   update(state: State): void {
     const former = this.#state?.partitions;
     this.#state = state;
@@ -119,7 +126,7 @@ export class Leaderships {
     this.#watch();
   }
 
-  /** Gives everything up, for good: the member ends. */
+  /** Gives up all leaderships for shutdown. */
   releaseAll(): void {
     this.isEnding = true;
     for (const [partition, { held }] of [...this.#led]) this.#giveUp(partition, held.token);
@@ -133,7 +140,7 @@ export class Leaderships {
     for (const work of this.#work) this.#begin(partition, leadership, work);
   }
 
-  /** Begins some work once what worked here before has ended. */
+  /** Starts a task once the previous leadership's tasks have ended. */
   #begin(partition: number, { held, works }: Leadership, work: LeaderWork): void {
     const run = async () => {
       await this.#ending.get(partition);
@@ -156,7 +163,7 @@ export class Leaderships {
     this.#ending.set(partition, ending);
   }
 
-  /** Stops leading, waits for what works under it, and releases it. */
+  /** Stops leading, waits for the tasks to drain, and releases the leadership. */
   #giveUp(partition: number, token: number): void {
     this.#givenUp.set(partition, { token, asked: false });
     const leadership = this.#led.get(partition);
@@ -178,7 +185,7 @@ export class Leaderships {
 
   #releasing = false;
 
-  /** What is given up in one turn is released by one command. */
+  /** Batches the releases of one turn into one command. */
   #releaseSoon(): void {
     if (this.#releasing) return;
     this.#releasing = true;
@@ -194,7 +201,7 @@ export class Leaderships {
     });
   }
 
-  /** Ends everything before the belief in the session does. */
+  /** Ends all leaderships when the lease expires. */
   #watch(): void {
     const { clock, untilMs } = this.#options;
     this.#cancel();
@@ -204,7 +211,7 @@ export class Leaderships {
     });
   }
 
-  /** Ends all at once: the process does. */
+  /** Ends all leaderships without draining. */
   close(): void {
     this.#cancel();
     for (const [partition, leadership] of [...this.#led]) this.#end(partition, leadership);

@@ -1,5 +1,5 @@
 /**
- * What decides in a cluster, behind one interface.
+ * The interface that all coordination strategies implement.
  *
  * @module
  */
@@ -13,21 +13,21 @@ import type { Discovery } from "../discovery/discovery.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 
-/** Time, chance and a network: real ones, or a simulator's. */
+/** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {
   readonly clock: Clock;
-  /** Milliseconds since 1970, as the machine has them. */
+  /** Wall time in milliseconds since 1970. */
   readonly wallMs: () => number;
   readonly random: Prng;
   /** Calls back in a later turn of the event loop. */
   readonly defer: (act: () => void) => void;
 }
 
-/** What a strategy is told of its member. */
+/** The member's configuration and callbacks. */
 export interface StrategyOptions extends Environment {
   readonly name: string;
   readonly clusterName: string;
-  /** Carries all that members say to each other. Closed by the strategy. */
+  /** Carries all traffic between members. The strategy closes it. */
   readonly transport: Transport;
   readonly profile: () => Profile;
   readonly seeds: readonly string[];
@@ -39,15 +39,15 @@ export interface StrategyOptions extends Environment {
   readonly rebalanceDelayMs?: number | undefined;
   readonly drainTimeoutMs: number;
   readonly logger: Logger;
-  /** Told of each committed state, in order. */
+  /** Called with each committed state, in order. */
   readonly changed: (state: State) => void;
-  /** The own session, or the belief in it, is another one. */
+  /** Called when the session or the validity of its lease changes. */
   readonly sessionChanged: () => void;
-  /** Answers what another member asked by {@link Strategy.request}. */
+  /** Handles another member's {@link Strategy.request}. */
   readonly handleRequest: (question: unknown) => Promise<unknown>;
 }
 
-/** Who decides, and how far everything is. */
+/** The controller and the progress of the log. */
 export interface ControllerInfo {
   readonly name: string;
   readonly addr: string;
@@ -55,7 +55,7 @@ export interface ControllerInfo {
   readonly term: number;
   /** Since when this member knows of it, in wall time. */
   readonly sinceMs: number;
-  /** What this member is: `leader`, `follower`, … */
+  /** This member's role: `leader`, `follower`, … */
   readonly state: string;
   readonly voters: number;
   readonly lastIndex: number;
@@ -64,47 +64,61 @@ export interface ControllerInfo {
   readonly appliedIndex: number;
 }
 
-/** Decides, together with the other members' strategies. */
+/** One member's part of the control plane. */
 export interface Strategy {
-  /** Finds the others. Resolves once this member has a session. @throws {ClusterError} When the others refuse. */
+  /**
+   * Joins or bootstraps a cluster, and resolves with the first session.
+   *
+   * @throws {ClusterError} When the join is refused.
+   */
   start(signal?: AbortSignal): Promise<void>;
-  /** The own life; it changes when this member was taken out and begins anew. */
+  /** The local member id. It changes when the member rejoins after an eviction. */
   readonly member: MemberId;
-  /** Has a command committed, and tries until somebody says what became of it. @throws {ClusterError} When `signal` aborts or this member ends. */
+  /**
+   * Commits a command, retrying until its outcome is known.
+   *
+   * @throws {ClusterError} When `signal` aborts or this member ends.
+   */
   propose(command: Command, signal?: AbortSignal): Promise<Outcome>;
-  /** Asks a member, as plain data. @throws {Error} When it does not answer within two leases. */
+  /**
+   * Sends a JSON request to a member.
+   *
+   * @throws {Error} When it does not answer within two leases.
+   */
   request(addr: string, question: unknown): Promise<unknown>;
-  /** Streams to other members by the name of a protocol; both ends have proved the secret. */
+  /** Authenticated streams to other members, by protocol name. */
   readonly protocols: Pick<Protocols, "transport">;
-  /** For how long a member may lead without a word, at most. */
+  /** How long a member may lead without a renewal. */
   readonly leaseMs: number;
-  /** The own session; 0: none yet. */
+  /** The local session number, or 0 before the first. */
   readonly session: number;
-  /** Whether it lives for certain. */
+  /** Whether the lease is valid now. */
   readonly holdsLease: boolean;
-  /** Until when, on the monotonic clock, the belief in the own session lasts if nothing renews it. */
+  /** When the lease expires unless renewed, on the monotonic clock. */
   readonly leaseExpiresMs: number;
-  /** Whether a majority is heard. */
+  /** Whether this member is in contact with a quorum. */
   readonly hasQuorum: boolean;
-  /** Whether the others would miss its vote. */
+  /** Whether this member is a voter. */
   readonly hasVote: boolean;
-  /** Who decides, as far as this member knows. */
+  /** The controller, as far as this member knows. */
   readonly controller: ControllerInfo | undefined;
   /** What this member waits for; one line each. */
   readonly waiting: readonly string[];
-  /** What is wrong while it does not work, if that is something else than a missing majority. */
+  /** Describes a loss of quorum, if its cause is not a missing majority of members. */
   readonly outage?: string;
-  /** Whether nothing can be changed, though sessions go on; `waiting` says why. */
+  /** Whether commits are blocked although sessions continue; `waiting` says why. */
   readonly stalled?: boolean;
-  /** How new the own state is (compare in order), and whom this member knows of, also while it has no majority. */
+  /**
+   * The local log position (compare lexicographically) and known members, also without a quorum.
+   */
   readonly remembered?: {
     readonly position: readonly number[];
     readonly members: readonly { readonly name: string; readonly addr: string }[];
   } | undefined;
-  /** How long calls to etcd took, by their kind. */
+  /** Latencies of etcd calls, by operation. */
   readonly operations?: ReadonlyMap<string, Durations>;
-  /** Founds a cluster without those that are gone for good. */
+  /** Re-bootstraps the cluster without the members that are permanently lost. */
   recover(): Promise<void>;
-  /** Ends. Everything of this member was handed on, as far as there was time. `returns`: it keeps its place. */
+  /** Shuts down after handoff. With `returns`, it stays a member. */
   close(returns: boolean): Promise<void>;
 }

@@ -1,5 +1,5 @@
 /**
- * What the application sees of the state: frozen, and the same objects as long as nothing changes.
+ * The application's view of the state. Objects are frozen and keep their identity while unchanged.
  *
  * @module
  */
@@ -14,31 +14,36 @@ export interface Member {
   readonly addr: string;
   /** Whether it is this member. */
   readonly self: boolean;
-  /** Whether it is heard from. One that is not leads nothing. */
+  /** Whether it is reachable. A member that is not leads no partitions. */
   readonly live: boolean;
-  /** Where it stands, such as a data centre. */
+  /** Its failure domain, such as a data centre. */
   readonly zone: string | undefined;
-  /** Its share of partitions beside the others'. 0: it holds none. */
+  /** Its relative share of partitions; 0 for none. */
   readonly weight: number;
   /** Addresses of its other servers by name, `host:port`. */
   readonly services: Readonly<Record<string, string | undefined>>;
-  /** Anything else that it says of itself. */
+  /** Application-defined metadata. */
   readonly metadata: Readonly<Record<string, string | undefined>>;
 }
 
-/** Who has a partition. To act as its leader ask `isLeader()`, which also looks at the clock. Frozen. */
+/**
+ * A partition's assignment. Before acting as its leader call `isLeader()`, which also checks the
+ * lease. Frozen.
+ */
 export interface Partition {
   /** Its number. */
   readonly id: PartitionId;
-  /** Who leads; `undefined` for the moment in which nobody does. */
+  /** The leader, or `undefined` during a failover. */
   readonly leader: Member | undefined;
-  /** Who holds a whole copy, the leader first. */
+  /** The in-sync replicas, leader first. */
   readonly replicas: readonly Member[];
-  /** Who is being given a copy. Those who replicate by majorities write there, too. */
+  /**
+   * The member that is receiving a replica. Applications with quorum replication also write to it.
+   */
   readonly adding: Member | undefined;
 }
 
-/** All of it at one moment. Frozen. */
+/** A snapshot of members and partitions. Frozen. */
 export interface ClusterView {
   /** Grows with each change; equal numbers mean equal views. */
   readonly version: number;
@@ -48,7 +53,7 @@ export interface ClusterView {
   readonly partitions: readonly Partition[];
 }
 
-/** Views of one member, each made from the one before. */
+/** Builds a member's views, reusing unchanged objects. */
 export class Views {
   readonly #self: string;
   #members = new Map<MemberRecord, Member>();
@@ -59,7 +64,7 @@ export class Views {
     partitions: Object.freeze([]),
   });
 
-  /** @param self The own name. */
+  /** @param self The local member's name. */
   constructor(self: string) {
     this.#self = self;
   }
@@ -123,7 +128,7 @@ function partitionOf(
   });
 }
 
-/** The partition before, if nothing of it changed: only its number is another one, or a member that it does not name. */
+/** Reuses the previous object if nothing visible changed. */
 function kept(before: Partition | undefined, after: Partition): Partition {
   return before !== undefined && before.leader === after.leader && before.adding === after.adding &&
       before.replicas.length === after.replicas.length &&

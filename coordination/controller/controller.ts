@@ -1,5 +1,6 @@
 /**
- * The member that decides: Raft's leader, or who holds the key in etcd. It hears the others, ends sessions, and has committed who holds what.
+ * The controller: the Raft leader, or the holder of the controller key in etcd. It renews and
+ * expires sessions and commits partition assignments.
  *
  * @module
  */
@@ -19,24 +20,28 @@ import type {
 } from "./messages.ts";
 import { type AskMember, settleDoubt } from "./replica_recovery.ts";
 
-/** What puts the commands of a controller in order. */
+/** The consensus log that orders a controller's commands. */
 export interface CommandLog {
-  /** Has a command committed and applied. @throws {Error} When it is not known to be. */
+  /** Commits and applies a command. @throws {Error} When the outcome is unknown. */
   propose(command: Command): Promise<Outcome>;
-  /** Whether nobody else had begun to decide at some instant after the call. @throws {Error} When that is not known. */
+  /**
+   * Whether this member was still the controller at some instant after the call.
+   *
+   * @throws {Error} When that is unknown.
+   */
   verifyLeader(): Promise<boolean>;
-  /** Where another member decides, if one is known to. */
+  /** The controller's address, if another member is known to be the controller. */
   leaderAddr(): string | undefined;
-  /** Lets a new member hear what is committed. @returns Whether it does. */
+  /** Starts replicating the log to a new member. @returns Whether that succeeded. */
   admit(member: MemberId, addr: string): Promise<boolean>;
-  /** Nothing is left to decide for now. */
+  /** Called when the controller has nothing left to propose. */
   idle(): void;
 }
 
 /** Options of {@link Controller}. */
 export interface ControllerOptions {
   readonly log: CommandLog;
-  /** What is committed. */
+  /** The committed state. */
   readonly state: () => State;
   readonly clock: Clock;
   readonly wallMs: () => number;
@@ -52,10 +57,10 @@ interface Renewal {
   readonly answer: (answer: ControllerAnswer) => void;
 }
 
-/** A long lease must not hold up what else is due. */
+/** Caps the tick interval, so that a long lease does not delay other work. */
 const LONGEST_LOOK_MS = 250;
 
-/** Decides from `begin()` to `end()`. */
+/** Acts as the controller from `begin()` to `end()`. */
 export class Controller {
   readonly #options: ControllerOptions;
   #reign: ControllerTerm | undefined;
@@ -66,7 +71,7 @@ export class Controller {
   #again = false;
   #closed = false;
   #malformed = 0;
-  /** The last state in which nothing was doubtful. */
+  /** The last state in which no partition needed recovery. */
   #certain: State | undefined;
   #cancelLook: () => void = () => {};
 
@@ -74,23 +79,23 @@ export class Controller {
     this.#options = options;
   }
 
-  /** Whether this member decides now, as far as it knows. */
+  /** Whether this member is the controller, as far as it knows. */
   get active(): boolean {
     return this.#reign !== undefined;
   }
 
-  /** The state changed: something may be to decide. */
+  /** Called after each state change. */
   changed(): void {
     if (this.active) void this.#act();
   }
 
-  /** Decides no more. */
+  /** Stops permanently. */
   close(): void {
     this.#closed = true;
     this.end();
   }
 
-  /** Answers a member, this one included. */
+  /** Handles a request from any member, including this one. */
   async answer(question: ControllerQuestion): Promise<ControllerAnswer> {
     if (!isControllerQuestion(question)) {
       if (this.#malformed++ === 0) {
@@ -105,7 +110,8 @@ export class Controller {
       case "renew":
         return await new Promise((answer) => {
           this.#renewals.push({ question, answer });
-          // The others wait for the next look: a confirmation for each costs the square of the members.
+          // Other renewals wait for the next tick: one leadership check each is quadratic in
+          // members.
           if (question.urgent || question.profile.leaseMs !== this.#options.leaseMs) {
             void this.#confirm();
           }
@@ -126,7 +132,7 @@ export class Controller {
     return { type: "notController", addr: this.#options.log.leaderAddr() };
   }
 
-  /** A reign begins. Everything that was committed before must be in the state. */
+  /** Starts a term. The state must include all earlier commits. */
   begin(): void {
     if (this.#closed || this.#reign !== undefined) return;
     const { clock, state } = this.#options;
@@ -134,7 +140,7 @@ export class Controller {
     this.#look();
   }
 
-  /** The reign is over. */
+  /** Ends the term. */
   end(): void {
     this.#reign = undefined;
     this.#cancelLook();
@@ -148,7 +154,7 @@ export class Controller {
     void this.#act();
   }
 
-  /** Confirms that this member leads, then answers all who asked before it began. */
+  /** Verifies leadership, then answers the renewals that arrived before the check started. */
   async #confirm(): Promise<void> {
     if (this.#confirming) return;
     this.#confirming = true;
@@ -174,14 +180,17 @@ export class Controller {
     const atMs = wallMs();
     const outcome = await this.#propose({ type: "open", member, start, profile, atMs });
     if (outcome === undefined) return this.#elsewhere();
-    // The session may be one that an earlier question opened, and that is ending by now.
+    // An earlier request may have opened the session, and it may already be expiring.
     if (outcome.done) {
       return this.#reign?.renewed(state(), { member, start }, clock.now()) ?? { type: "wait" };
     }
     return outcome.reason === "gone" ? { type: "gone" } : { type: "wait" };
   }
 
-  /** Takes a member in. A name that has a session waits for its end, and is refused once that is renewed. */
+  /**
+   * Admits a member. If its name has a session, the join waits for that to expire, and is refused
+   * if it is renewed.
+   */
   async #join(question: JoinQuestion): Promise<ControllerAnswer> {
     const { state, clock } = this.#options;
     const { cluster, partitions, hash } = state();
@@ -199,7 +208,7 @@ export class Controller {
     return { type: "joined", cluster, partitions: partitions.length, hash };
   }
 
-  /** Ends a member's session at its own wish, and its place if it does not return. */
+  /** Ends a session on request, and removes the member unless it will return. */
   async #bye({ member, session, returns }: ByeQuestion): Promise<ControllerAnswer> {
     const { clock, wallMs, state } = this.#options;
     const ended = await this.#propose(
@@ -211,7 +220,7 @@ export class Controller {
     return outcome === undefined ? this.#elsewhere() : { type: "outcome", outcome };
   }
 
-  /** One decision after the other, each from the state that the one before made. */
+  /** Proposes commands one at a time, each based on the result of the previous one. */
   async #act(): Promise<void> {
     this.#again = true;
     if (this.#acting) return;
@@ -249,7 +258,7 @@ export class Controller {
       const changes = await settleDoubt(before, askMember);
       if (changes.length > 0) await this.#propose({ type: "assign", changes, atMs: wallMs() });
     } catch {
-      // Somebody did not answer: all are asked again.
+      // A member did not respond. The next attempt queries all of them again.
     }
     if (doubtful(before).length > 0) {
       await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 10, resolve));
@@ -257,7 +266,7 @@ export class Controller {
     this.#doubting = false;
   }
 
-  /** Has a command committed; `undefined`: this member leads no more, or it took too long. */
+  /** Commits a command. Returns `undefined` after a timeout or a loss of leadership. */
   async #propose(command: Command): Promise<Outcome | undefined> {
     try {
       return await this.#options.log.propose(command);

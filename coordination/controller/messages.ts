@@ -1,5 +1,5 @@
 /**
- * What members ask each other, and what they answer.
+ * Requests and responses of the control plane.
  *
  * @module
  */
@@ -8,59 +8,59 @@ import type { Hello } from "../core/bootstrap/hello.ts";
 import type { Verdict } from "../core/controller_term.ts";
 import type { MemberId, Profile } from "../core/state.ts";
 
-/** Who begins to be a member, or begins another life. */
+/** Sent by a new member or a new incarnation. */
 export interface JoinQuestion {
   readonly type: "join";
   readonly member: MemberId;
   readonly profile: Profile;
-  /** What it was started with, if it was: this must be what the cluster has. */
+  /** The configured value, if any. It must match the cluster's. */
   readonly partitions?: number;
   readonly hash?: string;
 }
 
-/** A member says that it lives, and opens a session where it has none. */
+/** Renews a member's session, or opens one. */
 export interface RenewQuestion extends Pick<JoinQuestion, "partitions" | "hash"> {
   readonly type: "renew";
   readonly cluster: string;
   readonly member: MemberId;
   readonly start: string;
-  /** The renewal before was not answered: this one must not wait for others. */
+  /** The previous renewal got no response, so this one must not wait for a batch. */
   readonly urgent?: true;
   readonly profile: Profile;
 }
 
-/** A member wants something to be committed. */
+/** Asks the controller to commit a command. */
 export interface CommandQuestion {
   readonly type: "command";
   readonly cluster: string;
   readonly command: Command;
 }
 
-/** A member has handed on what it had, and ends. */
+/** Sent by a member that shuts down, after its handoff. */
 export interface ByeQuestion {
   readonly type: "bye";
   readonly cluster: string;
   readonly member: MemberId;
   readonly session: number;
-  /** Whether it keeps its place. */
+  /** Whether it stays a member. */
   readonly returns: boolean;
 }
 
-/** Questions for the controller. */
+/** Requests to the controller. */
 export type ControllerQuestion = JoinQuestion | RenewQuestion | CommandQuestion | ByeQuestion;
 
-/** All questions. */
+/** All requests between members of `raft()`. */
 export type Question =
   | { readonly type: "hello"; readonly hello: Hello }
-  /** Answered with the name of the process. */
+  /** Returns the process id. */
   | { readonly type: "who" }
-  /** For what stands on the strategy. */
+  /** A request for the layers above the strategy. */
   | { readonly type: "member"; readonly question: unknown }
   | ControllerQuestion;
 
-/** Answers of the controller. */
+/** Responses of the controller. */
 export type ControllerAnswer =
-  /** Somebody else is it, perhaps at this address. */
+  /** Another member is the controller, possibly at this address. */
   | { readonly type: "notController"; readonly addr?: string | undefined }
   | {
     readonly type: "joined";
@@ -71,5 +71,5 @@ export type ControllerAnswer =
   | Verdict
   | { readonly type: "outcome"; readonly outcome: Outcome };
 
-/** All answers. */
+/** All responses between members of `raft()`. */
 export type Answer = { readonly type: "hello"; readonly hello: Hello } | ControllerAnswer;

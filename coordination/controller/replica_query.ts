@@ -1,24 +1,24 @@
 /**
- * What the controller asks members about the data of partitions.
+ * The controller's query for the replicas that members store.
  *
  * @module
  */
 
-/** The controller looks for what is left of partitions. */
+/** Asks for the surviving replicas of partitions. */
 export interface ReplicaQuery {
   readonly type: "copies";
   readonly partitions: readonly number[];
-  /** Leaders up to this one are refused from now on. */
+  /** Leader epochs up to this one are fenced from now on. */
   readonly reign: number;
 }
 
-/** What a member has of a partition whose table is in doubt. */
+/** A member's replica of a partition that is in recovery. */
 export interface ReplicaReport {
   readonly partition: number;
   /** `member#added`. */
   readonly copy: string;
-  /** The reign of the last change, and its position. */
+  /** Leader epoch and index of the last log entry. */
   readonly last: readonly [reign: number, position: number];
-  /** Whether the application has what it keeps itself. */
+  /** Whether the member also has the application-managed data. */
   readonly isCarried: boolean;
 }

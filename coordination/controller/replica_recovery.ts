@@ -1,5 +1,5 @@
 /**
- * Where no commit tells who has everything of a partition, the copies that are left decide.
+ * Recovers partitions whose in-sync set is unknown by comparing the surviving replicas.
  *
  * @module
  */
@@ -8,13 +8,14 @@ import { doubtful } from "../core/control.ts";
 import type { MemberId, State } from "../core/state.ts";
 import type { ReplicaQuery, ReplicaReport } from "./replica_query.ts";
 
-/** Asks a member, this one included. */
+/** Queries any member, including this one. */
 export type AskMember = (addr: string, question: ReplicaQuery) => Promise<unknown>;
 
 /**
- * Asks all members what they have of doubtful partitions.
+ * Queries all members for their replicas of the partitions in recovery.
  *
- * @returns What to commit. Nothing: there is no doubt, or somebody is silent who may have the newest copy; it comes back, or is taken out.
+ * @returns The changes to commit. Empty while a member is down, since it may have the newest
+ * replica: recovery continues when it returns or is evicted.
  */
 export async function settleDoubt(
   state: State,

@@ -1,5 +1,5 @@
 /**
- * Checks what comes to the controller: whatever it commits, every member has to live with.
+ * Validates requests to the controller, since every member must apply what it commits.
  *
  * @module
  */
@@ -34,7 +34,7 @@ function byType(checks: Readonly<Record<string, Check>>): Check {
     checks[value.type]!(value);
 }
 
-/** What a member may change of itself while it runs. */
+/** Profile fields that a running member may update. */
 const CHANGEABLE: Readonly<Record<string, Check>> = {
   zone: optional(isText),
   weight: within(0, 1_000),
@@ -62,7 +62,7 @@ const isChange: Check = (value) =>
 
 const members = optional(listOf(isMember));
 
-/** Commands that members send. Foundings, joins and sessions are the controller's own. */
+/** Commands that members may send. Only the controller issues the others. */
 const isCommand = byType({
   release: shape({ member: isMember, tokens: listOf(pairOf(isCount, isCount)) }),
   copied: shape({ member: isMember, copies: listOf(pairOf(isCount, isCount)) }),
@@ -96,7 +96,7 @@ const ASKER = {
   hash: optional(isText),
 };
 
-/** Whether a question has all that its kind must have, within the limits. */
+/** Whether a request has all fields of its type, within their limits. */
 export const isControllerQuestion: Check = byType({
   join: shape(ASKER),
   renew: shape({ ...ASKER, cluster: isText, start: isText }),

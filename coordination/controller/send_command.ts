@@ -5,19 +5,20 @@ import type { ControllerAnswer } from "./messages.ts";
 
 /** Options of {@link sendCommand}. */
 export interface SendCommandOptions {
-  /** One try. */
+  /** Makes one attempt. */
   readonly ask: () => Promise<ControllerAnswer | undefined>;
-  /** Waits between two tries. */
+  /** Waits between attempts. */
   readonly pause: () => Promise<void>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-/** What a caller waits for is given up after so long. */
+/** Timeout of commands that the application awaits. */
 const PATIENCE_MS = 30_000;
 
 /**
- * Tries until the controller says what became of a command: without an end, unless the application waits for it.
+ * Retries until the controller reports an outcome. Only commands that the application awaits time
+ * out.
  *
  * @throws {ClusterError} `noMajority`; `malformed`.
  */
@@ -50,7 +51,7 @@ function isOfCaller(command: Command): boolean {
   return command.type === "set" || command.type === "pause" || command.type === "evict";
 }
 
-/** Why a member was not let in. */
+/** Converts a refused join into an error. */
 export function refusal(
   { reason, detail }: Extract<ControllerAnswer, { readonly type: "refused" }>,
   name: string,

@@ -1,5 +1,5 @@
 /**
- * What a member says to the controller, whatever puts the commands in order: it joins, renews its session, sends commands, and says goodbye.
+ * A member's side of the controller protocol: join, session renewal, commands and departure.
  *
  * @module
  */
@@ -14,36 +14,36 @@ import type { ControllerLine } from "../raft/controller_client.ts";
 import type { JoinQuestion } from "./messages.ts";
 import { refusal, sendCommand } from "./send_command.ts";
 
-/** To which cluster a member belongs, and as whom. */
+/** A member's identity and the cluster that it belongs to. */
 export interface Belongs {
   readonly member: MemberId;
   readonly state: State;
-  /** Another object each time that it was let in; `undefined`: it is out. */
+  /** A new object after each admission; `undefined` while it is not a member. */
   readonly group: { readonly cluster: string } | undefined;
-  /** A cluster let it in. */
+  /** Called when a cluster has admitted the member. */
   enter(cluster: string): Promise<void>;
-  /** Another life had the name: the next one must be later. */
+  /** Chooses an incarnation above the given one, which used the same name. */
   outlive(life: number): void;
-  /** It is no member of that cluster any more. */
+  /** Called when the member was evicted from that cluster. */
   forget(cluster: string): Promise<void>;
 }
 
 type SessionOptions = StrategyOptions & { readonly leaseMs: number };
 type Line = Pick<ControllerLine, "ask" | "askAt">;
 
-/** The sessions of one process, one after the other. */
+/** The successive sessions of one process. */
 export class Session {
   readonly #options: SessionOptions;
   readonly #belonging: Belongs;
   readonly #controller: Line;
   readonly #lease: Lease;
   readonly #started = Promise.withResolvers<void>();
-  /** Names this process. */
+  /** Random id of this process. */
   readonly start: string;
-  /** Whether the own place is being changed. */
+  /** Whether a membership transition is in progress. */
   #busy = false;
   #heardMs = -Infinity;
-  /** Whether anybody may have seen that the session was in doubt, since the last renewal. */
+  /** Whether a caller may have observed an expired lease since the last renewal. */
   #lapsed = true;
   readonly #calls = new Calls();
   #givenUp = false;
@@ -59,12 +59,12 @@ export class Session {
     this.#started.promise.catch(() => {});
   }
 
-  /** 0: none yet. */
+  /** The session number, or 0 before the first session. */
   get number(): number {
     return this.#lease.session;
   }
 
-  /** Whether it lives for certain. */
+  /** Whether the lease is valid now. */
   get holds(): boolean {
     if (this.#lease.holds(this.#now())) return true;
     this.#lease.lapsed();
@@ -72,17 +72,17 @@ export class Session {
     return false;
   }
 
-  /** Until when it does, on the monotonic clock. */
+  /** When the lease expires, on the monotonic clock. */
   get untilMs(): number {
     return this.#lease.untilMs;
   }
 
-  /** When the last renewal that a controller answered was asked for. */
+  /** When the last renewal that a controller answered was sent. */
   get heardMs(): number {
     return this.#heardMs;
   }
 
-  /** Prepares, and resolves with the first session. */
+  /** Runs `prepare`, and resolves when the first session is open. */
   async open(prepare: () => Promise<void>, signal: AbortSignal | undefined): Promise<void> {
     const abort = () => this.#started.reject(signal!.reason);
     signal?.addEventListener("abort", abort, { once: true });
@@ -96,26 +96,26 @@ export class Session {
     }
   }
 
-  /** Lets `open()` fail, if it still waits. */
+  /** Rejects a pending `open()`. */
   refuse(error: Error): void {
     this.#started.reject(error);
   }
 
-  /** Another cluster, or none: what was known of the session is over. */
+  /** Discards the session after a change of cluster. */
   forget(): void {
     this.#lease.forget();
     this.#heardMs = -Infinity;
     this.#options.sessionChanged();
   }
 
-  /** Believes and renews no more: before anybody hears that another one may lead. */
+  /** Drops the lease and stops renewing. Must precede any message that lets another member lead. */
   giveUp(): void {
     this.#givenUp = true;
     this.#cancelRenewal();
     this.#lease.ended();
   }
 
-  /** Has the session that was given up ended. @returns Whether nothing is left of it. */
+  /** Asks the controller to end the abandoned session. @returns Whether it has ended. */
   async bye(returns: boolean): Promise<boolean> {
     const { member, state: { cluster } } = this.#belonging;
     const { session } = this.#lease;
@@ -124,7 +124,7 @@ export class Session {
     return answer?.type === "outcome";
   }
 
-  /** Asks nothing any more. */
+  /** Stops all requests. */
   close(): void {
     this.giveUp();
     this.#closed = true;
@@ -132,7 +132,7 @@ export class Session {
     this.#started.reject(new StoppedError("start"));
   }
 
-  /** Has a command committed; see {@link sendCommand}. */
+  /** Commits a command; see {@link sendCommand}. */
   send(command: Command, signal?: AbortSignal): Promise<Outcome> {
     return this.#calls.run(
       "change the cluster",
@@ -152,14 +152,14 @@ export class Session {
     );
   }
 
-  /** One change of the own place at a time. What fails is tried again when the strategy says so. */
+  /** Runs one membership transition at a time. The strategy retries those that fail. */
   async once(change: () => Promise<void> | void): Promise<void> {
     if (this.#busy || this.#closed) return;
     this.#busy = true;
     try {
       await change();
     } catch (error) {
-      // A code is the system's: the own directory cannot be used, and who starts must know.
+      // A system error code means that the directory is unusable, which `start()` must report.
       const { code } = error as { readonly code?: string };
       if (error instanceof ClusterError || code) this.#started.reject(error);
       this.#options.logger.warn("could not become a member; trying again", { error });
@@ -168,7 +168,7 @@ export class Session {
     }
   }
 
-  /** Becomes a member of a cluster that works. */
+  /** Joins a cluster that has a quorum. */
   async join(addrs: readonly string[]): Promise<void> {
     const { leaseMs, name } = this.#options;
     let tries = [...addrs];
@@ -199,7 +199,7 @@ export class Session {
     }
   }
 
-  /** Says that it lives, now and each quarter of a lease. */
+  /** Renews the session now and every quarter of a lease. */
   renew(): void {
     const { clock, leaseMs } = this.#options;
     const { group } = this.#belonging;
@@ -214,7 +214,7 @@ export class Session {
     void this.renewed(group);
   }
 
-  /** Says once that it lives. */
+  /** Sends one renewal. */
   async renewed(group: { readonly cluster: string }): Promise<void> {
     const { sessionChanged, name } = this.#options;
     const asked = this.#now();

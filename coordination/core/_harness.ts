@@ -2,7 +2,7 @@ import type { Command, Outcome } from "./commands.ts";
 import { reduce } from "./reduce.ts";
 import { type MemberId, NO_STATE, type Profile, type State } from "./state.ts";
 
-/** A member that says nothing special of itself. */
+/** A default profile. */
 export function profile(addr: string, changes: Partial<Profile> = {}): Profile {
   return {
     addr,
@@ -29,7 +29,7 @@ export class Log {
     return outcome;
   }
 
-  /** Begins a cluster. */
+  /** Bootstraps a cluster. */
   found(partitions = 8): this {
     this.do({ type: "found", cluster: "c0ffee.1", base: 1_000, partitions, hash: "xxh64" });
     return this;

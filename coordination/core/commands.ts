@@ -1,14 +1,18 @@
 /**
- * What changes the state of a cluster. Decisions travel inside: a member that runs another release comes to the same state.
+ * Commands that change the cluster state. They carry the controller's decisions, so members of
+ * different releases reach the same state.
  *
  * @module
  */
 import type { MemberId, Move, Profile } from "./state.ts";
 
-/** Who is to lead a partition that has no leader. Without effect if another one leads by then, or if it may not. */
+/**
+ * The leader for a leaderless partition. Ignored if it has one by then, or the member is
+ * ineligible.
+ */
 export type Lead = readonly [partition: number, member: MemberId];
 
-/** Begins a cluster, or goes on with what is left of one. */
+/** Bootstraps or re-bootstraps a cluster. */
 export interface Found {
   readonly type: "found";
   readonly cluster: string;
@@ -17,14 +21,14 @@ export interface Found {
   readonly hash: string;
 }
 
-/** A member, or another life of one that is down. */
+/** Adds a member, or a new incarnation of one that is down. */
 export interface Join {
   readonly type: "join";
   readonly member: MemberId;
   readonly profile: Profile;
 }
 
-/** A process of a member begins, or is heard again after it was taken for dead. */
+/** Opens a session, for a new process or after the previous session expired. */
 export interface Open {
   readonly type: "open";
   readonly member: MemberId;
@@ -33,7 +37,7 @@ export interface Open {
   readonly atMs: number;
 }
 
-/** A session is over, and what hung on it is free. */
+/** Ends a session and frees its leaderships. */
 export interface End {
   readonly type: "end";
   readonly member: MemberId;
@@ -49,53 +53,53 @@ export interface Release {
   readonly tokens: readonly (readonly [partition: number, token: number])[];
 }
 
-/** Who holds a partition from now on; what is not named stays. */
+/** A new assignment for a partition. Omitted fields are unchanged. */
 export interface PartitionChange {
   readonly partition: number;
   /** The `number` of the record that this was decided on. */
   readonly on: number;
   readonly synced?: readonly MemberId[];
   readonly behind?: readonly MemberId[];
-  /** `null`: nobody is to follow the present leader. */
+  /** The next leader; `null` cancels a handoff. */
   readonly next?: MemberId | null;
-  /** Leads if nobody does. */
+  /** Becomes the leader if there is none. */
   readonly lead?: MemberId;
-  /** Goes on without a whole copy, or with one that may lack something. */
+  /** Continues without a replica that is known to be complete. */
   readonly lost?: true;
-  /** What copies of a store there are decided: the one of `synced` has the newest. */
+  /** Recovery compared the surviving replicas: the one in `synced` is the newest. */
   readonly chosen?: true;
-  /** There were none: stores begin anew. */
+  /** No replica survived: the partition's stores restart empty. */
   readonly empty?: true;
-  /** A copy was silent: it is only taken out as long as enough others stay. */
+  /** Demotes an unreachable replica, provided that enough others stay in sync. */
   readonly silent?: true;
-  /** A member lives without its copy: nobody waits for that one. */
+  /** A live member lost its replica, so nothing waits for it. */
   readonly gone?: true;
 }
 
-/** Changes of the controller. */
+/** Changes partition assignments. */
 export interface Assign {
   readonly type: "assign";
   readonly changes: readonly PartitionChange[];
-  /** Copies that begin to move. */
+  /** Replica moves that start. */
   readonly moves?: readonly Move[];
-  /** Nothing moves any more. */
+  /** The rebalance is complete. */
   readonly settled?: true;
-  /** A lease has passed since the cluster was founded anew. */
+  /** One lease has passed since the re-bootstrap. */
   readonly calm?: true;
   /** Members that hold their share by now. */
   readonly placed?: readonly MemberId[];
-  /** A leader that somebody chose. */
+  /** A leader chosen by an operator. */
   readonly pin?: Lead;
   readonly atMs: number;
 }
 
-/** A member has a whole copy. */
+/** Marks a member's replicas as in sync. */
 export interface Copied {
   readonly type: "copied";
   readonly member: MemberId;
-  /** `begun`: with nothing, as nobody had anything. It does not count once somebody has. */
+  /** `begun`: the replica started empty for lack of a source. Ignored if one exists by now. */
   readonly copies: readonly (readonly [partition: number, added: number, how?: "begun"])[];
-  /** The leader says so of a store, and decided on this record. */
+  /** For stores, the leader reports: the `number` of the record that it saw. */
   readonly on?: number;
 }
 
@@ -106,21 +110,21 @@ export interface BeginStore {
   readonly token: number;
 }
 
-/** A member says something else of itself, or is drained. */
+/** Updates a member's profile, for example to drain it. */
 export interface Update {
   readonly type: "update";
   readonly name: string;
   readonly profile: Partial<Profile>;
 }
 
-/** A member hands on what it has, or what it leads. */
+/** Starts the handoff of a member's replicas, or only of its leaderships. */
 export interface Leave {
   readonly type: "leave";
   readonly member: MemberId;
   readonly returns: boolean;
 }
 
-/** A member is none any more. Its session must be over. */
+/** Removes a member. Its session must have ended. */
 export interface Evict {
   readonly type: "evict";
   readonly member: MemberId;
@@ -128,21 +132,21 @@ export interface Evict {
   readonly atMs: number;
 }
 
-/** Nothing moves for a while, but to repair. */
+/** Pauses rebalancing. Repairs continue. */
 export interface Pause {
   readonly type: "pause";
   readonly forMs: number;
   readonly atMs: number;
 }
 
-/** A setting has another value; `null`: none. */
+/** Writes a setting; `null` deletes it. */
 export interface SetSetting {
   readonly type: "set";
   readonly name: string;
   readonly text: string | null;
-  /** The `number` of the record that this was decided on; 0: there was none. Without it the value is set whatever there is. */
+  /** The expected `number` of the record, or 0 for none. If absent, the write is unconditional. */
   readonly on?: number;
-  /** The process that writes, and a number that grows with each of its changes. */
+  /** The writing process and its sequence number, for deduplication. */
   readonly id?: readonly [writer: string, sequence: number];
 }
 
@@ -162,7 +166,7 @@ export type Command =
   | SetSetting
   | BeginStore;
 
-/** What became of a command. */
+/** The result of applying a command. */
 export type Outcome =
   /** `number`: that of the session that `open` opened or found, else that of the command. */
   | { readonly done: true; readonly number: number }
@@ -181,12 +185,12 @@ export const nameTaken: Outcome = Object.freeze({ done: false, reason: "nameTake
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** Writes a command. */
+/** Serializes a command. */
 export function encodeCommand(command: Command): Uint8Array {
   return encoder.encode(JSON.stringify(command));
 }
 
-/** Reads a command; `undefined` when the bytes hold none. */
+/** Parses a command. Returns `undefined` if the bytes are malformed. */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   try {
     const value: unknown = JSON.parse(decoder.decode(bytes));

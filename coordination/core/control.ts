@@ -1,5 +1,5 @@
 /**
- * What the controller decides: who leads, who holds, what moves. One step at a time, each from the state that the one before made.
+ * The controller's placement decisions: leaders, replicas and moves, one command at a time.
  *
  * @module
  */
@@ -19,20 +19,20 @@ import type { MemberId, MemberRecord, Move, State } from "./state.ts";
 /** Default of the option `rebalanceDelayMs`. */
 export const BALANCE_DELAY_MS = 1_000;
 
-/** Decides for one reign of a controller. */
+/** Makes the placement decisions of one controller term. */
 export class Control {
   readonly #calmMs: number;
   readonly #delayMs: number;
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
-  /** What nothing was to decide about. */
+  /** The last input that needed no command. */
   #idle: { readonly state: State; readonly mayBalance: boolean } | undefined;
   #plan: { readonly state: State; readonly value: Plan } | undefined;
 
   /**
-   * @param leaseMs How long a leader of before may believe in itself.
-   * @param nowMs When the reign began.
+   * @param leaseMs How long a previous leader's lease may still be valid.
+   * @param nowMs When the term started.
    * @param delayMs How long balancing waits after the last membership change.
    */
   constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
@@ -40,12 +40,12 @@ export class Control {
     this.#calmMs = nowMs + leaseMs;
   }
 
-  /** When there may be something to decide though the state did not change. */
+  /** When a command may become due without a state change. */
   get deadline(): number {
     return this.#changedMs + this.#delayMs;
   }
 
-  /** Who leads next what a session leaves behind. */
+  /** New leaders for the partitions of an ending session. */
   successors(state: State, session: number): readonly Lead[] {
     const rest = state.members.map((member) =>
       member.session?.number === session ? { ...member, session: undefined } : member
@@ -97,14 +97,14 @@ export class Control {
     return moved;
   }
 
-  /** What would move now. */
+  /** The moves that the current plan needs. */
   planned(state: State): readonly Move[] {
     const ids = idsByName(state.members);
     const { repairs, moves } = this.#planOf(state);
     return [...repairs, ...moves].map((copy) => moveOf(copy, ids));
   }
 
-  /** Names new members that have all that is planned for them. During a pause nobody waits for that. */
+  /** Marks new members that have received their planned replicas, or all of them during a pause. */
   #placed(state: State, wallMs: number): Assign | undefined {
     const waiting = state.members.filter(({ awaitsShare, session }) => awaitsShare && session);
     if (waiting.length === 0) return undefined;
@@ -132,7 +132,7 @@ export class Control {
     const { replicas, repairs, moves, surplus, lost } = this.#planOf(state);
     const ids = idsByName(state.members);
     const members = new Map(state.members.map((member) => [member.id, member]));
-    // Whoever is to end waits for nobody.
+    // Moves off a draining member are never delayed.
     const drains = ({ from }: Copy) =>
       from !== undefined && !canHostReplicas(members.get(ids.get(from)!)!);
     const copies = [...repairs, ...moves.filter((copy) => mayBalance || drains(copy))];
@@ -152,7 +152,7 @@ export class Control {
       if (target.length === 0 || behind.some(({ member }) => target.includes(member))) continue;
       change(partition, { lost: true, synced: [], behind: target });
     }
-    // Copies that cost nothing are all made at once, the others a few at a time.
+    // Replicas without data are assigned at once. Transfers have a concurrency limit.
     const dear: Copy[] = [];
     for (const copy of copies) {
       const { partition, to } = copy;
@@ -185,7 +185,7 @@ export class Control {
       });
     }
     handOver(state, { replicas, ids, mayBalance }, change);
-    // Plans made on the way name other, equally good copies: of those only what begins is noted.
+    // Replanning picks other, equivalent moves, so later plans record only those that start.
     const waits = new Set(isMoving(state) ? dear : []);
     for (const copy of begun) waits.delete(copy);
     const fresh = unnoted(
@@ -204,7 +204,7 @@ export class Control {
   }
 }
 
-/** Asks leaders to hand on what another one is to lead: at once if they are to hold nothing. */
+/** Requests leader handoffs toward the plan, without delay if the leader is draining. */
 function handOver(
   state: State,
   { replicas, ids, mayBalance }: {
@@ -229,14 +229,14 @@ function handOver(
     const wanted = isUrgent
       ? planned.find(fits) ?? synced.map(({ member }) => member).find(fits)
       : planned[0];
-    // Somebody may have asked for another one: that is carried out first.
+    // A pending handoff, which an operator may have requested, completes first.
     if (!fits(next) && fits(wanted) && wanted !== leader.member) {
       change(partition, { next: wanted });
     }
   });
 }
 
-/** Partitions of stores of which the table cannot tell who has everything. */
+/** Partitions with store data whose in-sync set is unknown. */
 export function doubtful({ partitions }: State): readonly number[] {
   return partitions.flatMap(({ stored, doubt, synced }, id) =>
     stored !== undefined && (doubt === true || synced.length === 0) ? [id] : []
@@ -247,12 +247,12 @@ function assign(atMs: number, changes: readonly PartitionChange[]): Assign {
   return { type: "assign", changes, atMs };
 }
 
-/** Whether a rebalancing is under way. */
+/** Whether a rebalance is in progress. */
 export function isMoving({ rebalance }: State): boolean {
   return rebalance !== undefined && rebalance.durationMs === undefined;
 }
 
-/** Moves that the rebalancing under way does not name yet. */
+/** Moves that the current rebalance has not recorded yet. */
 function unnoted(state: State, moves: readonly Move[]): readonly Move[] {
   if (!isMoving(state) || moves.length === 0) return moves;
   const known = Map.groupBy(state.rebalance!.moves, ({ partition }) => partition);

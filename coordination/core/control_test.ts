@@ -5,7 +5,7 @@ import { Log } from "./_harness.ts";
 import { BALANCE_DELAY_MS, Control } from "./control.ts";
 import type { State } from "./state.ts";
 
-/** Lets the controller decide, members confirm what they copied and give up what they are asked for, until nothing is left to do. */
+/** Runs the controller, completing all transfers and handoffs, until it is idle. */
 function settle(log: Log, control: Control, nowMs: number): number {
   for (let steps = 0; steps < 1_000; steps++) {
     const command = control.next(log.state, nowMs, nowMs);
@@ -41,7 +41,7 @@ describe("Control", () => {
     assertEquals(shares(log.state), { a: [8, 8] });
   });
 
-  it("spreads copies and leaderships evenly; balancing waits a while after the last newcomer", () => {
+  it("spreads replicas and leaders evenly, a delay after the last join", () => {
     const log = new Log().found(12);
     const control = new Control();
     log.join("a~1", { replicas: 2 });
@@ -52,7 +52,7 @@ describe("Control", () => {
     settle(log, control, 10 + BALANCE_DELAY_MS);
     assertEquals(shares(log.state), { a: [3, 6], b: [3, 6], c: [3, 6], d: [3, 6] });
     assert(log.state.rebalance!.durationMs !== undefined);
-    assertEquals(log.state.rebalance!.moves.length, 6); // second copies waited for nothing
+    assertEquals(log.state.rebalance!.moves.length, 6); // repairs were not delayed
   });
 
   it("names new leaders for a session that ends, evenly, in the same command", () => {
@@ -82,7 +82,7 @@ describe("Control", () => {
     assertEquals(shares(log.state), { a: [0, 0], b: [6, 12], c: [6, 12] });
   });
 
-  it("a member that returns keeps its copies, and hands on what it leads", () => {
+  it("a member that will return keeps its replicas and hands off its leaderships", () => {
     const log = new Log().found(12);
     const control = new Control();
     for (const id of ["a~1", "b~1", "c~1"]) log.join(id);
@@ -93,7 +93,7 @@ describe("Control", () => {
     assertEquals(shares(log.state), { a: [0, 12], b: [6, 12], c: [6, 12] });
   });
 
-  it("whoever joins, leaves, dies and copies: it comes to an end, and all is led and spread", () => {
+  it("converges to a balanced table after any joins, departures and crashes", () => {
     const step = fc.record({
       what: fc.constantFrom("join", "join", "leave", "end", "evict"),
       who: fc.nat(5),

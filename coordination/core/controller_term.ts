@@ -1,5 +1,5 @@
 /**
- * What a controller knows from its election to its end, and what it concludes: whose session lives, who may join, what is committed next.
+ * The controller's soft state for one term: session expiry, admission and the next command.
  *
  * @module
  */
@@ -17,31 +17,31 @@ import {
   type State,
 } from "./state.ts";
 
-/** An answer for which nothing has to be committed. */
+/** A response that needs no commit. */
 export type Verdict =
   /** The name has a session, which may be that of a process that has just died. */
   | { readonly type: "wait" }
   | { readonly type: "refused"; readonly reason: string; readonly detail: string }
-  /** The life must be above this. */
+  /** The incarnation must be above this one. */
   | { readonly type: "older"; readonly life: number }
   | { readonly type: "session"; readonly number: number }
-  /** The asking one is no member. */
+  /** The requester is not a member. */
   | { readonly type: "gone" };
 
-/** A member that asks, and how it was told to share out keys. */
+/** A requesting member and its configured partitioning. */
 interface Asker {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
 }
 
-/** One reign of a controller. `nowMs` is monotonic everywhere. */
+/** One controller term. `nowMs` is always monotonic. */
 export class ControllerTerm {
   readonly #leaseMs: number;
   readonly #sessions: Silence<number>;
   readonly #down: Silence<string>;
   readonly #control: Control;
-  /** Who wants a name that has a session, and since when. */
+  /** When each contender first asked for a name that has a session. */
   readonly #wanted = new Map<string, number>();
 
   constructor(
@@ -60,7 +60,7 @@ export class ControllerTerm {
     this.#control = new Control(longestMs, nowMs, rebalanceDelayMs);
   }
 
-  /** Notes a renewal. @returns The answer, unless a session has to be opened first. */
+  /** Records a renewal. @returns The response, unless a session must be opened first. */
   renewed(
     state: State,
     asker: Asker & { readonly start: string },
@@ -75,7 +75,7 @@ export class ControllerTerm {
       : { type: "wait" };
   }
 
-  /** Why somebody cannot join now; `undefined`: it can. */
+  /** Why a member cannot join now, or `undefined` if it can. */
   objection(
     state: State,
     asker: Asker & { readonly addr: string },
@@ -93,13 +93,13 @@ export class ControllerTerm {
     return isSame || known.session === undefined ? undefined : this.#taken(known, member, nowMs);
   }
 
-  /** Ends a session at its member's wish: it is renewed no more. */
+  /** Stops renewing a session, and returns the command that ends it. */
   end(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
     this.#sessions.end(what.session, nowMs);
     return { type: "end", ...what, leads: this.#control.successors(state, what.session) };
   }
 
-  /** Counts silence. @returns What is to be committed next, if anything. */
+  /** Advances the expiry timers. @returns The next command to commit, if any. */
   next(state: State, nowMs: number, wallMs: number): Command | undefined {
     if (state.cluster === "") return undefined;
     const live = new Map<number, MemberRecord>();
@@ -118,7 +118,10 @@ export class ControllerTerm {
     return this.#control.next(state, nowMs, wallMs);
   }
 
-  /** A name with a session is refused once that was renewed well after the first question: a last renewal may outlive its process. */
+  /**
+   * Refuses a name only if its session was renewed well after the first request, since a last
+   * renewal may arrive after its process died.
+   */
   #taken(
     { session, addr, leaseMs = this.#leaseMs }: MemberRecord,
     asker: string,

@@ -10,10 +10,10 @@ import type {
 } from "./state.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 
-/** Departed members that are remembered: for how long somebody was away. */
+/** Departures are kept to report how long a returning member was offline. */
 const MOST_DEPARTED = 256;
 
-/** What changes of a partition; `undefined` takes a field away. */
+/** Changes to a partition record; `undefined` removes a field. */
 type Changes =
   & Partial<Pick<PartitionRecord, "synced" | "behind">>
   & {
@@ -22,7 +22,7 @@ type Changes =
     ]?: PartitionRecord[K] | undefined;
   };
 
-/** A state that is being changed: copies only what it touches. */
+/** A copy-on-write draft of the next state. */
 export class Draft {
   readonly #before: State;
   readonly #number: number;
@@ -32,29 +32,29 @@ export class Draft {
   #fields: Partial<State> = {};
   #calm = false;
 
-  /** @param number That of the command. */
+  /** @param number The command's number. */
   constructor(before: State, number: number) {
     this.#before = before;
     this.#number = number;
     this.#members = new Map(before.members.map((member) => [member.id, member]));
   }
 
-  /** That of the command. */
+  /** The command's number. */
   get number(): number {
     return this.#number;
   }
 
-  /** The partitions as they are by now. */
+  /** The partitions, including changes so far. */
   get partitions(): readonly PartitionRecord[] {
     return this.#partitions ?? this.#before.partitions;
   }
 
-  /** The last rebalancing as it is by now. */
+  /** The latest rebalance, including changes so far. */
   get rebalance(): RebalanceRecord | undefined {
     return this.#fields.rebalance ?? this.#before.rebalance;
   }
 
-  /** Copies that are wanted at least. */
+  /** The largest `minReplicas` of any member. */
   get minReplicas(): number {
     return Math.max(1, ...[...this.#members.values()].map((member) => member.minReplicas));
   }
@@ -69,17 +69,17 @@ export class Draft {
     return this.#before;
   }
 
-  /** What is remembered of a name that is no member's. */
+  /** The departure record of a former member. */
   departed(name: string): Departed | undefined {
     return this.#before.departed.find((one) => one.name === name);
   }
 
-  /** One life of a member. */
+  /** Finds a member by id. */
   member(id: MemberId): MemberRecord | undefined {
     return this.#members.get(id);
   }
 
-  /** The life that has a name. */
+  /** Finds a member by name. */
   named(name: string): MemberRecord | undefined {
     for (const member of this.#members.values()) if (member.name === name) return member;
     return undefined;
@@ -91,7 +91,7 @@ export class Draft {
     this.#members.set(member.id, Object.freeze(member));
   }
 
-  /** Takes a member out, and its copies with it. */
+  /** Removes a member and its replicas. */
   removeMember(id: MemberId, departed?: Departed): void {
     this.#membersTouched = true;
     this.#members.delete(id);
@@ -109,7 +109,7 @@ export class Draft {
     });
   }
 
-  /** Changes a partition. Whoever is to lead next must hold it. */
+  /** Changes a partition. The next leader is dropped unless it is in sync. */
   setPartition(
     partition: number,
     changes: Changes,
@@ -118,7 +118,7 @@ export class Draft {
     const before = this.#partitions[partition]!;
     const merged = { ...before, ...changes, number: this.#number };
     const { synced, leader, next, data, lost, stored, floor, doubt, chosen } = merged;
-    // When a partition begins, the others copy again: in new places, so that no report counts that is still on its way.
+    // When a partition is initialized, lagging replicas get new ids, which voids reports in flight.
     const begins = stored === undefined && synced.length > 0 &&
       (before.synced.length === 0 || before.stored !== undefined);
     const behind = begins
@@ -140,7 +140,7 @@ export class Draft {
     });
   }
 
-  /** Names a leader if nobody leads, and if that one may: it lives, has a whole copy, and stays. */
+  /** Assigns a leader to a leaderless partition, if the member is live and in sync. */
   lead(partition: number, id: MemberId | undefined): boolean {
     const record = this.partitions[partition];
     const member = id === undefined ? undefined : this.#members.get(id);
@@ -157,7 +157,7 @@ export class Draft {
     return true;
   }
 
-  /** A lease has passed since the cluster was founded anew: somebody may lead again. */
+  /** Permits leaders again, one lease after a re-bootstrap. */
   calm(): boolean {
     this.#calm = true;
     return this.#before.anew === true;

@@ -1,13 +1,16 @@
-/** An instant by both clocks: the monotonic one stands still while a machine sleeps, the other can be set back. */
+/**
+ * An instant on both clocks: the monotonic clock stops during suspend, and the wall clock can be
+ * set back.
+ */
 export interface Instant {
   readonly monotonicMs: number;
   readonly wallMs: number;
 }
 
-/** Share of a lease for which a member believes in it: clocks may differ by a tenth. */
+/** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
 const BELIEF = 0.9;
 
-/** How long a member may believe that its session lives. Counted from when it asked, by whichever clock says more. */
+/** A member's lease. It runs from when the renewal was sent, on whichever clock advances more. */
 export class Lease {
   readonly #beliefMs: number;
   #session = 0;
@@ -18,17 +21,17 @@ export class Lease {
     this.#beliefMs = leaseMs * BELIEF;
   }
 
-  /** The session that the belief is about. 0: none. */
+  /** The lease's session, or 0. */
   get session(): number {
     return this.#session;
   }
 
-  /** The instant of the monotonic clock at which it ends, if nothing renews it. */
+  /** When it expires unless renewed, on the monotonic clock. */
   get untilMs(): number {
     return this.#monotonicMs;
   }
 
-  /** A session was renewed, or opened; `asked` is when that was asked for. */
+  /** Records an opened or renewed session, given when the request was sent. */
   renewed(session: number, asked: Instant): void {
     if (session < this.#session) return;
     const longer = session > this.#session ||
@@ -39,26 +42,26 @@ export class Lease {
     this.#wallMs = asked.wallMs + this.#beliefMs;
   }
 
-  /** Forgets the session: what comes next has nothing to do with it. */
+  /** Resets the lease, so that any session number is accepted next. */
   forget(): void {
     this.ended();
     this.#session = 0;
   }
 
-  /** The session is over, as the controller said, or is to be given up. */
+  /** Invalidates the lease when its session ends or is abandoned. */
   ended(): void {
     this.#monotonicMs = -Infinity;
     this.#wallMs = -Infinity;
   }
 
-  /** The belief was seen to be over. Only a later renewal brings it back, not a wall clock that is set back. */
+  /** Records an observed expiry, so that setting the wall clock back cannot revive the lease. */
   lapsed(): void {
     this.#wallMs = -Infinity;
   }
 
-  /** Whether the session lives for certain. */
+  /** Whether the lease is valid. */
   holds({ monotonicMs, wallMs }: Instant): boolean {
-    // A wall clock that was set back must not hide the next sleep. It counts whole milliseconds.
+    // A wall clock that was set back must not hide the next suspend. Its resolution is 1 ms.
     this.#wallMs = Math.min(this.#wallMs, wallMs + 1 + this.#monotonicMs - monotonicMs);
     return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;
   }

@@ -6,7 +6,7 @@ import { Silence } from "./session_expiry.ts";
 const at = (ms: number, wallMs = ms) => ({ monotonicMs: ms, wallMs });
 
 describe("Lease", () => {
-  it("is believed in for nine tenths, from when it was asked for", () => {
+  it("is valid for 90 % of its duration, from when the request was sent", () => {
     const lease = new Lease(1_000);
     assertEquals(lease.holds(at(0)), false);
     lease.renewed(7, at(100));
@@ -20,7 +20,7 @@ describe("Lease", () => {
     assertEquals([lease.holds(at(10, -9_000)), lease.holds(at(10, -7_000))], [true, false]);
   });
 
-  it("an answer to an older question makes it no shorter, one about an older session counts for nothing", () => {
+  it("ignores responses to older requests and for older sessions", () => {
     const lease = new Lease(1_000);
     lease.renewed(7, at(500));
     lease.renewed(7, at(100));
@@ -28,7 +28,7 @@ describe("Lease", () => {
     assertEquals([lease.session, lease.untilMs], [7, 1_400]);
   });
 
-  it("ends by whichever clock says more", () => {
+  it("expires by whichever clock advances more", () => {
     const lease = new Lease(1_000);
     lease.renewed(7, at(0, 50_000));
     assertEquals(lease.holds(at(10, 51_000)), false); // the machine slept
@@ -38,14 +38,14 @@ describe("Lease", () => {
 });
 
 describe("Silence", () => {
-  it("is over after the limit, counted by looks", () => {
+  it("expires after the timeout, counted in ticks", () => {
     const silence = new Silence<number>(1_000, 250, 0);
     const over = [100, 300, 500, 700, 900, 1_100].map((now) => silence.look([1], now).length);
     assertEquals(over, [0, 0, 0, 0, 0, 1]);
-    assertEquals(silence.heard(1, 1_100), false); // its end has begun
+    assertEquals(silence.heard(1, 1_100), false); // already expired
   });
 
-  it("a renewal begins it anew", () => {
+  it("restarts the timer on renewal", () => {
     const silence = new Silence<number>(1_000, 250, 0);
     for (let now = 100; now <= 5_000; now += 100) {
       if (now % 500 === 0) assertEquals(silence.heard(1, now), true);
@@ -53,14 +53,14 @@ describe("Silence", () => {
     }
   });
 
-  it("a pause of who looks is nobody's silence", () => {
+  it("does not count a pause of the controller", () => {
     const silence = new Silence<number>(1_000, 250, 0);
     silence.look([1], 100);
     assertEquals(silence.look([1], 60_000), []);
     assertEquals(silence.look([1], 60_100), []);
   });
 
-  it("one that is ended on purpose is heard no more, and one that is gone is forgotten", () => {
+  it("rejects renewals after an explicit end, and forgets removed subjects", () => {
     const silence = new Silence<number>(1_000, 250, 0);
     silence.end(1, 0);
     assertEquals([silence.heard(1, 1), silence.look([1], 2)], [false, [1]]);

@@ -1,5 +1,5 @@
 /**
- * Translates between the state, which names lives, and the planner, which knows names.
+ * Translates between the state, which uses member ids, and the planner, which uses names.
  *
  * @module
  */
@@ -21,7 +21,7 @@ import {
   type State,
 } from "./state.ts";
 
-/** Whether a member can be given something. */
+/** Whether a member can be assigned replicas. */
 export function canHostReplicas({ session, leaving, weight, disk }: MemberRecord): boolean {
   return session !== undefined && leaving === undefined && weight > 0 && disk !== "fails";
 }
@@ -49,7 +49,7 @@ function copiesOf(
   able?: ReadonlySet<MemberId>,
 ): Copies {
   const names = synced.map(({ member }) => nameOf(member));
-  // A hand-over under way counts as done: else plans undo each other without an end.
+  // A pending handoff counts as done, or successive plans would undo each other forever.
   const first = leader && nameOf(next !== undefined && able?.has(next) ? next : leader.member);
   return {
     replicas: first === undefined ? names : [first, ...names.filter((name) => name !== first)],
@@ -98,7 +98,7 @@ export function moveOf({ partition, from, to }: Copy, ids: ReadonlyMap<string, M
   return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
 }
 
-/** Copies under way. */
+/** Transfers in progress. */
 export function running({ members, partitions }: State): readonly Copy[] {
   const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
   return partitions.flatMap(({ leader, synced, behind }, partition) =>

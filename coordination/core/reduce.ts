@@ -1,6 +1,6 @@
 /**
- * The one function that changes the state of a cluster. Pure, total, and the same on every member: it decides nothing, it only checks
- * whether what was decided still fits.
+ * The reducer of the cluster state. It is pure and deterministic, and makes no decisions: it only
+ * checks that a command still applies.
  *
  * @module
  */
@@ -21,17 +21,13 @@ import { end, join, lowerFloors, open, release } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 
-/** A state after a command, and what became of the command. */
+/** The state after a command, and the command's outcome. */
 export interface Reduced {
   readonly state: State;
   readonly outcome: Outcome;
 }
 
-/**
- * Applies a command.
- *
- * @param index Its place in the log. Larger than that of the command before.
- */
+/** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
   if (command.type === "found") return found(state, command, index);
   const number = state.base + index;
@@ -62,7 +58,7 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
         );
         if (record === undefined || replica === undefined) continue;
         if (how === "begun" && record.synced.length > 0) continue;
-        // Of a store the leader knows what is whole, and only as long as nothing has changed since it looked.
+        // For stores only the leader can report a replica in sync, and only for the current record.
         if (record.stored !== undefined && command.on !== record.number) continue;
         any = true;
         const synced = [...record.synced, replica];
@@ -70,7 +66,7 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
           synced,
           behind: record.behind.filter((one) => one !== replica),
           data: true,
-          // It was to copy from somebody who is gone by now.
+          // The replica's source has disappeared in the meantime.
           ...(how === "begun" && record.data === true && (record.lost ?? 0) < added &&
             { lost: draft.number }),
           ...(record.stored !== undefined && {
@@ -126,7 +122,10 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
   }
 }
 
-/** A cluster that is founded anew keeps members and partitions; all sessions are over, and nobody leads for a lease. */
+/**
+ * A re-bootstrap keeps members and partitions, ends all sessions, and permits no leader for one
+ * lease.
+ */
 function found(state: State, command: Found, index: number): Reduced {
   const { cluster, base, partitions, hash } = command;
   const number = base + index;
@@ -139,7 +138,7 @@ function found(state: State, command: Found, index: number): Reduced {
   return {
     state: Object.freeze({
       ...(state.cluster === "" ? NO_STATE : state),
-      // What this state names may be older than what members hold.
+      // The surviving state may be older than the members' replicas.
       ...(state.cluster !== "" && {
         anew: true,
         members: Object.freeze(
@@ -165,9 +164,9 @@ function found(state: State, command: Found, index: number): Reduced {
   };
 }
 
-/** All settings together, in characters: every member holds them, and each snapshot. */
+/** Total size of all settings in characters. Every member and snapshot holds them. */
 const MOST_SETTINGS = 8 * 1024 * 1024;
-/** Processes whose last change of a setting is remembered. */
+/** Size of the deduplication table for settings. */
 const MOST_WRITERS = 1_024;
 
 function set(draft: Draft, { name, text, on, id }: SetSetting): Outcome | undefined {
@@ -200,7 +199,7 @@ function assigned(draft: Draft, command: Assign): Outcome | undefined {
     draft.setMember(member);
   }
   if (command.settled === true && draft.rebalance !== undefined) {
-    // What was planned may have been replaced on the way: what has arrived is kept.
+    // Replanning may have replaced moves: keep only the completed ones.
     const arrived = draft.rebalance.moves.filter(({ partition, to }) =>
       draft.partitions[partition]!.synced.some(({ member }) => member === to)
     );

@@ -1,5 +1,5 @@
 /**
- * The commands by which lives, sessions and leaderships begin and end.
+ * Reducers that start and end incarnations, sessions and leaderships.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import {
 import type { Draft } from "./draft.ts";
 import { incarnationOf, nameOf } from "./state.ts";
 
-/** A new life takes the name from one that is down, and nothing else: whatever that held is gone. */
+/** A new incarnation replaces one that is down. It inherits the name, but no replicas. */
 export function join(draft: Draft, { member, profile }: Join): Outcome | undefined {
   const before = draft.named(nameOf(member));
   if (before?.id === member) return undefined;
@@ -34,7 +34,7 @@ export function join(draft: Draft, { member, profile }: Join): Outcome | undefin
   return undefined;
 }
 
-/** While a member has a session it gets no other one: so nobody is pushed out by a second process of its name. */
+/** A member has at most one session, so a second process with its name cannot displace it. */
 export function open(draft: Draft, { member, start, profile, atMs }: Open): Outcome {
   const before = draft.member(member);
   if (before === undefined) return gone;
@@ -66,7 +66,9 @@ export function open(draft: Draft, { member, start, profile, atMs }: Open): Outc
   return { done: true, number };
 }
 
-/** Fewer copies than before are enough where people took somebody out, or where there are no more members. */
+/**
+ * Lowers the minimum in-sync replicas after a deliberate removal, or when too few members remain.
+ */
 export function lowerFloors(draft: Draft, onlyToMembers: boolean): void {
   const { holders } = draft;
   draft.partitions.forEach(({ floor = 0, synced }, partition) => {
@@ -75,7 +77,7 @@ export function lowerFloors(draft: Draft, onlyToMembers: boolean): void {
   });
 }
 
-/** A process that starts holds nothing unless it is durable: it keeps its places, and copies anew. */
+/** A restarted process without persistence keeps its assignments, but must transfer them again. */
 function forgetCopies(draft: Draft, id: string): void {
   draft.partitions.forEach((one, partition) => {
     const isOwn = ({ member }: { readonly member: string }) => member === id;
@@ -90,7 +92,7 @@ function forgetCopies(draft: Draft, id: string): void {
   });
 }
 
-/** Frees what hung on a session. */
+/** Ends a session and frees its leaderships. */
 export function end(draft: Draft, { member, session, atMs, leads }: End): Outcome | undefined {
   const before = draft.member(member);
   if (before?.session?.number !== session) return outdated;
@@ -105,7 +107,7 @@ export function end(draft: Draft, { member, session, atMs, leads }: End): Outcom
   return undefined;
 }
 
-/** What was given up goes to whom it was meant for, in the same step. */
+/** Passes each released leadership to its designated successor atomically. */
 export function release(draft: Draft, { member, tokens }: Release): Outcome | undefined {
   let any = false;
   for (const [partition, token] of tokens) {

@@ -2,7 +2,7 @@ import type { Assign, PartitionChange } from "./commands.ts";
 import type { Draft } from "./draft.ts";
 import type { MemberId, PartitionRecord, Replica } from "./state.ts";
 
-/** Carries out what the controller decided, as far as it still fits. @returns Whether anything did. */
+/** Applies the assignments that are still valid. @returns Whether any was. */
 export function assign(draft: Draft, { changes, moves, settled, calm, atMs }: Assign): boolean {
   let any = calm === true && draft.calm();
   for (const change of changes) any = changed(draft, change) || any;
@@ -59,7 +59,10 @@ function changed(draft: Draft, change: PartitionChange): boolean {
   return true;
 }
 
-/** A leader stays among the holders. Where there is data, only who has it can hold it, and one of them must stay. */
+/**
+ * The leader must stay in sync. If the partition has data, the in-sync set may only shrink, and not
+ * to zero.
+ */
 function mayHold(
   { synced: before, leader, data }: PartitionRecord,
   after: readonly Replica[],

@@ -17,13 +17,13 @@ function stored() {
 }
 
 describe("reduce() with stores", () => {
-  it("only who leads begins a store", () => {
+  it("only the leader initializes a store", () => {
     const { log, record } = stored();
     assertEquals(log.do({ type: "store", partition: 0, token: 1 }).done, false);
     assertEquals([record().data, record().floor], [true, 2]);
   });
 
-  it("a silent copy is taken out as long as enough stay, and comes back when the leader says so", () => {
+  it("demotes an unreachable replica if enough remain, and restores it on the leader's report", () => {
     const { log, record, change } = stored();
     assert(change({ synced: ["a~1", "b~1"], behind: ["c~1"], silent: true }));
     assertEquals(change({ synced: ["a~1"], behind: ["b~1", "c~1"], silent: true }), false);
@@ -43,7 +43,7 @@ describe("reduce() with stores", () => {
     assertEquals(record().synced.length, 3);
   });
 
-  it("after a founding anew nobody leads until a lease has passed and the copies have decided", () => {
+  it("permits no leader after a re-bootstrap until a lease has passed and recovery is complete", () => {
     const { log, record, change } = stored();
     log.do({ type: "found", cluster: "c0ffee.2", base: 9_000, partitions: 1, hash: "xxh64" });
     assertEquals(log.state.members.some(({ session }) => session !== undefined), false);
@@ -63,7 +63,7 @@ describe("reduce() with stores", () => {
     assertEquals(record().floor, 1);
   });
 
-  it("where no copy is left, a partition begins anew", () => {
+  it("restarts a partition empty if no replica survives", () => {
     const { log, sessions, record, change } = stored();
     assert(change({ synced: [], behind: ["b~1"], gone: true }));
     assertEquals([record().leader, record().synced], [undefined, []]);
@@ -77,14 +77,14 @@ describe("reduce() with stores", () => {
     assertEquals(sessions.length, 3);
   });
 
-  it("where a holder never made its copy, those behind get new places, which they report themselves", () => {
+  it("gives lagging replicas new ids if the in-sync replica was never created", () => {
     const { log, record, change } = stored();
     assert(change({ synced: ["a~1"], behind: ["b~1"], gone: true }));
     assert(change({ chosen: true, empty: true, lost: true }));
     assertEquals(record().behind, [{ member: "b~1", added: log.state.version }]);
   });
 
-  it("writes need no more copies than there are members", () => {
+  it("writes need no more replicas than there are members", () => {
     const { log, sessions, record } = stored();
     const evict = (member: string, session: number) => {
       log.do({ type: "end", member, session, atMs: 0, leads: [] });

@@ -22,7 +22,7 @@ function two(): { readonly log: Log; readonly a: number; readonly b: number } {
 }
 
 describe("reduce()", () => {
-  it("does nothing before a cluster is founded", () => {
+  it("does nothing before the bootstrap", () => {
     const log = new Log();
     assertEquals(log.do({ type: "join", member: "a~1", profile: profile("a:1") }), {
       done: false,
@@ -31,7 +31,7 @@ describe("reduce()", () => {
     assertEquals(log.state.members, []);
   });
 
-  it("numbers grow from one founding to the next, and members stay, without their sessions", () => {
+  it("a re-bootstrap increases numbers, keeps members and ends sessions", () => {
     const { log } = two();
     const before = log.state;
     log.do({ type: "found", cluster: "c0ffee.2", base: 5_000, partitions: 99, hash: "md5" });
@@ -47,7 +47,7 @@ describe("reduce()", () => {
     );
   });
 
-  it("a name that has a session is taken; one that is down goes to the next life, without its copies", () => {
+  it("a new incarnation takes a name only if it has no session, and inherits no replicas", () => {
     const { log, a } = two();
     const join: Command = { type: "join", member: "a~2", profile: profile("a:2") };
     assertEquals(log.do(join), { done: false, reason: "nameTaken" });
@@ -68,7 +68,7 @@ describe("reduce()", () => {
     assertEquals(log.do({ ...open, start: "start of a~1" }), { done: true, number: a });
   });
 
-  it("the end of a session frees what hung on it, and names who leads next", () => {
+  it("ending a session frees its leaderships and assigns successors", () => {
     const { log, a } = two();
     assertEquals(log.state.partitions[0]!.leader?.session, a);
     log.do({ type: "end", member: "a~1", session: a, atMs: 7, leads: [[0, "b~1"]] });
@@ -81,7 +81,7 @@ describe("reduce()", () => {
     );
   });
 
-  it("a leadership that is given up goes to whom it was meant for, in the same step", () => {
+  it("passes a released leadership to its successor atomically", () => {
     const { log } = two();
     const { number, leader } = log.state.partitions[0]!;
     log.do({ type: "assign", atMs: 0, changes: [{ partition: 0, on: number, next: "b~1" }] });
@@ -104,13 +104,13 @@ describe("reduce()", () => {
     assertEquals(log.state.partitions[0]!.leader!.member, "a~1");
   });
 
-  it("M78 a change that was decided on an older state does nothing", () => {
+  it("a change that was decided on an older state does nothing", () => {
     const { log } = two();
     const changes = [{ partition: 0, on: 1, next: "b~1" }];
     assertEquals(log.do({ type: "assign", atMs: 0, changes }), { done: false, reason: "outdated" });
   });
 
-  it("who must copy holds a partition once it says so, and for that place only", () => {
+  it("marks a replica in sync only on a report for that replica id", () => {
     const log = new Log().found();
     log.join("a~1", { copies: true });
     const { number } = log.state.partitions[0]!;
@@ -122,7 +122,7 @@ describe("reduce()", () => {
     assertEquals([synced.length, behind.length, data], [1, 0, true]);
   });
 
-  it("who was drained stays so when it is heard again, until it is started anew", () => {
+  it("a drained member stays drained across sessions until it restarts", () => {
     const { log, a } = two();
     log.do({ type: "update", name: "a", profile: { weight: 0 } });
     log.do({ type: "end", member: "a~1", session: a, atMs: 0, leads: [] });
@@ -133,7 +133,7 @@ describe("reduce()", () => {
     assertEquals(memberNamed(log.state, "a")!.weight, 1);
   });
 
-  it("of those who begin a partition with nothing at the same time, the first counts", () => {
+  it("the first of several concurrent initializations of a partition wins", () => {
     const log = new Log().found();
     log.join("a~1", { copies: true });
     log.join("b~1", { copies: true });
@@ -154,7 +154,7 @@ describe("reduce()", () => {
     assert(log.do({ type: "copied", member: "b~1", copies: [[0, anew]] }).done);
   });
 
-  it("where there is data, nobody holds it without having copied it, and the last one stays", () => {
+  it("with data, a replica needs a transfer to be in sync, and the last one stays", () => {
     const log = new Log().found();
     log.join("a~1", { copies: true });
     log.join("b~1", { copies: true });
@@ -172,7 +172,7 @@ describe("reduce()", () => {
     assertEquals(change({ synced: [], behind: ["b~1"], lost: true }), true);
   });
 
-  it("a process that starts anew has forgotten its copies, and gets them again", () => {
+  it("a restarted process transfers its replicas again", () => {
     const log = new Log().found();
     const session = log.join("a~1", { copies: true });
     const { number } = log.state.partitions[0]!;
@@ -188,7 +188,7 @@ describe("reduce()", () => {
         profile: profile("a:1", { copies: true }),
         atMs: 0,
       });
-    open("start of a~1"); // it was only silent
+    open("start of a~1"); // it was only unreachable
     assertEquals(log.state.partitions[0]!.synced.length, 1);
     const again = memberOf(log.state, "a~1")!.session!.number;
     log.do({ type: "end", member: "a~1", session: again, atMs: 0, leads: [] });
@@ -198,7 +198,7 @@ describe("reduce()", () => {
     assert(behind[0]!.added > added);
   });
 
-  it("M124 keeps its rules, whatever comes in whatever order", () => {
+  it("keeps its invariants under any sequence of commands", () => {
     const member = fc.constantFrom("a~1", "a~2", "b~1", "c~1");
     const partition = fc.nat(3);
     const some = fc.uniqueArray(member, { maxLength: 3 });

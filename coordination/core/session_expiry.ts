@@ -1,4 +1,4 @@
-/** What is known of one subject. */
+/** The timer of one subject. */
 interface Heard {
   atMs: number;
   silentMs: number;
@@ -6,8 +6,10 @@ interface Heard {
 }
 
 /**
- * How long the controller has not heard of each session, or of each member without one. Silence is counted by its own looks, and one look adds
- * so much at most: so its own pause is nobody's silence. A new controller begins at 0 for all, and so waits for the whole time before it acts.
+ * Tracks how long each session, or each member without one, has been unreachable.
+ *
+ * Time accrues per tick, with a cap, so that a pause of the controller expires nothing. A new
+ * controller starts all timers at 0, and therefore waits a full timeout.
  */
 export class Silence<Subject extends string | number> {
   readonly #limitMs: number;
@@ -16,9 +18,9 @@ export class Silence<Subject extends string | number> {
   #lookedMs: number;
 
   /**
-   * @param limitMs Silence after which it is over.
-   * @param mostMs What one look adds, at most.
-   * @param nowMs Monotonic time, as everywhere here.
+   * @param limitMs The timeout.
+   * @param maxStepMs The most that one tick adds.
+   * @param nowMs Monotonic time, as in all methods.
    */
   constructor(limitMs: number, mostMs: number, nowMs: number) {
     this.#limitMs = limitMs;
@@ -27,10 +29,10 @@ export class Silence<Subject extends string | number> {
   }
 
   /**
-   * Looks at all subjects there are.
+   * Advances the timers of all current subjects.
    *
-   * @param limitOf A limit that a subject has of its own.
-   * @returns Those that were silent for too long: they are to be ended, and count as heard no more.
+   * @param limitOf A subject's own timeout.
+   * @returns The expired subjects, which can no longer be renewed.
    */
   look(
     subjects: Iterable<Subject>,
@@ -53,7 +55,7 @@ export class Silence<Subject extends string | number> {
     return over;
   }
 
-  /** Notes that a subject was heard. @returns Whether that counts: not once its end has begun. */
+  /** Resets a subject's timer. @returns `false` if it has already expired. */
   heard(subject: Subject, nowMs: number): boolean {
     const heard = this.#of(subject, nowMs);
     if (heard.ending) return false;
@@ -62,12 +64,12 @@ export class Silence<Subject extends string | number> {
     return true;
   }
 
-  /** When a subject was heard last; `undefined` when it was not. */
+  /** When a subject was last renewed, if it is known. */
   heardMs(subject: Subject): number | undefined {
     return this.#subjects.get(subject)?.atMs;
   }
 
-  /** Ends a subject on purpose: it counts as heard no more. */
+  /** Expires a subject immediately. */
   end(subject: Subject, nowMs: number): void {
     this.#of(subject, nowMs).ending = true;
   }

@@ -1,39 +1,43 @@
 /**
- * What all members of a cluster agree on: frozen plain data, which {@link reduce} alone changes.
+ * The replicated cluster state: frozen plain data that only {@link reduce} changes. Its field names
+ * are part of the disk and wire formats.
  *
  * @module
  */
 
-/** One life of a member: `name~life`. Who starts without its memory begins another life. */
+/** `name~incarnation`. A member that starts without its state is a new incarnation. */
 export type MemberId = string;
 
-/** What a member says of itself. */
+/** What a member announces about itself. */
 export interface Profile {
   /** Where the other members reach it: `host:port`. */
   readonly addr: string;
   readonly zone?: string;
-  /** Its share of partitions beside the others'; 0: it holds none. */
+  /** Its relative share of partitions; 0 for none. */
   readonly weight: number;
   readonly services: Readonly<Record<string, string>>;
   readonly metadata: Readonly<Record<string, string>>;
-  /** Copies that it wants of each partition. The largest number of all members counts. */
+  /** The replication factor. The largest value of any member applies. */
   readonly replicas: number;
   readonly minReplicas: number;
-  /** Whether a partition that it is given must be copied before it counts as a holder. */
+  /** Whether it has application-managed data to transfer before a new replica is in sync. */
   readonly copies: boolean;
-  /** Whether what it holds is there again after a restart of the process. */
+  /** Whether its replicas survive a restart. */
   readonly durable: boolean;
   /** Its lease, which may differ from that of the controller. */
   readonly leaseMs?: number;
-  /** Where it keeps stores on a disk. `fails`: that takes no writes now, so it hands on what it leads and is given nothing. */
+  /**
+   * Set with persistence. While the disk `fails`, the member hands off its leaderships and gets no
+   * new replicas.
+   */
   readonly disk?: "works" | "fails";
 }
 
-/** The right to lead, and the only sign of life. */
+/** A session makes a member live and eligible to lead. */
 export interface Session {
-  /** Names it: of all sessions the latest has the largest. */
+  /** Unique and increasing across the cluster. */
   readonly number: number;
-  /** Drawn by the process that opened it. */
+  /** Random id of the process that opened it. */
   readonly start: string;
 }
 
@@ -43,79 +47,82 @@ export interface MemberRecord extends Profile {
   readonly name: string;
   /** `undefined`: it is down. */
   readonly session?: Session;
-  /** While it is down: when it was last known to live, in wall time of a controller. */
+  /** While it is down: its last contact, in the controller's wall time. */
   readonly lastSeenMs?: number;
   /** While it is down: which process had the last session. */
   readonly lastStart?: string;
-  /** How long it was silent before its session, if it was here before. */
+  /** How long it was offline before this session, if it has returned. */
   readonly offlineMs?: number;
-  /** It never had a session, and nobody of its name was a member: the application does not see it yet. */
+  /** No member of this name has had a session yet, so the application does not see it. */
   readonly isNew?: true;
   /** It has started, and does not hold its share of the data yet. */
   readonly awaitsShare?: true;
-  /** It is about to end, and is given nothing. `for-good`: it hands on all that it has; `returns`: what it leads. */
+  /**
+   * It is shutting down and gets no assignments. `for-good` hands off its replicas, `returns` only
+   * its leaderships.
+   */
   readonly leaving?: "for-good" | "returns";
 }
 
 /** A leadership. */
 export interface Leadership {
   readonly member: MemberId;
-  /** The number of the session that it hangs on. */
+  /** The number of the session that holds it. */
   readonly session: number;
-  /** Larger than that of every leadership of the partition before. */
+  /** Fencing token: larger than that of every earlier leader of the partition. */
   readonly token: number;
 }
 
-/** A copy of a partition, for good: one that was taken away and given again is another. */
+/** A replica. One that is removed and assigned again is a different replica. */
 export interface Replica {
   readonly member: MemberId;
-  /** Number of the command that gave it. */
+  /** Number of the command that assigned it. */
   readonly added: number;
 }
 
-/** Who has a partition. */
+/** A partition's assignment. */
 export interface PartitionRecord {
   /** Number of the last command that changed it. A change names the one that it is based on. */
   readonly number: number;
-  /** Who has everything. Only they may lead. */
+  /** In-sync replicas. Only they may lead. */
   readonly synced: readonly Replica[];
-  /** Who is being given a copy, or has fallen behind. */
+  /** Replicas that are new or lagging. */
   readonly behind: readonly Replica[];
   readonly leader?: Leadership;
-  /** Who is to lead once the present leader has given it up. */
+  /** The successor in a pending leader handoff. */
   readonly next?: MemberId;
-  /** Whether there is anything that a new holder has to copy. */
+  /** Whether a new replica has data to transfer. */
   readonly data?: true;
   /** Number of the command since which there are entries in a store. */
   readonly stored?: number;
-  /** So many must have everything before a write to a store is confirmed. */
+  /** Minimum in-sync replicas for committing a store write. */
   readonly floor?: number;
-  /** The table may be older than the copies: they decide who goes on. */
+  /** In recovery: this record may be older than the replicas, which must be compared. */
   readonly doubt?: true;
-  /** Number of the last command for which the copies decided. */
+  /** Number of the last command that completed a recovery. */
   readonly chosen?: number;
-  /** Number of the last command that went on without a whole copy. */
+  /** Number of the last command that continued without a complete replica. */
   readonly lost?: number;
 }
 
-/** A copy that goes somewhere. */
+/** A replica move. */
 export interface Move {
   readonly partition: number;
   readonly from?: MemberId;
   readonly to: MemberId;
 }
 
-/** The last rebalancing, or the one under way. */
+/** The current or latest rebalance. */
 export interface RebalanceRecord {
   /** Number of the command that began it. */
   readonly number: number;
   readonly moves: readonly Move[];
   readonly startedMs: number;
-  /** `undefined`: it is under way. */
+  /** `undefined` while in progress. */
   readonly durationMs?: number;
 }
 
-/** Somebody who was a member. */
+/** A former member. */
 export interface Departed {
   readonly name: string;
   readonly reason: "left" | "evicted" | "removed";
@@ -126,17 +133,17 @@ export interface Departed {
 /** A small value that every member has. */
 export interface SettingRecord {
   readonly name: string;
-  /** The value as text. */
+  /** The encoded value. */
   readonly text: string;
   /** Number of the command that set it. */
   readonly number: number;
 }
 
-/** All of it. */
+/** The cluster state. */
 export interface State {
-  /** The cluster's id; another one after a cluster was founded anew. Empty before the first command. */
+  /** The cluster id, which changes at a re-bootstrap. Empty before the first command. */
   readonly cluster: string;
-  /** Added to the index of a command to make its number: so numbers grow from one founding to the next. */
+  /** A command's number is this plus its log index, so numbers increase across re-bootstraps. */
   readonly base: number;
   /** Number of the last command that changed anything. */
   readonly version: number;
@@ -146,15 +153,17 @@ export interface State {
   /** The index is the partition. */
   readonly partitions: readonly PartitionRecord[];
   readonly rebalance?: RebalanceRecord;
-  /** Founded from what was left of another cluster: leaders of that one may still believe in themselves, so nobody leads for a lease. */
+  /** Just re-bootstrapped: earlier leases may still be valid, so no member leads for one lease. */
   readonly anew?: true;
-  /** Until then nothing moves but to repair; wall time of a controller. */
+  /** Only repairs run until then, in the controller's wall time. */
   readonly pausedUntilMs?: number;
-  /** Leaders that people chose: balancing leaves them alone until a session opens, or a pause is ended. */
+  /**
+   * Leaders chosen by operators. Balancing keeps them until a session opens or a pause is ended.
+   */
   readonly pinned?: readonly (readonly [partition: number, member: MemberId])[];
-  /** The last change of a setting by each process, of bounded many: a repetition changes nothing. */
+  /** Bounded deduplication table: each process's last write of a setting. */
   readonly writers?: readonly (readonly [writer: string, sequence: number])[];
-  /** The latest last, of bounded many. */
+  /** Bounded, oldest first. */
   readonly departed: readonly Departed[];
   /** Sorted by name. */
   readonly settings: readonly SettingRecord[];
@@ -172,17 +181,20 @@ export const NO_STATE: State = Object.freeze({
   settings: Object.freeze([]),
 });
 
-/** The member of a name. */
+/** Finds a member by name. */
 export function memberNamed(state: State, name: string): MemberRecord | undefined {
   return state.members.find((member) => member.name === name);
 }
 
-/** One life of a member, unless it is over. */
+/** Finds a member by id. */
 export function memberOf(state: State, id: MemberId): MemberRecord | undefined {
   return state.members.find((member) => member.id === id);
 }
 
-/** Whether data lies on a member's disk that no living other one has: then it keeps its place, however long it is silent. */
+/**
+ * Whether a member's disk has data that no other live member has. Such a member is never evicted
+ * automatically.
+ */
 export function hasOnlyDurableReplica(state: State, id: MemberId): boolean {
   const { durable = false, disk } = memberOf(state, id) ?? {};
   const isOther = ({ member }: Replica) =>
@@ -205,17 +217,17 @@ export function departureOf(state: State, name: string): Departed | undefined {
   return state.departed.findLast((one) => one.name === name);
 }
 
-/** The name in `name~life`. */
+/** The name in `name~incarnation`. */
 export function nameOf(id: MemberId): string {
   return id.slice(0, id.lastIndexOf("~"));
 }
 
-/** The life in `name~life`. */
+/** The incarnation in `name~incarnation`. */
 export function incarnationOf(id: MemberId): number {
   return Number(id.slice(id.lastIndexOf("~") + 1));
 }
 
-/** One life of a name. */
+/** Builds a member id. */
 export function memberId(name: string, life: number): MemberId {
   return `${name}~${life}`;
 }

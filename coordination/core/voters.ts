@@ -1,5 +1,5 @@
 /**
- * Who votes: 1, 3 or 5 members, as many as there are, over zones. All others learn.
+ * Chooses 1, 3 or 5 Raft voters, spread over zones. All other members are learners.
  *
  * @module
  */
@@ -8,45 +8,47 @@
 export interface Seat {
   readonly id: string;
   readonly votes: boolean;
-  /** Whether it answers, and stays. */
+  /** Whether it is live and not leaving. */
   readonly stays: boolean;
-  /** Whether it has the log, or nearly. */
+  /** Whether its log has nearly caught up. */
   readonly ready: boolean;
-  /** Whether it is about to end, and waits for its vote to be taken. */
+  /** Whether it is shutting down and waits to be demoted. */
   readonly leaving: boolean;
-  /** Whether it is a member of the cluster no more: another life has its name, or it was evicted. */
+  /** Whether it was evicted or replaced by a new incarnation. */
   readonly gone: boolean;
   readonly zone: string | undefined;
 }
 
-/** A change of votes, as one step. */
+/** One atomic configuration change. */
 export interface SeatChange {
   readonly promote: readonly string[];
-  /** They learn from now on. */
+  /** Voters that become learners, or are removed if they are `gone`. */
   readonly demote: readonly string[];
-  /** They may end; who is `gone`, too, is taken out of the group. */
+  /** Learners that are removed from the group. */
   readonly remove: readonly string[];
 }
 
-/** Most votes. */
 const MOST_VOTERS = 5;
 
-/** The largest number of votes for so many members: an even one would stand no more failures than the odd one below. */
+/**
+ * The voter count for a cluster size. An even count tolerates no more failures than the odd one
+ * below.
+ */
 function oddUpTo(members: number): number {
   return Math.min(MOST_VOTERS, members - 1 + members % 2);
 }
 
 /**
- * The next change of votes, if there is one to make. One at a time: who is down loses its vote only to a member that has caught up, for a cut
- * must not shrink the group.
+ * The next configuration change, if any. A voter that is down is replaced only by a member that has
+ * caught up, since a network partition must not shrink the group.
  *
- * @param leader Its seat is never taken; it hands on the leadership first.
+ * @param leader Never demoted: it transfers leadership first.
  */
 export function nextSeats(seats: readonly Seat[], leader: string): SeatChange | undefined {
   return lettingGo(seats, leader) ?? filling(seats) ?? shrinking(seats) ?? spreading(seats, leader);
 }
 
-/** Who has no vote and is no member, or wants to end, may go; who has one hands it on first. */
+/** Removes departed learners, and demotes voters that are leaving. */
 function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefined {
   const voters = seats.filter(({ votes }) => votes);
   const idle = seats.filter(({ votes, gone }) => gone && !votes).map(({ id }) => id);
@@ -78,7 +80,7 @@ function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefin
   };
 }
 
-/** More votes where there are more members, and those of the dead to the living. */
+/** Adds voters as the cluster grows, and replaces voters that are down. */
 function filling(seats: readonly Seat[]): SeatChange | undefined {
   const voters = seats.filter(({ votes }) => votes);
   const spare = spares(seats);
@@ -93,14 +95,14 @@ function filling(seats: readonly Seat[]): SeatChange | undefined {
   return { promote: [spare[0]!.id], demote: [first.id], remove: [] };
 }
 
-/** Five votes become three when only three members are left: who is gone never votes again, so all three would be needed. */
+/** Shrinks five voters to three when two have departed, since a quorum would need all three. */
 function shrinking(seats: readonly Seat[]): SeatChange | undefined {
   const lost = seats.filter(({ votes, gone }) => votes && gone).map(({ id }) => id);
   if (lost.length !== 2 || seats.length !== MOST_VOTERS) return undefined;
   return seats.every(({ votes }) => votes) ? { promote: [], demote: lost, remove: [] } : undefined;
 }
 
-/** A vote moves to a zone that has fewer by two. */
+/** Moves a vote to a zone that has at least two fewer. */
 function spreading(seats: readonly Seat[], leader: string): SeatChange | undefined {
   const counts = votesByZone(seats);
   const spare = spares(seats)[0];
@@ -110,14 +112,14 @@ function spreading(seats: readonly Seat[], leader: string): SeatChange | undefin
   return crowded && { promote: [spare.id], demote: [crowded.id], remove: [] };
 }
 
-/** Members that could vote, those of the zones with the fewest votes first. */
+/** Learners that can be promoted, those in zones with the fewest voters first. */
 function spares(seats: readonly Seat[]): readonly Seat[] {
   const counts = votesByZone(seats);
   return seats.filter(({ votes, stays, ready, gone }) => !votes && stays && ready && !gone)
     .sort((a, b) => counts(a) - counts(b));
 }
 
-/** Votes in the zone of a seat. A member without one stands alone. */
+/** Counts the voters in a peer's zone. A member without a zone is its own zone. */
 function votesByZone(seats: readonly Seat[]): (seat: Seat) => number {
   const counts = new Map<string, number>();
   for (const { zone, votes, gone } of seats) {

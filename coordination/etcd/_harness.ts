@@ -10,7 +10,7 @@ import { internalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import { etcd, type EtcdOptions } from "./etcd.ts";
 
-/** Closes all in the end. */
+/** Closes all members on disposal. */
 export class Members {
   readonly clusterName: string = `test-${Math.random().toString(36).slice(2)}`;
   readonly prefix: string = `/clusterkit/${this.clusterName}/`;

@@ -12,7 +12,7 @@ import type { MemoryCoordination } from "../memory/memory.ts";
 import { Members } from "./_harness.ts";
 import { EtcdStrategy, Gateway, keysOf } from "./mod.ts";
 
-/** The place of one cluster. */
+/** The environment of one test cluster. */
 export interface TestBackend {
   join(name: string, options: JoinOptions): Promise<Cluster>;
   /** Assertions that hold after so much virtual time. In real time they must come to hold, however slow the machine is. */
@@ -32,7 +32,7 @@ export function virtualBackend(coordination: MemoryCoordination): TestBackend {
   };
 }
 
-/** Who crashes loses all connections at once, to etcd and to the others, for good. */
+/** A crash permanently drops all connections, to etcd and to peers. */
 export function etcdBackend(endpoints: readonly string[]): TestBackend {
   const members = new Members({ endpoints });
   const crashes = new Map<string, () => void>();

@@ -2,9 +2,9 @@ import { assert, assertEquals } from "@std/assert";
 import { eventually } from "./client/_harness.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 
-/** Writes to a store and looks at all leaderships, twenty times a second, until the process ends. */
+/** Writes to a store and checks all leaderships twenty times a second. */
 export class Witness {
-  /** Who was taken for dead. */
+  /** Members that were reported down. */
   readonly downs: string[] = [];
   readonly #all: readonly Cluster[];
   readonly #wrong = new Set<string>();
@@ -22,13 +22,13 @@ export class Witness {
     }, 50);
   }
 
-  /** Waits until some more writes are confirmed. */
+  /** Waits for more acknowledged writes. */
   writes(): Promise<void> {
     const enough = this.#confirmed.length + 10;
     return eventually(() => assert(this.#confirmed.length >= enough, "writes do not go on"));
   }
 
-  /** No two have led, no token has fallen, writes go on, and none that was confirmed is lost. */
+  /** Checks for unique leaders, increasing tokens, progress, and no lost acknowledged write. */
   async check(): Promise<void> {
     await this.writes();
     const keys = [...this.#confirmed];

@@ -1,5 +1,5 @@
 /**
- * Asks the controller that etcd names.
+ * RPC to the controller that is named in etcd.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import type { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Holder } from "./controller_key.ts";
 import type { Election } from "./election.ts";
 
-/** A question for one term: whoever has the address by now may be the controller of another cluster. */
+/**
+ * A request addressed to one term, since the address may by now belong to another cluster's
+ * controller.
+ */
 export interface HolderQuestion {
   readonly type: "controller";
   readonly holder: string;
@@ -25,7 +28,7 @@ export interface LineOptions {
   readonly leaseMs: number;
 }
 
-/** Both ends of it. */
+/** Sends and receives controller requests. */
 export class Line {
   readonly #options: LineOptions;
   #reachedMs = -Infinity;
@@ -40,7 +43,7 @@ export class Line {
     return this.#reachedMs;
   }
 
-  /** Why the controller is not reached, once it has shown by a later beat that it lives. */
+  /** Why the controller is unreachable, once a later heartbeat has shown that it is alive. */
   get error(): unknown {
     const { holder } = this.#options.election;
     const failure = this.#failure;
@@ -48,7 +51,7 @@ export class Line {
     return holder.beat > failure.holder.beat ? failure.error : undefined;
   }
 
-  /** `undefined`: nobody answered. */
+  /** Returns `undefined` if there is no response. */
   async ask(question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
     const { asking, election: { holder, term }, clock, leaseMs } = this.#options;
     if (holder === undefined) return undefined;
@@ -68,12 +71,12 @@ export class Line {
     }
   }
 
-  /** etcd knows better where the controller is by now. */
+  /** Ignores the address, since etcd has the current one. */
   askAt(_addr: string, question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
     return this.ask(question);
   }
 
-  /** `undefined`: it was meant for somebody else. */
+  /** Returns `undefined` if the request is for another term. */
   async answer({ holder, question }: HolderQuestion): Promise<ControllerAnswer | undefined> {
     const { term } = this.#options.election;
     return term?.key.holder.id === holder ? await term?.answer(question) : undefined;

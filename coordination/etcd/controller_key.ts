@@ -1,6 +1,7 @@
 /**
- * Who holds this key is the controller. Every write compares its value and sets another one: that is the fence, and the sign of life. Values are
- * compared and not revisions, which a restored etcd uses twice.
+ * The holder of this key is the controller. Every write compares and replaces its value, which
+ * serves as both fence and heartbeat. Revisions are not compared, since a restored etcd reuses
+ * them.
  *
  * @module
  */
@@ -19,17 +20,17 @@ import type { Clock } from "../../kit/clock.ts";
 export interface Holder {
   readonly name: string;
   readonly addr: string;
-  /** Drawn each time that the key is taken. */
+  /** Random id of this acquisition. */
   readonly id: string;
-  /** How often it was taken. */
+  /** Counts acquisitions. */
   readonly term: number;
   /** Counts the writes of a term. */
   readonly beat: number;
-  /** It has given the key back. */
+  /** The holder has released the key. */
   readonly resigned?: true;
 }
 
-/** `undefined`: there is no key, or nothing that a controller wrote. */
+/** Parses the key's value. Returns `undefined` if it is absent or malformed. */
 export function holderOf(value: Uint8Array | undefined): Holder | undefined {
   try {
     const holder: Holder = JSON.parse(new TextDecoder().decode(value));
@@ -52,7 +53,7 @@ export interface ControllerKeyOptions {
   readonly holder: Pick<Holder, "name" | "addr" | "id">;
 }
 
-/** The key, for one term. One write at a time; the first one takes it. */
+/** The key during one term. Writes are sequential, and the first acquires it. */
 export class ControllerKey {
   readonly #options: ControllerKeyOptions;
   readonly #over = new AbortController();
@@ -69,7 +70,7 @@ export class ControllerKey {
     this.#writtenMs = options.clock.now();
   }
 
-  /** As it was written last. */
+  /** The value last written. */
   get holder(): Holder {
     return this.#holder;
   }
@@ -79,12 +80,12 @@ export class ControllerKey {
     return this.#over.signal;
   }
 
-  /** Why the write under way has not succeeded yet. */
+  /** Why the pending write has not succeeded yet. */
   get problem(): EtcdError | undefined {
     return this.#problem;
   }
 
-  /** Time that stands still while etcd takes no writes: members cannot renew then, and that is not their silence. */
+  /** A clock that stops while etcd accepts no writes, so that an outage expires no sessions. */
   get answeredMs(): number {
     return this.#options.clock.now() - this.#stoodMs - this.#overdueMs;
   }
@@ -115,12 +116,15 @@ export class ControllerKey {
     await this.#swap(part, {});
   }
 
-  /** Lets the next one take the key at once. It is not deleted: who has missed a whole term would take it for unchanged. */
+  /**
+   * Lets a successor acquire the key at once. A deleted key would look unchanged to a member that
+   * missed the whole term.
+   */
   async resign(): Promise<void> {
     await this.#swap([], { resigned: true });
   }
 
-  /** Whether the key is still this one's, by a read: that stores nothing, and works while etcd is full. */
+  /** Verifies ownership with a read, which also works while etcd is full. */
   async verify(): Promise<boolean> {
     const { etcd, key } = this.#options;
     const { id, beat } = this.#holder;
@@ -129,7 +133,7 @@ export class ControllerKey {
     return !this.signal.aborted;
   }
 
-  /** Writes no more. */
+  /** Ends the term and stops writing. */
   end(): void {
     this.#over.abort(new Error("this member is not the controller"));
   }

@@ -1,6 +1,7 @@
 /**
- * How a cluster lies in etcd: `controller` is JSON, `state` is gzipped JSON, and so is each setting, under its number. A setting counts once
- * `state` lists that number: so what is too much for one transaction is still seen whole or not at all.
+ * The layout in etcd: `controller` is JSON; `state` and each setting, keyed by its number, are
+ * gzipped JSON. A setting is visible once `state` lists its number, so changes that span
+ * transactions stay atomic.
  *
  * @module
  */
@@ -14,11 +15,11 @@ export interface Keys {
   readonly prefix: string;
   readonly controller: string;
   readonly state: string;
-  /** The number follows. */
+  /** Prefix of the settings' keys. */
   readonly settings: string;
 }
 
-/** A name with a slash does not reach into the keys of another cluster. */
+/** Escapes the name, so that a slash cannot reach another cluster's keys. */
 export function keysOf(prefix: string, clusterName: string): Keys {
   const own = `${prefix.replace(/\/$/, "")}/${encodeURIComponent(clusterName.toWellFormed())}/`;
   return {
@@ -32,7 +33,7 @@ export function keysOf(prefix: string, clusterName: string): Keys {
 /** What the keys hold. `later`: a later version of this library wrote it. */
 export type Stored = Document | "nothing" | "damaged" | "later";
 
-/** Why there is no document, and what helps. */
+/** Cause and remedy for an unusable document. */
 export function textOf(stored: Exclude<Stored, Document>, { prefix }: Keys): string {
   return {
     nothing:
@@ -65,7 +66,7 @@ export function changesOf(keys: Keys, before: State, document: Document): readon
   ];
 }
 
-/** Reads documents, and unpacks each value once. */
+/** Reads documents, decompressing each value once. */
 export class DocumentReader {
   readonly #keys: Keys;
   readonly #settings = new WeakMap<Uint8Array, SettingRecord>();
@@ -100,7 +101,7 @@ export class DocumentReader {
   }
 }
 
-/** Whether something that was read has the outline of a state. */
+/** Whether a parsed value has the shape of a state. */
 export function isState(value: unknown): value is State {
   const { cluster, base, version, members, partitions, settings, departed } = Object(
     value,
@@ -112,7 +113,10 @@ export function isState(value: unknown): value is State {
     settings.every((one) => typeof one?.name === "string" && typeof one.text === "string");
 }
 
-/** A state, frozen, with the objects of the one before wherever nothing changed: views, hooks and watchers compare by identity. */
+/**
+ * Freezes a state, sharing unchanged objects with the previous one: views, hooks and watchers
+ * compare by identity.
+ */
 export function sharing(state: State, before: State = NO_STATE): State {
   const byName = <T extends { readonly name: string }>(all: readonly T[], old: readonly T[]) => {
     const named = new Map(old.map((one) => [one.name, one]));

@@ -1,5 +1,5 @@
 /**
- * The one writer of the document: it applies all commands that wait, and writes once.
+ * The document's single writer. It batches pending commands into one write.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export interface DocumentWriterOptions {
   readonly clock: Clock;
   readonly leaseMs: number;
   readonly logger: Logger;
-  /** Told of each document that etcd has taken. */
+  /** Called with each committed document. */
   readonly written: (document: Document) => void;
 }
 
@@ -33,13 +33,13 @@ interface Proposal {
 interface Batch {
   readonly document: Document;
   readonly changes: readonly Change[];
-  /** Of the first so many that wait. */
+  /** Outcomes of a prefix of the pending commands. */
   readonly outcomes: readonly Outcome[];
 }
 
-/** The controller writes no more often, and reads no more often. */
+/** Minimum interval between the controller's writes, and between its reads. */
 export const GAP_MS = 50;
-/** What users add leaves room for what the controller must be able to write. */
+/** Limits user data, to reserve space for the controller's own changes. */
 const MOST_ADDED_BYTES = 1_200 * 1024;
 const ADDING: readonly Command["type"][] = ["join", "update", "set"];
 
@@ -56,7 +56,10 @@ export class DocumentWriter {
     options.key.signal.addEventListener("abort", () => this.stop());
   }
 
-  /** @throws {Error} While etcd takes nothing, so that repetitions do not pile up, and when the term ends. */
+  /**
+   * @throws {Error} While etcd rejects writes, so that retries do not pile up, and when the term
+   * ends.
+   */
   propose(command: Command): Promise<Outcome> {
     return new Promise((resolve, reject) => {
       const { problem } = this.#options.key;
@@ -66,13 +69,17 @@ export class DocumentWriter {
     });
   }
 
-  /** Lets `run()` end after the write under way. */
+  /** Ends `run()` after the pending write. */
   stop(): void {
     this.#stopped = true;
     this.#wake();
   }
 
-  /** Goes on from what etcd holds, and beats while there is nothing to write. @throws {Error} When the key is lost. */
+  /**
+   * Continues from the stored document, and writes heartbeats while idle.
+   *
+   * @throws {Error} When the key is lost.
+   */
   async run(document: Document): Promise<void> {
     const { key, clock, leaseMs, written } = this.#options;
     try {
@@ -100,7 +107,7 @@ export class DocumentWriter {
     await promise.finally(clock.setTimer(untilMs - clock.now(), resolve));
   }
 
-  /** So many commands, or fewer if etcd would not take what they make. */
+  /** Batches `count` commands, or fewer if the result would exceed etcd's limits. */
   #batch(before: Document, count: number): Batch {
     const { keys, logger } = this.#options;
     const commands = this.#waiting.slice(0, count).map(({ command }) => command);

@@ -1,5 +1,5 @@
 /**
- * Follows the keys of a cluster, and takes the controller's key when it is time.
+ * Watches a cluster's keys, and acquires the controller key when it is due.
  *
  * @module
  */
@@ -20,18 +20,20 @@ export interface ElectionOptions extends EtcdStrategyOptions, Pick<TermOptions, 
   readonly knowledge: Knowledge;
   /** Resolves with `undefined` when there is no answer. */
   readonly survey: (addr: string, question: SurveyQuestion, timeoutMs: number) => Promise<unknown>;
-  /** Something was heard of etcd. */
+  /** Called after each response or error from etcd. */
   readonly heard: () => void;
 }
 
-/** Why a member cannot go by what etcd holds. */
+/** Why a member cannot adopt the state in etcd. */
 export interface Obstacle {
   readonly text: string;
-  /** Whether a controller mends it, by writing back what members know. Else a person must. */
+  /**
+   * Whether a controller can fix it by writing back the members' state. If not, an operator must.
+   */
   readonly mendable: boolean;
 }
 
-/** One member's part in it. */
+/** One member's part in the controller election. */
 export class Election {
   readonly #options: ElectionOptions;
   readonly #mirror: Mirror;
@@ -41,7 +43,7 @@ export class Election {
   #holder: Holder | undefined;
   #obstacle: Obstacle | undefined;
   #term: Term | undefined;
-  /** Whether etcd was read since the start, or since the own term. */
+  /** Whether etcd was read since startup, or since this member's last term. */
   #isRead = false;
   #closed = false;
 
@@ -64,12 +66,15 @@ export class Election {
     });
   }
 
-  /** The own one, or the try for it. */
+  /** This member's term or candidacy. */
   get term(): Term | undefined {
     return this.#term;
   }
 
-  /** Who is the controller. Nobody, for a member that does not hear what is decided: its session must end, or it is given what it never learns of. */
+  /**
+   * The controller. `undefined` while this member misses state updates: its session must expire, or
+   * it would get assignments that it never sees.
+   */
   get holder(): Holder | undefined {
     const { clock, leaseMs } = this.#options;
     if (this.#term?.begun) return this.#term.key.holder;
@@ -123,7 +128,8 @@ export class Election {
     const value = entries.get(keys.controller);
     const term = this.#term;
     if (term?.won) {
-      // The watch is behind the own writes. It only tells whether somebody else has touched the document.
+      // The watch lags behind local writes. It only shows whether another client changed the
+      // document.
       const isUpToDate = term.begun && term.key.has(value);
       if (isUpToDate && typeof this.#reader.read(entries) === "string") void term.resign();
       return;
@@ -172,7 +178,8 @@ export class Election {
   #take(): void {
     const { knowledge, survey, clock, leaseMs, heard } = this.#options;
     const stored = this.#stored;
-    // Who has followed all along asks briefly, and not the silent one: the leases of all are running out.
+    // Leases are expiring, so an up-to-date member uses a short timeout and skips the old
+    // controller.
     const isUsual = knowledge.group !== undefined && this.#obstacle === undefined;
     const addrs = this.#othersOf(knowledge.state, stored?.state)
       .filter((addr) => !isUsual || addr !== this.#holder?.addr);

@@ -1,5 +1,5 @@
 /**
- * The choice of etcd. All that it needs is loaded when a member starts.
+ * The `etcd()` strategy. Its implementation loads when a member starts.
  *
  * @module
  */
@@ -15,15 +15,31 @@ export interface EtcdOptions {
    * and port 2379 unless one is given. @default {["http://127.0.0.1:2379"]}
    */
   readonly endpoints?: readonly string[];
-  /** Where the keys begin; the cluster's name follows. Up to 200 characters. @default {"/clusterkit"} */
+  /**
+   * The key prefix, to which the cluster name is appended. Up to 200 characters.
+   *
+   * @default {"/clusterkit"}
+   */
   readonly prefix?: string;
-  /** A user of etcd who may read and write below the prefix. @default {undefined} nobody logs in */
+  /**
+   * An etcd user with read and write access to the prefix.
+   *
+   * @default {undefined} no authentication
+   */
   readonly username?: string;
   /** That user's password. It is never shown. */
   readonly password?: string;
-  /** Certificates towards etcd; those between members are an option of the member. @default {undefined} the runtime's authorities */
+  /**
+   * TLS for connections to etcd. TLS between members is an option of the member.
+   *
+   * @default {undefined} the runtime's authorities
+   */
   readonly tls?: ClientTlsOptions;
-  /** A directory that outlives the process, one for each member, for the data of stores and objects. @default {undefined} all in memory */
+  /**
+   * A persistent directory, one per member, for the data of stores and objects.
+   *
+   * @default {undefined} all in memory
+   */
   readonly dir?: string;
   /** After a crash, keys have a new leader within twice this. 5,000 to 60,000 ms: longer than an election in etcd. @default {5000} */
   readonly leaseMs?: number;
@@ -33,8 +49,9 @@ const ACTION = "coordinate by etcd";
 const TEXTS = ["prefix", "username", "password", "dir"] as const;
 
 /**
- * An etcd decides, version 3.4 or later. Members find each other there, and come and go in any number. `clusterName` must be given, as others may
- * use that etcd, too. A start waits while etcd is away, and fails with the reason `etcdRefused` when it refuses.
+ * Coordinates through etcd 3.4 or later. Members discover each other there, and any number may join
+ * or leave at once. `clusterName` is required, since etcd may be shared. Startup waits while etcd
+ * is unavailable, and fails with the reason `etcdRefused` if it denies access.
  *
  * @example Usage
  * ```ts
@@ -74,7 +91,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     durable: dir !== undefined,
     dir,
     leaseMs,
-    // Only those on other machines tell that members are there, too, and by which network.
+    // Only remote servers imply that members are remote too, and on which network.
     servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
       .map(({ hostname, port }) => `${hostname}:${port || 2379}`),
     load: async () => {

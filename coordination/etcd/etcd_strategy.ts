@@ -1,6 +1,6 @@
 /**
- * An etcd decides who is the controller, and carries the state to all. Sessions are renewed with the controller, as with Raft: etcd's own leases
- * can end early.
+ * etcd elects the controller and distributes the state. Members renew sessions with the controller,
+ * as with Raft, because etcd's own leases can expire early.
  *
  * @module
  */
@@ -62,7 +62,7 @@ export class EtcdStrategy implements Strategy {
       knowledge,
       askMember: (addr, question) =>
         addr === profile().addr ? options.handleRequest(question) : this.request(addr, question),
-      // A short timeout of its own would end a stream that is still being opened, again and again.
+      // A short RPC timeout would repeatedly abort a stream that is still connecting.
       survey: (addr, question, ms) =>
         within(clock, ms, asking.request(addr, question, { timeoutMs: leaseMs }).catch(() => {})),
       heard: () => this.#look(),
@@ -150,7 +150,8 @@ export class EtcdStrategy implements Strategy {
     const { clock, leaseMs } = this.#options;
     const untilMs = clock.now() + leaseMs / 2;
     this.#session.giveUp();
-    // The last one says goodbye, too, and the controller may be closing as well: a session that stays in etcd holds up the next start.
+    // A session left in etcd delays the next start, so even the last member ends its own. It
+    // retries, since the controller may be closing too.
     while (this.hasQuorum && !this.stalled && clock.now() < untilMs) {
       if (await this.#session.bye(returns)) break;
       await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 100, resolve));

@@ -84,7 +84,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
   const gatewayOf = ({ endpoints }: TestEtcd) => new Gateway({ endpoints, timeoutMs: 20_000 });
   const signal = new AbortController().signal;
 
-  test("waits for an etcd that is away and says so, logs in, and fails where it refuses", async () => {
+  test("waits and warns while etcd is unavailable, authenticates, and fails if refused", async () => {
     await using server = await startEtcd({ flags: ["--bcrypt-cost=4"] });
     await server.addUser("app:secret", "/apps/");
     await server.kill();
@@ -153,7 +153,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     }
   });
 
-  it("a controller that closes hands on, and the last member leaves nobody behind", async (members) => {
+  it("a closing controller hands off, and the last member leaves no session behind", async (members) => {
     const [a, b] = [await members.join("a"), await members.join("b")];
     await b.setting("stays").set(1);
     assert(decides(a));

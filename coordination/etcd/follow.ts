@@ -1,5 +1,5 @@
 /**
- * The state of a cluster for a program that is no member. It only reads.
+ * Read-only access to the cluster state, for clients.
  *
  * @module
  */
@@ -13,9 +13,12 @@ import { DocumentReader, type Keys, sharing, type Stored, textOf } from "./docum
 export interface FollowOptions {
   readonly clusterName: string;
   readonly signal: AbortSignal;
-  /** Told of the state now, after each change, and after a failure is over. After a restore of etcd it is an older one for a moment. */
+  /**
+   * Called initially, after each change and after an outage. After an etcd restore the state is
+   * briefly an older one.
+   */
   readonly changed: (state: State) => void;
-  /** etcd is away, refuses, or has no such cluster. It is tried again. */
+  /** Called when etcd is unavailable, denies access or has no such cluster. A retry follows. */
   readonly failed: (error: Error) => void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Who a member is, and the latest state that it has seen. A directory keeps both, so that a cluster outlives a loss in etcd also while all of its
- * members are stopped.
+ * A member's identity and latest state. With persistence, the cluster survives data loss in etcd
+ * even while all members are stopped.
  *
  * @module
  */
@@ -13,10 +13,10 @@ import type { EtcdStrategyOptions } from "./strategy_options.ts";
 
 type Kept = MemberIdentity & { readonly state?: State };
 
-/** The state is written to the directory no more often. */
+/** Minimum interval between writes to the directory. */
 const KEEP_EVERY_MS = 1_000;
 
-/** What one member knows. */
+/** One member's identity and cached state. */
 export class Knowledge implements Belongs {
   readonly #options: EtcdStrategyOptions;
   readonly #left: () => void;
@@ -27,7 +27,7 @@ export class Knowledge implements Belongs {
   #keeping: Promise<unknown> = Promise.resolve();
   #cancelKeeping: (() => void) | undefined;
 
-  /** @param left What was known of the own session is over. */
+  /** @param left Called when the session must be discarded. */
   constructor(options: EtcdStrategyOptions, left: () => void) {
     this.#options = options;
     this.#left = left;
@@ -46,12 +46,12 @@ export class Knowledge implements Belongs {
     return this.#group;
   }
 
-  /** Whether this process saw the state in etcd, and has it not only from its directory. */
+  /** Whether the state came from etcd, and not just from the directory. */
   get seen(): boolean {
     return this.#seen;
   }
 
-  /** Goes on where the process before ended. @throws {Error} When the directory cannot be used. */
+  /** Loads what the previous process saved. @throws {Error} When the directory cannot be used. */
   async wake(): Promise<void> {
     const opening = this.#options.stores?.open();
     this.#keeping = Promise.allSettled([opening]);
@@ -68,7 +68,7 @@ export class Knowledge implements Belongs {
     this.#state = sharing(kept.state);
   }
 
-  /** Goes by a state that etcd holds. */
+  /** Adopts a state from etcd. */
   adopt(state: State): void {
     const { stores, clock, changed, logger } = this.#options;
     const before = this.#state;
@@ -130,7 +130,7 @@ export class Knowledge implements Belongs {
     this.#cancelKeeping = undefined;
     const done = this.#keeping.then(() => {
       const state = this.#state;
-      // By `only`, raft() founds no cluster over the data of this directory.
+      // `only` prevents raft() from bootstrapping a cluster over this directory's data.
       const kept: Kept = { name, clusterName, life: this.#life, only: state.cluster, state };
       return stores?.remember(kept);
     });

@@ -1,5 +1,5 @@
 /**
- * What decides by etcd, loaded when a member starts.
+ * The etcd strategy's implementation, loaded when a member starts.
  *
  * @module
  */

@@ -3,7 +3,7 @@ import type { MemberStorage } from "../storage/member_storage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Keys } from "./document.ts";
 
-/** What the parts of this strategy are told. */
+/** Options shared by the parts of the etcd strategy. */
 export interface EtcdStrategyOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly etcd: KeyValue;

@@ -1,5 +1,5 @@
 /**
- * What members ask each other where etcd cannot tell.
+ * Queries between members for facts that etcd cannot provide.
  *
  * @module
  */
@@ -8,7 +8,10 @@ import type { State } from "../core/state.ts";
 import { type Document, type Position, rootOf, standingOf } from "./core/history.ts";
 import { isState } from "./document.ts";
 
-/** `position`: how far have you heard? `state`: what is that? `misses`: does this holder of the key not answer you either? */
+/**
+ * `position`: the peer's latest version. `state`: that state. `misses`: whether the peer also
+ * cannot reach this controller.
+ */
 export type SurveyQuestion =
   | { readonly type: "position" | "state" }
   | { readonly type: "misses"; readonly holder: string };
@@ -16,11 +19,11 @@ export type SurveyQuestion =
 /** Resolves with `undefined` when there is no answer. */
 export type Ask = (addr: string, question: SurveyQuestion) => Promise<unknown>;
 
-/** So many others are asked about the controller, however many there are. */
+/** How many peers are polled about the controller, whatever the cluster size. */
 const SAMPLE = 8;
 
 /**
- * The newest state that this member or one that answers knows, and that etcd has lost.
+ * The newest state that a reachable member has and etcd has lost.
  *
  * @throws {Error} When a member has it and does not send it.
  */
@@ -46,7 +49,8 @@ export async function newestLost(
 }
 
 /**
- * Whether most members miss a controller that still reaches etcd. If it stayed, it would take them all out, and their data with them.
+ * Whether most members cannot reach a controller that still reaches etcd. If it stayed, it would
+ * evict them all and discard their data.
  *
  * @param addrs All other members, the controller included.
  */

@@ -1,5 +1,5 @@
 /**
- * One try to become the controller, and the time as the controller if it succeeds.
+ * One candidacy for controller, and the term that follows if it wins.
  *
  * @module
  */
@@ -16,12 +16,12 @@ import type { EtcdStrategyOptions } from "./strategy_options.ts";
 
 /** Options of {@link Term}. */
 export interface TermOptions extends EtcdStrategyOptions, Pick<ControllerOptions, "askMember"> {
-  /** The keys as they were seen. If the controller's key can be taken, nobody has written since. */
+  /** The keys as last read. Acquiring the controller key proves that they are current. */
   readonly entries: ReadonlyMap<string, Uint8Array>;
   readonly stored: Document | undefined;
   /** Asks the members for the newest state that etcd has lost. */
   readonly findLost: () => Promise<State | undefined>;
-  /** Told of each state that etcd has taken. */
+  /** Called with each committed state. */
   readonly written: (state: State) => void;
 }
 
@@ -72,15 +72,15 @@ export class Term {
     return this.#state !== NO_STATE;
   }
 
-  /** Members see the key before the term has begun: their questions wait for that. */
+  /** Members see the key before the term has started, so their requests wait for that. */
   async answer(question: ControllerQuestion): Promise<ControllerAnswer> {
     if (this.key.problem === undefined) await this.#begun.promise;
-    // Who has not yet seen that the cluster was founded anew must not hear that it is out.
+    // A member that has not yet seen a re-bootstrap must not be told that it was evicted.
     const isBehind = "cluster" in question && question.cluster !== this.#state.cluster;
     return isBehind ? { type: "notController" } : await this.#controller.answer(question);
   }
 
-  /** Gives the key back, if etcd takes that soon. */
+  /** Releases the key, if etcd responds promptly. */
   async resign(): Promise<void> {
     const { clock, leaseMs } = this.#options;
     this.#writer.stop();
@@ -140,7 +140,9 @@ export class Term {
     this.#controller.changed();
   }
 
-  /** Tries for as long as an election in etcd takes: the members' next renewal may be too late for their leaderships. */
+  /**
+   * Retries for the length of an etcd election, since leases may expire before the next renewal.
+   */
   async #verify(): Promise<boolean> {
     const { clock, leaseMs } = this.#options;
     for (const untilMs = clock.now() + leaseMs / 2;;) {

@@ -1,19 +1,19 @@
 import type { Logger } from "../../kit/logger.ts";
 
-/** Something that is wrong for as long as it is listed. */
+/** An ongoing problem. */
 export interface Trouble {
   /** Stays the same while details of the text change. */
   readonly kind: string;
   /** Cause and remedy, in one line. */
   readonly text: string;
-  /** Whether it often passes before anybody needs to know. */
+  /** Whether it is often too brief to be worth a warning. */
   readonly mayPass: boolean;
 }
 
 const FIRST_MS = 2_000;
 const AGAIN_MS = 30_000;
 
-/** Logs each trouble twice a minute, and says when all are over. */
+/** Logs each problem twice a minute, and logs when all are resolved. */
 export class Warnings {
   readonly #logger: Logger;
   #dueMs = new Map<string, number>();

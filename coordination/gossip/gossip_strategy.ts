@@ -1,5 +1,5 @@
 /**
- * Nobody decides: members hear of each other by gossip, and each computes who has what.
+ * Coordination without consensus: each member computes the partition table from gossip.
  *
  * @module
  */
@@ -16,14 +16,13 @@ import { GossipEntry } from "./join.ts";
 import { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Strategy, StrategyOptions } from "../strategy.ts";
 
-/** The key under which each member says all that it says. */
+/** The gossip key of a member's announcement. */
 const KEY = "member";
-/** How long another member may take to answer. */
 const ANSWER_MS = 5_000;
-/** Nobody ends a leadership but the leader; timers want a number. */
+/** This strategy's leases never expire, but timers need a finite value. */
 const LEASE_MS = 3_600_000;
 
-/** One member that decides for itself. */
+/** One member of a `gossip()` cluster. */
 export class GossipStrategy implements Strategy {
   readonly member: MemberId;
   readonly leaseMs = LEASE_MS;
@@ -36,7 +35,7 @@ export class GossipStrategy implements Strategy {
   readonly #entry: GossipEntry;
   readonly #asking: Rpc;
   readonly #roster: Roster;
-  /** Partitions that this member has a whole copy of. */
+  /** Partitions whose local replica is complete. */
   readonly #whole = new Set<number>();
   #node: Node | undefined;
   #layout: Layout;
@@ -137,7 +136,11 @@ export class GossipStrategy implements Strategy {
     await this.protocols.close();
   }
 
-  /** Takes over how the others share out keys. @throws {ClusterError} When this member was told another way. */
+  /**
+   * Adopts the cluster's partitioning.
+   *
+   * @throws {ClusterError} When the local options conflict with it.
+   */
   #agreeOnLayout(): void {
     const { partitions, hash } = this.#options;
     const other =
@@ -156,13 +159,13 @@ export class GossipStrategy implements Strategy {
     this.#layout = { partitions: other.partitions, hash: other.hash };
   }
 
-  /** What a member said last. */
+  /** A member's latest announcement. */
   #textOf(name: string): string | undefined {
     return this.#node!.keys.of(name)?.entries
       .find(({ key, deleted }) => key === KEY && !deleted)?.value;
   }
 
-  /** Tells the others all that there is to say of this member. */
+  /** Publishes this member's announcement. */
   #say(): void {
     const facts: Facts = {
       ...this.#options.profile(),
@@ -180,7 +183,7 @@ export class GossipStrategy implements Strategy {
     }
   }
 
-  /** Computes the state anew, and tells it. */
+  /** Recomputes and publishes the state. */
   #look(): State {
     const { clock, wallMs, changed } = this.#options;
     const nodes = this.#node!.keys.nodes();
@@ -205,7 +208,7 @@ export class GossipStrategy implements Strategy {
     return state;
   }
 
-  /** What others have by now is no copy of this member any more. */
+  /** Stops announcing replicas that have moved away. */
   #forget({ partitions }: State): void {
     const before = this.#whole.size;
     for (const partition of [...this.#whole]) {

@@ -11,9 +11,9 @@ import { withPackets } from "../../transport/rpc/packets.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { withPort } from "../seeds/seed_list.ts";
 
-/** A crash is seen after some twenty rounds. */
+/** A crash is detected after about twenty rounds. */
 const ROUND_MS = 250;
-/** How often it looks for seeds that are no members. */
+/** Interval for probing seeds that are not members. */
 const REJOIN_MS = 5_000;
 
 /** How a member of `gossip()` finds the others. */
@@ -56,12 +56,12 @@ export class GossipEntry {
     });
   }
 
-  /** Lets `join()` resolve, whoever is missing. */
+  /** Lets `join()` resolve without the missing members. */
   beginAlone(): void {
     this.#alone.resolve();
   }
 
-  /** Resolves when somebody else is heard, or nobody else has to be. */
+  /** Resolves once a peer is reached, or none is required. */
   async join(node: Node, signal: AbortSignal): Promise<void> {
     const { seeds, minClusterSize = 1 } = this.#options;
     const heard = async () => {
@@ -72,7 +72,7 @@ export class GossipEntry {
     } catch (error) {
       if (!(error instanceof JoinError)) throw error;
       this.#refuseOtherSecret(node);
-      // Who meets its own name has met itself, at another address.
+      // A name conflict means that this member reached itself at another address.
       if (!error.failures.some(({ cause }) => cause === "name")) {
         this.#waitFor(
           `${

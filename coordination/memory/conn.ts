@@ -2,7 +2,7 @@ import { Inbox } from "../../transport/_inbox.ts";
 import { type Conn, ConnResetError } from "../../transport/transport.ts";
 import type { SimNetwork, SimTransport } from "./network.ts";
 
-/** A connection that was cut for so long is reset, at each end by itself. */
+/** Each end resets a connection after a network partition of this length. */
 export const RESET_AFTER_MS = 15_000;
 
 /** One end of a connection. */
@@ -13,7 +13,7 @@ export class SimConn implements Conn {
   readonly #inbox = new Inbox();
   #other!: SimConn;
   #over = false;
-  /** What is on its way to the other end, in order. */
+  /** Deliveries in flight to the other end, in order. */
   #sent: ((to: SimConn) => void)[] = [];
   #arriving = false;
   #stoodMs: number | undefined;
@@ -66,7 +66,7 @@ export class SimConn implements Conn {
     this.#end("The own end reset the stream");
   }
 
-  /** The process is gone, and with it what it had not sent. */
+  /** Simulates a crash, which loses unsent data. */
   vanish(): void {
     this.#sent = [];
     this.#over = false; // also where it had said goodbye, and that is lost now
@@ -77,7 +77,7 @@ export class SimConn implements Conn {
     return this.close();
   }
 
-  /** Tries again to bring over what was sent. */
+  /** Retries stalled deliveries. */
   resume(): void {
     if (this.#stoodMs !== undefined) this.#arrive();
   }

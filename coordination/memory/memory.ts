@@ -19,11 +19,11 @@ import { VirtualTime } from "./virtual_time.ts";
 export interface MemoryCoordination extends Coordination {
   /** Lets virtual time pass, and waits for the hooks that run in it: each up to 250 ms of real time. */
   advance(ms: number): Promise<void>;
-  /** Ends a member without a word, its memory lost. */
+  /** Crashes a member, which loses its state. */
   crash(member: string): void;
-  /** Stops a member, as a blocked event loop does, for so long. */
+  /** Suspends a member for `ms` milliseconds, like a blocked event loop. */
   pause(member: string, ms: number): void;
-  /** Lets only members of one group reach each other. Without groups all do. */
+  /** Partitions the network into these groups. Without groups, heals it. */
   split(...groups: readonly (readonly string[])[]): void;
 }
 
@@ -34,8 +34,9 @@ export interface MemoryOptions {
 }
 
 /**
- * A cluster in one process, in virtual time, for tests: give the same one to all members. It runs the same code as `raft()` does, and opens no
- * port. While a call of a member is waited for, time passes by itself.
+ * Runs a cluster in one process and in virtual time, for tests: pass the same object to all
+ * members. It runs the code of `raft()` and opens no port. Time advances automatically while a
+ * member's call is awaited.
  *
  * @example Usage
  * ```ts
@@ -58,7 +59,7 @@ export interface MemoryOptions {
 export function memory(options: MemoryOptions = {}): MemoryCoordination {
   assertKnown("make a cluster in memory", options, ["seed"]);
   const world = new World(options.seed ?? 1);
-  // Every member knows who runs, so that whoever is left can go on.
+  // Discovery lists the running members, so that any survivors can re-bootstrap.
   const discovery = { source: "memory", discover: () => Promise.resolve(world.addrs) };
   return inWorld("memory", {
     durable: false,
@@ -76,7 +77,7 @@ export function memory(options: MemoryOptions = {}): MemoryCoordination {
   }, world);
 }
 
-/** Any coordination, in a world of its own. */
+/** Runs any backend in its own simulated network. */
 export function inMemory(name: string, inside: Backend, seed = 1): MemoryCoordination {
   return inWorld(name, inside, new World(seed));
 }
@@ -102,7 +103,7 @@ function duration(ms: number): number {
   throw new RangeError(misuse("let time pass", "'ms' must be finite, and 0 or more", ms));
 }
 
-/** Time, a network, and who lives there. */
+/** Virtual time, a network and its hosts. */
 class World {
   readonly time: VirtualTime = new VirtualTime();
   readonly #streams: Streams;
@@ -125,7 +126,7 @@ class World {
     return place;
   }
 
-  /** A place for one process: another one each time, also for the same name. */
+  /** Creates a host with a new address, even for a known name. */
   place(name = `member-${this.#count + 1}`): SimulatedHost {
     const number = ++this.#count;
     const addr = `10.${number >> 16 & 255}.${number >> 8 & 255}.${number & 255}:7946`;

@@ -1,5 +1,6 @@
 /**
- * A network in virtual time: connections take their time, stand still while they are cut, and end with their processes.
+ * A network in virtual time. Connections have latency, stall during network partitions and end with
+ * their processes.
  *
  * @module
  */
@@ -17,7 +18,7 @@ import { RESET_AFTER_MS, SimConn } from "./conn.ts";
 import type { SimProcess } from "./process.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
-/** What lies between two processes. */
+/** Connects simulated processes. */
 export class SimNetwork {
   readonly time: VirtualTime;
   readonly #random: Prng;
@@ -25,7 +26,7 @@ export class SimNetwork {
   readonly conns: Set<SimConn> = new Set();
   /** Whether bytes reach an address from another one. */
   reaches: (from: string, to: string) => boolean = () => true;
-  /** How long bytes take. */
+  /** One-way latency. */
   latencyMs: () => number;
 
   constructor(time: VirtualTime, random: Prng) {
@@ -34,7 +35,7 @@ export class SimNetwork {
     this.latencyMs = () => 0.1 + this.#random() * 0.4;
   }
 
-  /** The network at an address, for a process. @throws {Error} When the address is taken. */
+  /** Binds a process to an address. @throws {Error} When the address is taken. */
   transport(addr: string, process: SimProcess): SimTransport {
     if (this.places.has(addr)) {
       throw new Error(`Cannot listen as ${addr} must be free: another process has it`);
@@ -53,7 +54,7 @@ export class SimNetwork {
     for (const conn of [...this.conns]) if (conn.place === place) conn.vanish();
   }
 
-  /** To be called when `reaches` says something else: what stood still goes on. */
+  /** Resumes stalled connections. Call it after changing `reaches`. */
   changed(): void {
     for (const conn of [...this.conns]) conn.resume();
   }
@@ -120,7 +121,7 @@ export class SimTransport implements Transport {
         const other = new SimConn(this.#network, place, this.addr);
         own.join(other);
         other.join(own);
-        // The system accepts also for a process that does not run.
+        // The kernel accepts connections even for a paused process.
         place.process.run(() => {
           if (place.handlers === undefined) other.abort();
           else handOver(other, place.handlers);

@@ -7,13 +7,13 @@ export class SimProcess {
   /** How fast its clock goes. */
   readonly #rate: number;
   #pausedUntilMs = 0;
-  /** What came while it was paused. */
+  /** Events that arrived during a pause. */
   readonly #held: (() => void)[] = [];
-  /** How long its monotonic clock stood still. */
+  /** Total time suspended, in which the monotonic clock stopped. */
   #stoodMs = 0;
-  /** Its monotonic clock when it was last paused: promises of that instant still go on, and read it. */
+  /** The monotonic time of the last pause. Promises of that instant still run and read it. */
   #pausedAtMs = 0;
-  /** How far its wall clock was set. */
+  /** The wall clock's offset. */
   #setMs = 0;
   readonly #startedMs: number;
   /** Its clocks, for whatever runs in it. */
@@ -39,12 +39,12 @@ export class SimProcess {
     return this.#time.nowMs >= this.#pausedUntilMs;
   }
 
-  /** Its wall clock: that of all, as far as nobody set it. */
+  /** Its wall clock, including drift and offset. */
   wallMs(): number {
     return EPOCH_MS + this.#time.nowMs * this.#rate + this.#setMs;
   }
 
-  /** Nothing of it happens for so long. `suspended`: its machine sleeps, and the monotonic clock with it. */
+  /** Pauses the process. With `suspended`, its monotonic clock stops too. */
   pause(ms: number, { suspended = false }: { readonly suspended?: boolean } = {}): void {
     const until = this.#time.nowMs + ms;
     if (until <= this.#pausedUntilMs) return;
@@ -55,17 +55,17 @@ export class SimProcess {
     this.#pausedUntilMs = until;
   }
 
-  /** Sets its wall clock, by so much. */
+  /** Steps its wall clock. */
   setWall(byMs: number): void {
     this.#setMs += byMs;
   }
 
-  /** Nothing of it ever happens again. */
+  /** Stops the process permanently. */
   kill(): void {
     this.#pausedUntilMs = Infinity;
   }
 
-  /** Does something in the process as soon as it runs; never, once it was killed. */
+  /** Runs a callback as soon as the process is not paused, unless it was killed. */
   run(act: () => void): void {
     if (this.awake && this.#held.length === 0) act();
     else if (!this.dead && this.#held.push(act) === 1) this.#wake();
@@ -77,7 +77,7 @@ export class SimProcess {
     if (!this.dead && this.#held.length > 0) this.#time.at(this.#pausedUntilMs, () => this.#wake());
   }
 
-  /** Does something in the process at an instant of all, or as soon as it runs then. */
+  /** Like `run()`, at a given simulation time. */
   runAt(ms: number, act: () => void): () => void {
     const event = this.#time.at(ms, () => this.run(act));
     return () => this.#time.cancel(event);

@@ -1,28 +1,28 @@
 /**
- * Time that passes when nothing is left to do.
+ * Virtual time, which advances whenever no work is pending.
  *
  * @module
  */
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
 
-/** More than this at one instant has no end. */
+/** More events than this at one instant indicate an endless loop. */
 const MOST_AT_ONCE = 100_000;
 /** Real milliseconds after which held work counts as hanging. */
 const LONGEST_HOLD_MS = 250;
 
-/** What happens at an instant. Everything that needs no time has happened before the next one. */
+/** An event scheduler. All immediate work completes before time advances. */
 export class VirtualTime {
   readonly #events = new EventHeap();
   #soon: (() => void)[] = [];
   #nowMs = 0;
-  /** Those for whom time passes. */
+  /** Callers for which time is advancing. */
   readonly #waiting = new Set<(error: unknown) => void>();
   /** Calls of `advance` that end with this instant. */
   readonly #due: (() => void)[] = [];
   readonly #held = new Set<unknown>();
   #released: () => void = () => {};
   #running = false;
-  /** Called after every instant: what must always hold is looked at here. What it throws ends the run. */
+  /** Checks invariants after every instant. If it throws, the run ends. */
   afterEach: (() => void) | undefined;
 
   /** Milliseconds since the beginning. */
@@ -35,7 +35,7 @@ export class VirtualTime {
     return this.#events.add(Math.max(ms, this.#nowMs), { run });
   }
 
-  /** Takes that back. */
+  /** Cancels a scheduled event. */
   cancel(event: Scheduled): void {
     this.#events.cancel(event);
   }
@@ -45,7 +45,7 @@ export class VirtualTime {
     this.#soon.push(run);
   }
 
-  /** Lets so much time pass. @throws What `afterEach` or an event throws. */
+  /** Advances time by `ms`. @throws What `afterEach` or an event throws. */
   advance(ms: number): Promise<void> {
     return this.#passWhile(
       new Promise((resolve) => this.at(this.#nowMs + ms, () => this.#due.push(resolve))),
@@ -66,7 +66,7 @@ export class VirtualTime {
     });
   }
 
-  /** Keeps time still while something happens in real time: until it ends, or waits for virtual time, or has taken long. */
+  /** Stops time during real work, until that ends, waits for virtual time or times out. */
   hold(work: PromiseLike<unknown>): void {
     const done = () => {
       if (this.#held.delete(work) && this.#held.size === 0) this.#release();
@@ -80,7 +80,7 @@ export class VirtualTime {
     this.#released();
   }
 
-  /** One run at a time, for all who wait. */
+  /** One loop serves all waiting callers. */
   async #run(): Promise<void> {
     this.#running = true;
     try {
@@ -97,7 +97,7 @@ export class VirtualTime {
   /** Plays the next instant. */
   async #play(): Promise<void> {
     let task = this.#events.take(Infinity);
-    // Somebody waits for what no timer will bring: it comes from outside, in real time.
+    // No timer is pending, so the caller is waiting for a real event.
     if (task === undefined) return await this.#settle();
     this.#nowMs = this.#events.at;
     for (let count = 0; task !== undefined; task = this.#events.take(this.#nowMs)) {
@@ -111,7 +111,7 @@ export class VirtualTime {
     await this.#settle();
   }
 
-  /** Everything that needs no time. */
+  /** Runs all immediate work. */
   async #settle(): Promise<void> {
     do {
       const soon = this.#soon;

@@ -4,7 +4,7 @@ import type { PartitionId } from "./partition_id.ts";
 import type { Today } from "./_place.ts";
 import type { Plan } from "./plan.ts";
 
-/** What was decided, in numbers. */
+/** The solver's result, with members as indexes. */
 export interface Decided {
   readonly members: readonly KnownHolder[];
   readonly today: readonly Today[];
@@ -12,7 +12,7 @@ export interface Decided {
   readonly leaders: readonly number[];
 }
 
-/** The plan in names, and the copies that lead to it. */
+/** Converts the result into a plan with member names and moves. */
 export function describe(
   { members, today, holders, leaders }: Decided,
   given: readonly Copies[],
@@ -65,7 +65,7 @@ export function describe(
   });
 }
 
-/** Whose place is taken first: of those that are down, then of those that drain. */
+/** Replacement order: members that are down first, then draining ones. */
 function rank({ live, weight }: KnownHolder): number {
   return live ? weight === 0 ? 1 : 2 : 0;
 }

@@ -24,7 +24,7 @@ export function shareEvenly(
     let best = lowest(candidates);
     const via = new Map<number, number>(candidates.map((member) => [member, item]));
     if (next(best) > next(lowest(loads.keys()))) {
-      // A map grows while it is gone through: breadth first.
+      // Breadth-first search: the map grows during iteration.
       for (const member of via.keys()) {
         for (const passed of given[member]!) {
           for (const other of items[passed]!) if (!via.has(other)) via.set(other, passed);

@@ -1,4 +1,4 @@
-/** The judge of plans: the definitions written down once more, in the plainest way, and every possibility tried. */
+/** A test oracle for plans: a naive restatement of the definitions, with exhaustive search. */
 import type { Holder } from "./mod.ts";
 
 interface Member {
@@ -28,11 +28,11 @@ export interface Limits {
   readonly copies: number;
   /** Fair share of each member. */
   readonly shares: readonly number[];
-  /** Whether one partition may lie on these members. */
+  /** Whether these members are a valid replica set. */
   spreads(chosen: readonly number[]): boolean;
 }
 
-/** What members and zones may hold: copies as evenly over zones as there can be, then fair shares. */
+/** Member and zone capacities: the most even zone split, then fair shares. */
 export function limits(members: readonly Holder[], partitions: number, replicas: number): Limits {
   const all: Member[] = members.map(({ name, zone, weight = 1 }) => ({
     zone: zone === undefined ? `only ${name}` : `zone ${zone}`,
@@ -78,7 +78,7 @@ export function isFair(count: number, share: number): boolean {
   return count >= Math.floor(share + 1e-6) && count <= Math.ceil(share - 1e-6);
 }
 
-/** Each choice of so many members. */
+/** All combinations of `count` members. */
 export function choices(members: number, count: number, from = 0): number[][] {
   if (count === 0) return [[]];
   const all: number[][] = [];
@@ -89,9 +89,10 @@ export function choices(members: number, count: number, from = 0): number[][] {
 }
 
 /**
- * The lowest price at which each thing can have one of its options so that all loads are fair; `undefined` if it cannot be done.
+ * The lowest cost of giving each item one of its options with fair loads, or `undefined` if that is
+ * impossible.
  *
- * @param options For each thing: members that it loads, and what that costs.
+ * @param options For each item: the members that it loads, and the cost.
  */
 export function cheapest(
   options: readonly (readonly { readonly loads: readonly number[]; readonly price: number }[])[],

@@ -2,19 +2,19 @@ import { shareEvenly } from "./_even.ts";
 import { fairShares } from "./fair_shares.ts";
 import { fill, type Network, type Paths } from "./_network.ts";
 
-/** More than there are partitions: one change of leader less outweighs all else. */
+/** Exceeds the partition count, so that avoiding one leader change outweighs all other costs. */
 const CHANGE = 8_192;
 
-/** Who may lead a partition. Members are numbers here. */
+/** A partition's leader candidates, as member indexes. */
 export interface Candidates {
   readonly members: readonly number[];
-  /** Who leads now; -1: nobody. */
+  /** The current leader, or -1. */
   readonly leader: number;
-  /** Who has the data already. */
+  /** The in-sync replicas. */
   readonly synced: readonly number[];
 }
 
-/** Leaderships of partitions on members; the last node is where those wait that have no leader yet. */
+/** The flow network that assigns leaders. Its last node is the source of unassigned partitions. */
 export class LeaderNetwork implements Network {
   readonly nodes: number;
   readonly #leader: Int32Array;
@@ -24,7 +24,7 @@ export class LeaderNetwork implements Network {
   readonly #partitions: readonly Candidates[];
   readonly #nobody: number;
 
-  /** @param weights Of each member: what it holds. */
+  /** @param weights Each member's share of replicas. */
   constructor(weights: readonly number[], partitions: readonly Candidates[]) {
     this.#partitions = partitions;
     this.#nobody = weights.length;
@@ -48,7 +48,7 @@ export class LeaderNetwork implements Network {
       this.#room[i]! += Math.ceil(share) - Math.floor(share);
     }
     fill(this);
-    // Only while members are down or drain can something be left: then some lead more than their share.
+    // Partitions remain only if members are down or draining. Some members then exceed their share.
     const left = this.#led[this.#nobody]!;
     const loads = this.#led.slice(0, this.#nobody).map(({ length }) => length);
     const chosen = shareEvenly(left.map((i) => this.#partitions[i]!.members), loads, this.#shares);

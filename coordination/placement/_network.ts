@@ -1,25 +1,25 @@
 /**
- * Things that lie on nodes, or wait in a node of their own until there is room. To move one from `a` to `b` has a price; it is less than
- * 0 where that takes back an earlier move.
+ * A min-cost flow network. Items are assigned to nodes, or wait in source nodes for capacity.
+ * Moving an item has a cost, which is negative if it undoes an earlier move.
  */
 export interface Network {
-  /** How many nodes there are, waiting rooms included. */
+  /** The node count, including sources. */
   readonly nodes: number;
-  /** Nodes in which something waits. */
+  /** Sources with unassigned items. */
   waiting(): readonly number[];
   /** Whether a node may hold one more. */
   hasRoom(node: number): boolean;
-  /** Shows all that may go from a node to another: at least the cheapest thing for each other node. */
+  /** Offers a node's outgoing edges: at least the cheapest item for each other node. */
   expand(node: number, paths: Paths): void;
   move(thing: number, from: number, to: number): void;
-  /** Takes what waits straight to nodes that have room, where that costs just this. */
+  /** Assigns waiting items directly to nodes with capacity, where that costs exactly this much. */
   settle(price: number): void;
 }
 
-/** Prices are sums of whole numbers; the steps of a path count below them. */
+/** Scales the integer costs, so that path length only breaks ties. */
 const PRICE = 2 ** 20;
 
-/** The cheapest paths from what waits to each node; of several the one with the fewest steps. */
+/** The cheapest paths from the sources to each node. Ties go to the fewest edges. */
 export class Paths {
   readonly #length: Float64Array;
   readonly #from: Int32Array;
@@ -35,12 +35,12 @@ export class Paths {
     this.#queued = new Uint8Array(nodes);
   }
 
-  /** Whether a step at this price, from the node that is being expanded, makes the path to another one shorter. */
+  /** Whether an edge of this cost from the node being expanded shortens the path to `to`. */
   shortens(to: number, price: number): boolean {
     return this.#base + price * PRICE < this.#length[to]!;
   }
 
-  /** Offers a step from the node that is being expanded. */
+  /** Relaxes an edge from the node being expanded. */
   offer(from: number, to: number, thing: number, price: number): void {
     if (!this.shortens(to, price)) return;
     this.#length[to] = this.#base + price * PRICE;
@@ -51,7 +51,7 @@ export class Paths {
     this.#queue.push(to);
   }
 
-  /** Finds the cheapest path to a node with room, and its price. */
+  /** Finds the cheapest path to a node with capacity, and its cost. */
   search(network: Network): { readonly to: number; readonly price: number } | undefined {
     this.#length.fill(Infinity);
     this.#queue = [...network.waiting()];
@@ -70,7 +70,7 @@ export class Paths {
     return to < 0 ? undefined : { to, price: Math.floor(this.#length[to]! / PRICE) };
   }
 
-  /** Moves each thing on the path to a node one step on. */
+  /** Augments along the path to a node. */
   follow(network: Network, to: number): void {
     for (let node = to; this.#length[node]! > 0;) {
       const from = this.#from[node]!;
@@ -81,8 +81,9 @@ export class Paths {
 }
 
 /**
- * Finds room for as much of what waits as there can be, at the lowest price there can be: successive shortest paths. The first state must
- * have cost nothing; then no path is ever cheaper than the one before it, so whatever costs just that may go straight.
+ * Computes a min-cost maximum flow by successive shortest paths. The initial assignment must cost
+ * nothing. Path costs then never decrease, so any item with the current cost can be assigned
+ * directly.
  */
 export function fill(network: Network): void {
   const paths = new Paths(network.nodes);

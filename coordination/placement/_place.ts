@@ -2,17 +2,17 @@ import { CopyNetwork } from "./_replica_network.ts";
 import { groundOf } from "./_problem.ts";
 import type { KnownHolder } from "./member.ts";
 
-/** Who has a partition, by number. */
+/** A partition's current replicas, as member indexes. */
 export interface Today {
-  /** Who has a whole copy, the leader first. */
+  /** In-sync replicas, leader first. */
   readonly synced: readonly number[];
-  /** They, and who is being given one. */
+  /** In-sync and lagging replicas. */
   readonly all: readonly number[];
-  /** Nobody who has the data lives: it stays where it is until one of them is back, or none is a member any more. */
+  /** All in-sync replicas are down. The assignment stays until one returns or all are evicted. */
   readonly asleep: boolean;
 }
 
-/** Who is to have what. */
+/** The target assignment. */
 export interface Placed {
   readonly holders: readonly (readonly number[])[];
   /** Fair share of each member that may hold something. */
@@ -61,8 +61,8 @@ export function place(
   return { holders, shares: ground.shares };
 
   /**
-   * Only while members are down can something be missing. Any other member will do then, be it one that drains: a copy too close to
-   * another, or too many on a member, is better than none.
+   * Replicas are missing only while members are down. Any member will do then, even a draining one:
+   * a badly placed replica is better than none.
    */
   function complete(chosen: number[], all: readonly number[]): void {
     const load = (member: number) => {

@@ -5,10 +5,10 @@ import type { KnownHolder } from "./member.ts";
 import { splitOverZones } from "./_zones.ts";
 
 /**
- * What each member and each zone may hold.
+ * Computes the capacity of each member and zone.
  *
  * @param members Those with a weight.
- * @param held How many copies each has already: one that is down gets no more.
+ * @param held Each member's current replica count. A member that is down gets no more.
  */
 export function groundOf(
   members: readonly KnownHolder[],
@@ -56,7 +56,7 @@ export function groundOf(
     }
     return shares;
   };
-  // Who is down cannot be filled up: then the others share out what it lacks, and that may be true of the next one.
+  // The others absorb what a down member lacks, which may put another down member below its share.
   let shares = share();
   for (;;) {
     const short = [...members.keys()].filter((member) =>

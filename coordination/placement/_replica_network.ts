@@ -2,39 +2,40 @@ import type { Network, Paths } from "./_network.ts";
 import { fill } from "./_network.ts";
 import type { ZoneSplit } from "./_zones.ts";
 
-/** Where copies may lie. Members and zones are numbers here. */
+/** Placement constraints, with members and zones as indexes. */
 export interface Ground {
   /** Zone of each member. */
   readonly zones: readonly number[];
   readonly split: ZoneSplit;
-  /** Whether a member takes copies that it does not have. */
+  /** Whether a member accepts new replicas. */
   readonly open: readonly boolean[];
   /** Fair share of each member. */
   readonly shares: readonly number[];
-  /** A number drawn from each name: who is preferred where all else is equal. */
+  /** A hash of each name, for breaking ties. */
   readonly marks: readonly number[];
-  /** Copies of each partition. */
+  /** Replicas per partition. */
   readonly copies: number;
 }
 
-/** More than there are copies: one move less outweighs all else. */
+/** Exceeds the replica count, so that avoiding one move outweighs all other costs. */
 const MOVE = 32_768;
 
-/** Who has a partition already. Members are numbers here. */
+/** A partition's existing replicas, as member indexes. */
 export interface Homes {
   readonly all: readonly number[];
-  /** One of them, if it goes on leading; -1: nobody. */
+  /** The leader if it can stay, or -1. */
   readonly leader: number;
 }
 
 /**
- * Copies of partitions on members. A copy costs nothing where the leader is, next to nothing where there is one already, and a move elsewhere:
- * so as few copies move as there can be, and of these as few as there can be are those of leaders. Behind the members are the waiting
- * rooms: one for each zone, for copies that must go there, and one for those that may go to any zone.
+ * The flow network that assigns replicas. A replica costs 0 on the leader, 1 on an existing
+ * follower and a move elsewhere, which minimizes moves first and leader moves second.
+ *
+ * Source nodes follow the members: one per zone for replicas bound to it, and one for the rest.
  */
 export class CopyNetwork implements Network {
   readonly nodes: number;
-  /** Holders of each partition, `copies` of them, waiting rooms included. */
+  /** The node of each replica of each partition, including sources. */
   readonly #seats: Int32Array;
   readonly #held: number[][];
   readonly #room: number[];
@@ -68,7 +69,7 @@ export class CopyNetwork implements Network {
       .filter((node) => node < this.#members);
   }
 
-  /** Places all copies: the whole part of each share first, then one more for some. */
+  /** Places all replicas: first up to each share rounded down, then rounded up. */
   place(): void {
     fill(this);
     for (const [i, share] of this.#ground.shares.entries()) {
@@ -127,8 +128,8 @@ export class CopyNetwork implements Network {
   }
 
   /**
-   * The first state: what can stay stays, as far as whole shares and zones allow; the rest waits. First leaders, then all others: so each
-   * costs the least that it can.
+   * The initial assignment keeps existing replicas as far as shares and zones allow. Leaders go
+   * first, so that its cost is minimal.
    */
   #keep(): void {
     const { copies, split } = this.#ground;
@@ -186,7 +187,7 @@ export class CopyNetwork implements Network {
     this.#room[to]!--;
   }
 
-  /** Whether a copy may go from one node to a member: one each, and as many in each zone as the split says. */
+  /** Whether a replica may move to a member: at most one per member, within the zone limits. */
   #fits(partition: number, from: number, to: number): boolean {
     const { copies } = this.#ground;
     const gives = this.#zones[from]!;
@@ -203,7 +204,7 @@ export class CopyNetwork implements Network {
     return gives === takes || (given > this.#least[gives]! && taken < this.#most[takes]!);
   }
 
-  /** Offers the first of these partitions that fits, to each member that it brings nearer. */
+  /** Offers the first partition that fits to each member whose path it shortens. */
   #offerAll(from: number, partitions: readonly number[], price: number, paths: Paths): void {
     if (partitions.length === 0) return;
     for (let to = 0; to < this.#members; to++) {
@@ -220,7 +221,7 @@ export class CopyNetwork implements Network {
     return all.includes(node) ? 1 : MOVE;
   }
 
-  /** A member with room that has a copy already, at this price. */
+  /** A member with capacity that already has a replica, at this cost. */
   #home(partition: number, room: number, price: number): number {
     return this.#homes[partition]!.all.find((home) =>
       this.#room[home]! > 0 && this.#price(partition, home) === price &&
@@ -228,7 +229,7 @@ export class CopyNetwork implements Network {
     ) ?? -1;
   }
 
-  /** The member whose turn is first, of those that may have a partition. */
+  /** The eligible member whose turn is next. */
   #first(turns: Float64Array, partition: number, room: number): number {
     let first = -1;
     let turn = Infinity;
@@ -242,8 +243,9 @@ export class CopyNetwork implements Network {
   }
 
   /**
-   * When a member gets its next new copy: who has the least of its share comes first. Equals are shuffled, each round anew, so that what a
-   * member holds is shared with many others, and many take over when it fails.
+   * A member's turn for a new replica: the lowest load relative to its share goes first. Ties are
+   * shuffled each round, so that a member shares partitions with many others and its failover load
+   * spreads.
    */
   #turn(member: number): number {
     const { open, shares, marks } = this.#ground;

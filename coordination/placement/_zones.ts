@@ -1,19 +1,19 @@
-/** How many copies of each partition a zone holds: the most even split that its members allow. */
+/** How many replicas of a partition each zone holds: the most even split that its size allows. */
 export interface ZoneSplit {
-  /** Copies of every partition, by zone. */
+  /** Minimum per zone. */
   readonly least: readonly number[];
-  /** One more in some, if `spare` says so. */
+  /** Maximum per zone, at most one more. */
   readonly most: readonly number[];
-  /** Copies of each partition beyond `least`, each in another zone. */
+  /** Replicas beyond the minimums, each in a different zone. */
   readonly spare: number;
 }
 
 /**
- * Splits the copies of a partition over zones: with L the highest level at which Σ min(members, L) is no more than `copies`, a zone holds
- * min(members, L) or min(members, L + 1) of them. So they are in as many zones as there can be.
+ * Spreads a partition's replicas over as many zones as possible. With L the highest level at which
+ * Σ min(members, L) ≤ `replicaCount`, a zone holds min(members, L) or min(members, L + 1).
  *
- * @param members How many each zone has.
- * @param copies At most as many as there are members.
+ * @param members The size of each zone.
+ * @param replicaCount At most the number of members.
  */
 export function splitOverZones(members: readonly number[], copies: number): ZoneSplit {
   const at = (level: number) => members.map((count) => Math.min(count, level));

@@ -6,16 +6,19 @@ import type { PartitionId } from "./partition_id.ts";
 export interface ElectionInput {
   /** All members, in any order. */
   readonly members: Iterable<Holder>;
-  /** Who has each partition today; the index is its number. The first of the replicas leads it, unless it needs a leader. */
+  /**
+   * The current assignment, indexed by partition. The first replica leads, unless the partition
+   * needs a leader.
+   */
   readonly today: readonly Copies[];
   /** Partitions that need a leader. @default Those whose first replica does not live */
   readonly partitions?: Iterable<PartitionId>;
 }
 
 /**
- * Chooses leaders where there are none, such as after a crash: only among replicas that live and have all data. The leaderships of all
- * members, divided by their weights, are then as even as they can be without changing any other leader. Who drains leads only what nobody
- * else can.
+ * Chooses leaders for leaderless partitions among live in-sync replicas. Leader counts relative to
+ * weight become as even as possible without changing other leaders. A draining member is the last
+ * resort.
  *
  * @example Usage
  * ```ts ignore

@@ -21,7 +21,7 @@ function unevenness(leads: readonly number[], weights: readonly number[]): numbe
 }
 
 describe("electLeaders()", () => {
-  it("is as even as any choice among living replicas, and changes no leader that lives", () => {
+  it("is as balanced as any choice among live replicas, and keeps live leaders", () => {
     fc.assert(
       fc.property(elections, ({ weights, live, today }) => {
         const members = NAMES.map((name, i) => ({ name, weight: weights[i]!, live: live[i]! }));
@@ -74,7 +74,7 @@ describe("electLeaders()", () => {
     assertEquals(new Set(leads.values()), new Set([28, 29]));
   });
 
-  it("chooses for the partitions that are named, and takes who drains only if nobody else can", () => {
+  it("elects for the given partitions, with draining members as the last resort", () => {
     const members = [{ name: "a", weight: 0 }, { name: "b" }, { name: "c", live: false }];
     const today = [{ replicas: ["b", "a"] }, { replicas: ["a", "c"] }, { replicas: ["b"] }];
     const partitions = [0, 1] as PartitionId[];

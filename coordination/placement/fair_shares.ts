@@ -1,19 +1,20 @@
-/** Who gets a part of something that is shared out. */
+/** A recipient of a share. */
 export interface Party {
-  /** Share beside the others'. 0 gets nothing beyond `least`. */
+  /** Relative weight. With 0 it gets only its minimum. */
   readonly weight: number;
   readonly least: number;
   readonly most: number;
 }
 
-/** Shares this close to a whole number are meant to be it. */
+/** Shares this close to an integer are rounded to it. */
 const ROUNDING = 1e-7;
 
 /**
- * Shares out `total` in proportion to the weights, between `least` and `most` of each: the one level λ at which the sum of
- * λ × weight, held within these limits, is the total. What the limits do not let out stays over.
+ * Divides `total` in proportion to the weights by water-filling: finds the level λ at which λ ×
+ * weight, clamped to each party's limits, sums to the total. Any excess over the limits stays
+ * unassigned.
  *
- * Each round settles those that the limits hold, and shares out the rest among the others.
+ * Each round fixes the clamped parties and divides the rest among the others.
  */
 export function fairShares(total: number, parties: readonly Party[]): number[] {
   const shares = parties.map(({ least }) => least);

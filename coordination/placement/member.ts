@@ -1,27 +1,31 @@
 import { compareNames } from "../../kit/pure/names.ts";
 import { misuse } from "../../kit/pure/options.ts";
 
-/** A member, as far as it matters for who holds what. */
+/** The properties of a member that affect placement. */
 export interface Holder {
   /** The unique name. */
   readonly name: string;
-  /** Where it stands: copies are spread over zones. A member without one is a zone of its own. @default {undefined} */
+  /** Replicas are spread over zones. A member without one is its own zone. @default {undefined} */
   readonly zone?: string | undefined;
-  /** Its share beside the others'. 0: it holds none, and gives away what it has. 0 to 1,000. @default {1} */
+  /** Its relative share, 0 to 1,000. With 0 it is drained. @default {1} */
   readonly weight?: number | undefined;
-  /** Whether it is heard from. One that is not keeps its place, gets nothing more, and leads nothing. @default {true} */
+  /**
+   * A member that is down keeps its replicas, gets no new ones and leads nothing.
+   *
+   * @default {true}
+   */
   readonly live?: boolean | undefined;
 }
 
-/** Who has a partition today. Whoever is no member is passed over. */
+/** A partition's current replicas. Names of non-members are ignored. */
 export interface Copies {
-  /** Who holds a whole copy, the leader first. */
+  /** In-sync replicas, leader first. */
   readonly replicas: readonly string[];
-  /** Who has a place, but not all data yet. @default {[]} */
+  /** Lagging replicas. @default {[]} */
   readonly behind?: readonly string[] | undefined;
 }
 
-/** A member with all its values. */
+/** A member with defaults applied. */
 export interface KnownHolder {
   readonly name: string;
   readonly zone: string | undefined;

@@ -1,5 +1,5 @@
 /**
- * Which partition a key lies in, who holds and leads each partition, and which copies must move when members come and go. Pure.
+ * Pure functions that map keys to partitions, and partitions to replicas and leaders.
  *
  * @module
  */

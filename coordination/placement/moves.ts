@@ -1,27 +1,27 @@
 import type { PartitionId } from "./partition_id.ts";
 
-/** A copy that goes to a member. */
+/** A replica transfer to a member. */
 export interface Move {
   readonly partition: PartitionId;
-  /** Whose place it takes; `undefined`: there were too few copies. */
+  /** The member that it replaces, or `undefined` if the partition was under-replicated. */
   readonly from: string | undefined;
   readonly to: string;
-  /** Who lives and holds a whole copy, the leader first. Empty: there is nothing to copy. */
+  /** Live in-sync replicas, leader first. Empty if there is nothing to transfer. */
   readonly sources: readonly string[];
 }
 
-/** What limits the copies that run at once. */
+/** Concurrency limits of transfers. */
 export interface MoveLimits {
-  /** Most copies from one member, and to one member. @default {2} */
+  /** Maximum transfers from one member, and to one member. @default {2} */
   readonly perMember?: number;
 }
 
 /**
- * Tells which copies may begin now: as many as there can be, in the order given, with at most so many at once from and to a member, and one
- * for each partition. The first source is taken for the one that sends.
+ * Selects the moves that may start now, in order, within the per-member limit and one per
+ * partition. The first source counts as the sender.
  *
- * @param waiting What has not begun.
- * @param running What has begun and is not over.
+ * @param waiting Moves that have not started.
+ * @param running Moves in progress.
  */
 export function nextMoves(
   waiting: Iterable<Move>,

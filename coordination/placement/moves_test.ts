@@ -6,7 +6,7 @@ const most = (names: readonly string[]) =>
   Math.max(0, ...names.map((name) => names.filter((other) => other === name).length));
 
 describe("nextMoves()", () => {
-  it("takes as many as there can be, with two from and to a member at once", () => {
+  it("starts as many moves as possible, with two from and to each member", () => {
     const members = Array.from({ length: 6 }, (_, i) => ({ name: `m${i}` }));
     const settings = { partitions: 64, replicas: 3 };
     const before = plan({ ...settings, members: members.slice(1) });
@@ -31,7 +31,7 @@ describe("nextMoves()", () => {
     assert(rounds > 1);
   });
 
-  it("has one copy of a partition at a time, and needs no source where there is nothing to copy", () => {
+  it("runs one move per partition, and needs no source for an empty one", () => {
     const move = (partition: number, to: string): Move => ({
       partition: partition as PartitionId,
       from: undefined,

@@ -1,13 +1,16 @@
 import { misuse } from "../../kit/pure/options.ts";
 
-/** The number of a partition. Its own type, so that a number of yours is not taken for one: make a text of it to use it as a key. */
+/**
+ * A partition number. The type is branded so that other numbers are not mistaken for one: convert a
+ * number to a string to use it as a key.
+ */
 export type PartitionId = number & { readonly "is a partition": true };
 
-/** Most partitions of a cluster. */
+/** The maximum partition count. */
 export const MAX_PARTITIONS = 4_096;
 
 /**
- * Takes a number for that of a partition.
+ * Validates a partition number.
  *
  * @param partitions How many there are.
  * @throws {RangeError} Unless it is an integer from 0 to `partitions` - 1.
@@ -19,7 +22,7 @@ export function partitionAt(number: number, partitions: number): PartitionId {
   );
 }
 
-/** A partition as texts name it: `partition-7`. */
+/** A partition's display name: `partition-7`. */
 export function partitionName(partition: PartitionId): string {
   return `partition-${partition}`;
 }

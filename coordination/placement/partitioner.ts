@@ -3,10 +3,10 @@ import { engine } from "../../shard/hash/_engine.ts";
 import { md5 } from "../../shard/hash/md5.ts";
 import { MAX_PARTITIONS, type PartitionId } from "./partition_id.ts";
 
-/** How keys find their partition. */
+/** The hash function that maps keys to partitions. */
 export type PartitionHash = "xxh64" | "md5";
 
-/** Tells the partition of a key: of a text by its UTF-8 bytes, or of bytes. */
+/** Returns a key's partition. Strings are hashed as UTF-8. */
 export type Partitioner = (key: string | Uint8Array) => PartitionId;
 
 /**

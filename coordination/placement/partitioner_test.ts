@@ -11,7 +11,7 @@ const texts = fc.array(fc.integer({ min: 0, max: 0xffff }), { maxLength: 40 })
   .map((units) => String.fromCharCode(...units));
 
 describe("partitioner()", () => {
-  it("M44 a text has the partition of its UTF-8 bytes", () => {
+  it("hashes a string as its UTF-8 bytes", () => {
     const utf8 = new TextEncoder();
     for (const hash of ["xxh64", "md5"] as const) {
       const [one, other] = [partitioner(4_096, hash), partitioner(4_096, hash)];
@@ -25,7 +25,7 @@ describe("partitioner()", () => {
     }
   });
 
-  it("M45 md5 finds the partitions of the Go ClusterKit", () => {
+  it("md5 finds the partitions of the Go ClusterKit", () => {
     const golden = {
       "user:123": [0, 48, 48],
       "order:100": [14, 46, 46],
@@ -54,13 +54,13 @@ describe("partitioner()", () => {
     );
   });
 
-  it("M46 an unknown hash is refused", () => {
+  it("an unknown hash is refused", () => {
     assertThrows(() => partitioner(64, "sha1" as never), TypeError, "'xxh64' or 'md5'");
     for (const count of [0, 1.5, 4_097, NaN]) assertThrows(() => partitioner(count), RangeError);
     assertThrows(() => partitioner(64)(7 as never), TypeError, "a text or bytes");
   });
 
-  it("M47 keys are spread evenly: chi-squared within the 99.9 % bound", () => {
+  it("keys are spread evenly: chi-squared within the 99.9 % bound", () => {
     const bound = 103.44; // 63 degrees of freedom
     for (const [hash, keys] of [["xxh64", 100_000], ["md5", 20_000]] as const) {
       const partition = partitioner(64, hash);
@@ -74,7 +74,7 @@ describe("partitioner()", () => {
 });
 
 describe("PartitionId", () => {
-  it("M48 has a name, which is read back", () => {
+  it("has a name, which is read back", () => {
     for (const number of [0, 7, 4_095]) {
       const partition = partitionAt(number, 4_096);
       assertEquals(partitionName(partition), `partition-${number}`);
@@ -86,7 +86,7 @@ describe("PartitionId", () => {
     }
   });
 
-  it("M49 there is none out of range", () => {
+  it("rejects numbers out of range", () => {
     for (const number of [-1, 64, 0.5, NaN]) {
       assertThrows(() => partitionAt(number, 64), RangeError, "from 0 to 63");
     }

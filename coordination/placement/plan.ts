@@ -12,37 +12,42 @@ export interface PlanInput {
   readonly members: Iterable<Holder>;
   /** How many partitions there are: 1 to 4,096. */
   readonly partitions: number;
-  /** How many copies there should be of each, the leader's included: 1 to 7. */
+  /** Replicas per partition, including the leader: 1 to 7. */
   readonly replicas: number;
-  /** How many of them must be on members that live; others keep their place until they are back. 1 to `replicas`. @default {1} */
+  /**
+   * How many must be on live members, 1 to `replicas`. The rest may stay on members that are down.
+   *
+   * @default {1}
+   */
   readonly minReplicas?: number;
-  /** Who has each partition today; the index is its number. @default {[]} nobody has anything */
+  /** The current assignment, indexed by partition. @default {[]} */
   readonly today?: readonly Copies[];
 }
 
-/** Who is to hold what, and how to get there. Frozen. */
+/** The target assignment and the moves that reach it. Frozen. */
 export interface Plan {
-  /** Who is to hold each partition, the leader first. A new leader leads once it has the data. */
+  /** Each partition's target replicas, leader first. A new leader takes over once it is in sync. */
   readonly replicas: readonly (readonly string[])[];
-  /** Copies that are missing, the most urgent first. They wait for nothing. */
+  /** Missing replicas, most urgent first. They are never delayed. */
   readonly repairs: readonly Move[];
-  /** Copies that only change places, those of members that drain first. */
+  /** Balancing moves, those off draining members first. */
   readonly moves: readonly Move[];
-  /** Copies too many, to be deleted once the others have all data. */
+  /** Excess replicas, to be deleted once the others are in sync. */
   readonly surplus: readonly { readonly partition: PartitionId; readonly member: string }[];
-  /** Partitions that somebody had, and no member has any more. */
+  /** Partitions that have lost all in-sync replicas. */
   readonly lost: readonly PartitionId[];
 }
 
 /**
- * Plans who holds each partition, and who leads it. Equal input gives an equal plan on every member; the order of members does not matter.
+ * Plans each partition's replicas and leader. The result is deterministic and independent of member
+ * order.
  *
- * In this order:
- * 1. copies of a partition are on different members, in as many zones as there can be;
- * 2. each member holds its fair share by weight, rounded down or up, and leads its fair share of partitions, rounded likewise;
- * 3. as few copies move as there can be, then as few leaders change.
+ * Goals, by priority:
+ * 1. A partition's replicas are on different members, in as many zones as possible.
+ * 2. Each member has its weighted share of replicas and of leaders, rounded down or up.
+ * 3. As few replicas as possible move, then as few leaders as possible change.
  *
- * While members are down this holds as far as they allow: they keep what they have, up to their share.
+ * Members that are down keep their replicas, up to their share, which may limit these goals.
  *
  * @example Usage
  * ```ts ignore

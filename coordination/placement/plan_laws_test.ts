@@ -13,7 +13,7 @@ const clusters = (most: number) =>
     .map((list) => list.map((member, i) => ({ name: `m${i}`, ...member })))
     .filter((members) => members.some(({ weight }) => weight > 0));
 
-/** Small enough to try everything; `today` is any state, be it ever so uneven. */
+/** Small enough for exhaustive search, from an arbitrary current assignment. */
 const cases = clusters(5).chain((members) =>
   fc.record({
     members: fc.constant<readonly Holder[]>(members),
@@ -28,7 +28,7 @@ const cases = clusters(5).chain((members) =>
 );
 
 describe("plan() against every possibility", () => {
-  it("M55 M56 M57 M58 fair shares, distinct zones, and as few moves as there can be", () => {
+  it("fair shares, distinct zones, and as few moves as there can be", () => {
     fc.assert(
       fc.property(cases, ({ members, replicas, today }) => {
         const partitions = today.length;
@@ -73,7 +73,7 @@ describe("plan() against every possibility", () => {
     );
   });
 
-  it("M55 leaders are as even as copies, and as few change as there can be", () => {
+  it("balances leaders like replicas, with the fewest changes", () => {
     fc.assert(
       fc.property(cases, ({ members, replicas, today }) => {
         const partitions = today.length;
@@ -108,7 +108,7 @@ describe("plan() against every possibility", () => {
 });
 
 describe("plan() on larger clusters", () => {
-  it("M57 1,000 topologies: as many zones as there can be, and fair shares", () => {
+  it("1,000 topologies: as many zones as there can be, and fair shares", () => {
     const sizes = fc.record({
       members: clusters(12),
       partitions: fc.constantFrom(1, 5, 16),
@@ -133,7 +133,7 @@ describe("plan() on larger clusters", () => {
     );
   });
 
-  it("whatever fails or drains, each partition keeps all the copies that it can have", () => {
+  it("keeps as many replicas as possible under any failures and drains", () => {
     const names = Array.from({ length: 8 }, (_, i) => `m${i}`);
     const outages = fc.record({
       members: fc.subarray(names, { minLength: 1 }).chain((names) =>

@@ -23,7 +23,7 @@ function loads({ replicas }: Plan, members: readonly Holder[]) {
 const spread = (counts: readonly number[]) => Math.max(...counts) - Math.min(...counts);
 
 describe("plan()", () => {
-  it("M55 M58 members that come and go: loads differ by 1, and a newcomer costs its share only", () => {
+  it("members that come and go: loads differ by 1, and a newcomer costs its share only", () => {
     for (const partitions of [1, 7, 64, 250]) {
       for (const replicas of [1, 2, 3, 5]) {
         let today: Copies[] = [];
@@ -43,14 +43,14 @@ describe("plan()", () => {
     }
   });
 
-  it("M56 a weight is a share, and nobody has more than everything", () => {
+  it("weights set shares, up to one replica of every partition", () => {
     const members = [{ name: "a", weight: 1_000 }, { name: "b", weight: 2 }, { name: "c" }];
     const { holds, leads } = loads(plan({ members, partitions: 60, replicas: 2 }), members);
     assertEquals(holds, [60, 40, 20]);
     assertEquals(leads, [30, 20, 10]);
   });
 
-  it("M57 three zones of any size hold one copy each", () => {
+  it("three zones of any size hold one replica each", () => {
     const members = named(7).map(({ name }, i) => ({ name, zone: "aaabbbc"[i]! }));
     const { replicas } = plan({ members, partitions: 64, replicas: 3 });
     const zoneOf = new Map(members.map(({ name, zone }) => [name, zone]));
@@ -59,7 +59,7 @@ describe("plan()", () => {
     }
   });
 
-  it("M59 a plan that was carried out leaves nothing to do, whatever the order of members", () => {
+  it("a plan that was carried out leaves nothing to do, whatever the order of members", () => {
     const members = named(9).map(({ name }, i) => ({
       name,
       zone: `zone-${i % 4}`,
@@ -82,7 +82,7 @@ describe("plan()", () => {
     assertEquals(plan({ members: members.toReversed(), partitions: 100, replicas: 3 }), first);
   });
 
-  it("M60 who is silent keeps its place, but leads nothing", () => {
+  it("a member that is down keeps its replicas but leads nothing", () => {
     const members = named(6);
     const before = plan({ members, partitions: 64, replicas: 3 });
     const silent = members.map(({ name }, i) => ({ name, live: i !== 2 }));
@@ -98,7 +98,7 @@ describe("plan()", () => {
     assertEquals([copiesIn(after), after.surplus.length], [0, 0]);
   });
 
-  it("`minReplicas` of them live, or there is a repair", () => {
+  it("repairs a partition with fewer than `minReplicas` live replicas", () => {
     const members = named(5).map(({ name }, i) => ({ name, live: i > 1 }));
     const today = [{ replicas: ["node-0", "node-1", "node-2"] }];
     const input = { members, partitions: 1, replicas: 3, today };
@@ -109,7 +109,7 @@ describe("plan()", () => {
     assertEquals(copiesIn(plan({ ...input, minReplicas: 3 })), 2);
   });
 
-  it("M61 who drains is emptied, first of all, and gets nothing", () => {
+  it("empties a draining member first and assigns it nothing", () => {
     const members = named(6);
     const before = plan({ members: members.slice(0, 5), partitions: 64, replicas: 3 });
     const result = plan({
@@ -133,7 +133,7 @@ describe("plan()", () => {
     assertEquals(plan({ ...nowhere, members: silent }).replicas, [["a"]]);
   });
 
-  it("M62 a copy names who has the data; what nobody has is lost, what sleeps is left alone", () => {
+  it("names the sources of moves, reports lost partitions and leaves offline ones alone", () => {
     const members = [{ name: "a" }, { name: "b" }, { name: "c", live: false }, { name: "d" }];
     const { repairs, replicas, lost } = plan({
       members,
@@ -155,7 +155,7 @@ describe("plan()", () => {
     assertEquals(lost as readonly number[], [1]);
   });
 
-  it("a copy that has begun is gone on with", () => {
+  it("continues a transfer that has started", () => {
     const members = named(4);
     const before = plan({ members: members.slice(0, 3), partitions: 16, replicas: 2 });
     const input = { members, partitions: 16, replicas: 2 };
@@ -171,7 +171,7 @@ describe("plan()", () => {
     for (const { partition, to } of begun) assert(second.replicas[partition]!.includes(to));
   });
 
-  it("planned anew after every step, a newcomer costs no more copies and no more changes of leader", () => {
+  it("replanning after every step adds no moves or leader changes", () => {
     const input = { members: named(6), partitions: 32, replicas: 3 };
     let today = carriedOut(plan({ ...input, members: named(5) }));
     const first = plan({ ...input, today });
@@ -203,7 +203,7 @@ describe("plan()", () => {
     assertEquals([copies, led], [copiesIn(first), changes]);
   });
 
-  it("M51 M64 results are frozen, and input stays as it was", () => {
+  it("results are frozen, and input stays as it was", () => {
     const members = Object.freeze(named(4).map(Object.freeze)) as readonly Holder[];
     const today = Object.freeze([Object.freeze({ replicas: Object.freeze(["node-3", "node-1"]) })]);
     const result = plan({ members, partitions: 4, replicas: 3, today });

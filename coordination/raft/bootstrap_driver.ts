@@ -1,5 +1,5 @@
 /**
- * Looks for other members, and says hello to those who look: gives {@link Founding} its clock and its network.
+ * Connects the {@link Founding} state machine to the clock and the network.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
   readonly dir?: string | undefined;
   /** For {@link SeedWatch}. */
   readonly watching: Transport;
-  /** When it will hear a leader no more, unless one answers. */
+  /** When the quorum counts as lost unless a leader responds. */
   readonly worksUntilMs: () => number;
   readonly asking: Rpc;
   readonly own: () => Own["hello"];
@@ -32,25 +32,24 @@ export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
   readonly found: () => void;
   readonly outlive: (life: number) => void;
   readonly out: (cluster: string) => void;
-  /** Somebody who hears the leader of the own cluster answers at an address. */
+  /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
-  /** Nobody answered yet but one who has another secret, or another cluster. */
+  /** Called when the only responses so far have another secret or cluster name. */
   readonly denied: (error: ClusterError) => void;
 }
 
-/** How long an answer to a hello may take. */
 const HELLO_TIMEOUT_MS = 2_000;
-/** What a member waits for is said after so long, and again each so often. */
+/** Delay and interval of warnings about a blocked start. */
 const SAY_AFTER_MS = 2_000;
 const SAY_EVERY_MS = 30_000;
-/** So many members call seeds that are none, for all. */
+/** How many members probe the seeds that are not members. */
 const CALLERS = 10;
 
-/** Looks until it is stopped: for itself, and for those that begin after it. */
+/** Probes until stopped: to find a cluster, and then so that later members find it. */
 export class Search {
   readonly #options: SearchOptions;
   readonly #founding: Founding;
-  /** Names of members that answered at addresses by which they do not call themselves. */
+  /** Names of members that responded at an address other than their advertised one. */
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
   readonly #foreign = new Set<string>();
@@ -58,11 +57,11 @@ export class Search {
   readonly #watch: SeedWatch;
   #seeds: readonly string[] = [];
   #running = false;
-  /** Whether the last round asked anybody. */
+  /** Whether the last round sent any probe. */
   #asked = false;
-  /** With a leader, and nobody to call, there are no rounds. */
+  /** Rounds pause while there is a leader and no address to probe. */
   #resting = false;
-  /** Whether anybody but itself answered. */
+  /** Whether any other process has responded. */
   #answered = false;
   #sayMs: number;
 
@@ -88,19 +87,18 @@ export class Search {
     return this.#founding.waiting.map((waiting) => textOf(waiting, this.#options));
   }
 
-  /** Who answered lately. */
+  /** Recent responses. */
   get answering(): readonly Hello[] {
     return this.#founding.answers(-Infinity);
   }
 
-  /** Begins. */
   start(): void {
     this.#running = true;
     this.#list.start();
     this.#tick();
   }
 
-  /** There may be somebody to call now. */
+  /** Resumes probing, since there may be a new target. */
   changed(): void {
     if (!this.#resting || !this.#running) return;
     const { clock } = this.#options;
@@ -112,24 +110,23 @@ export class Search {
     );
   }
 
-  /** Tells the others at once what has changed here. */
+  /** Announces a local change immediately. */
   wake(): void {
     this.#cancel();
     this.#feed({ type: "wake" });
     this.#tick();
   }
 
-  /** Looks no more. */
   stop(): void {
     this.#running = false;
     this.#list.stop();
     this.#cancel();
   }
 
-  /** Somebody says hello. @returns What to answer; `undefined` when it is none. */
+  /** Handles a probe. @returns The response, or `undefined` if it is malformed or too early. */
   heard(value: unknown): Hello | undefined {
     const hello = readHello(value);
-    // Before the start it does not know yet what its directory holds.
+    // Before the start, the persisted identity is not loaded yet.
     if (hello === undefined || !this.#running) return undefined;
     const isOurs = hello.clusterName === this.#options.clusterName;
     if (isOurs) this.#feed({ type: "hello", hello });
@@ -152,7 +149,7 @@ export class Search {
     };
   }
 
-  /** A seed need not watch the others: they ask it before they found anything. */
+  /** A seed need not watch the others, since they probe it before they bootstrap. */
   #isSeed(name: string): boolean {
     return this.#seeds.some((addr) =>
       addr === this.#options.addr || this.#aliases.get(addr) === name
@@ -251,7 +248,7 @@ export class Search {
     );
   }
 
-  /** Says what it waits for: once it has taken a while, and now and then. */
+  /** Periodically logs what blocks the start. */
   #say(): void {
     const { clock, logger } = this.#options;
     const now = clock.now();

@@ -1,7 +1,7 @@
 import type { Waiting } from "../core/bootstrap/contract.ts";
 import { nameOf } from "../core/state.ts";
 
-/** What a member waits for, and what helps, in one line. */
+/** Cause and remedy of a blocked start, in one line. */
 export function textOf(
   waiting: Waiting,
   { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },

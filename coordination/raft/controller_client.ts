@@ -2,10 +2,10 @@ import type { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Controller } from "../controller/controller.ts";
 import type { ControllerAnswer, ControllerQuestion } from "../controller/messages.ts";
 
-/** How long an answer may take, unless the question is when it lives. */
+/** Timeout of all requests except renewals. */
 const PATIENCE_MS = 5_000;
 
-/** Asks the member that decides, wherever it is by now. */
+/** Sends requests to the controller, following redirects. */
 export class ControllerLine {
   readonly #asking: Rpc;
   readonly #own: () => Pick<Controller, "answer"> | undefined;
@@ -18,12 +18,15 @@ export class ControllerLine {
     this.#leaseMs = leaseMs;
   }
 
-  /** A member that hears the leader is here: for one whose own address has changed, whom the leader cannot reach. */
+  /**
+   * Suggests a member that knows the leader. Needed after an address change, when the leader cannot
+   * reach this member.
+   */
   hint(addr: string): void {
     this.#hint = addr;
   }
 
-  /** `undefined`: nobody answered. */
+  /** Returns `undefined` if there is no response. */
   async ask(question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
     let answer: ControllerAnswer | undefined = await this.#own()?.answer(question);
     let hint = this.#hint;
@@ -37,7 +40,7 @@ export class ControllerLine {
     return answer;
   }
 
-  /** Asks one member, whoever it is. */
+  /** Sends to one address, without following redirects. */
   async askAt(addr: string, question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
     try {
       const timeoutMs = question.type === "renew" ? this.#leaseMs / 2 : PATIENCE_MS;

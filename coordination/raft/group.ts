@@ -20,12 +20,12 @@ import type { RaftStores } from "../storage/member_storage.ts";
 export interface GroupOptions {
   readonly cluster: string;
   readonly member: MemberId;
-  /** Its name in the group, if it has one from an earlier cluster. */
+  /** Its Raft id, if it has one from an earlier cluster. */
   readonly id?: string;
   readonly addr: string;
   readonly transport: Transport;
   readonly stores: RaftStores;
-  /** Whether it begins the group, alone. */
+  /** Whether it bootstraps the group as the only voter. */
   readonly founds: boolean;
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
@@ -65,7 +65,7 @@ export class Group {
     this.#complete = complete;
   }
 
-  /** Takes part. */
+  /** Starts the Raft node. */
   static async open(options: GroupOptions): Promise<Group> {
     const { cluster, member, addr, transport, stores, founds, leaseMs, around, askMember } =
       options;
@@ -88,7 +88,7 @@ export class Group {
       stateMachine: machine,
       ...(founds && { bootstrap: [{ id, address: addr }] }),
       maxCommandBytes: 4 * 1024 * 1024, // a setting of 1 MiB, escaped
-      // Whoever joins reads the log from the last snapshot on.
+      // A joining member replays the log from the last snapshot.
       snapshotEntries,
       trailingEntries: snapshotEntries / 4,
       learnerHeartbeatIntervalMs: 2 * electionTimeoutMs,
@@ -97,7 +97,7 @@ export class Group {
       clock,
       random,
       defer,
-      // Raft warns of streams for earlier lives and of members that have left: here both are normal.
+      // Raft warns about streams for old incarnations and departed members. Both are normal here.
       logger: {
         ...logger,
         warn: (message, fields) => logger[ROUTINE.has(message) ? "info" : "warn"](message, fields),
@@ -123,23 +123,23 @@ export class Group {
     return new Group(cluster, { node, machine, controller, complete, moved });
   }
 
-  /** What is committed, as far as this member has heard. */
+  /** The locally applied state. */
   get state(): State {
     return this.#machine.state;
   }
 
-  /** How new that is. */
+  /** The position of the local log. */
   get position(): Position {
     const { lastIndex, lastTerm } = this.node.status;
     return lastIndex === 0 ? NOWHERE : [this.state.base, lastTerm, lastIndex];
   }
 
-  /** Who votes, and where they are reached. */
+  /** The voters and their addresses. */
   get voters(): readonly (readonly [MemberId, string])[] {
     return this.#placed(this.node.status.config.voters);
   }
 
-  /** Who voted before a change that is under way. */
+  /** The previous voters during joint consensus. */
   get outgoing(): Group["voters"] {
     return this.#placed(this.node.status.config.votersOutgoing);
   }
@@ -154,7 +154,7 @@ export class Group {
     });
   }
 
-  /** Members with disks may come back elsewhere, all at once: only their hellos say where. */
+  /** Persistent members may all restart at new addresses, which only their hellos reveal. */
   met({ name, life, addr }: Hello): void {
     for (const [id, known] of this.node.status.config.addresses) {
       if (memberOfRaftId(id) === memberId(name, life)) {
@@ -164,7 +164,7 @@ export class Group {
     }
   }
 
-  /** Begins a cluster: leads alone, and waits for the first commands. */
+  /** Becomes the leader of a one-member group, and commits the bootstrap commands. */
   async found(): Promise<void> {
     this.node.campaign();
     for await (const { role } of this.node.watch()) {
@@ -173,14 +173,14 @@ export class Group {
     throw this.node.failure ?? new Error("Cannot found a cluster as this member was closed");
   }
 
-  /** Takes part no more. What the stores hold stays. */
+  /** Stops the node and keeps its stored data. */
   async close(): Promise<void> {
     this.controller.close();
     await this.node.close();
   }
 }
 
-/** Commits the first commands of a cluster, as far as they are missing: its founder may have died between them. */
+/** Commits any missing bootstrap commands. The first member may have crashed between them. */
 async function completeFounding(
   node: RaftNode<Outcome>,
   machine: Machine,
@@ -200,7 +200,7 @@ async function completeFounding(
   }
 }
 
-/** An election is over before a lease is, so it costs nobody a leadership. */
+/** Elections are shorter than a lease, so they cost no partition its leader. */
 export function electionTimeoutOf(leaseMs: number): number {
   return Math.min(1_000, Math.max(100, leaseMs / 5));
 }

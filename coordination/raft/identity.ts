@@ -1,5 +1,5 @@
 /**
- * To which cluster a member belongs, and as whom: what it must not forget.
+ * A member's persistent identity, and its transitions between Raft groups.
  *
  * @module
  */
@@ -23,29 +23,32 @@ export interface BelongingOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly stores: MemberStorage;
   readonly snapshotEntries?: number;
-  /** The port's part for the Raft group; asked for anew for each group. */
+  /** Creates the transport of each Raft group. */
   readonly raftTransport: () => Transport;
-  /** Another group, or none: what was known of the own session is over. */
+  /** Called when the group changes, which invalidates the session. */
   readonly groupChanged: () => void;
-  /** The group has a leader that may be another one. */
+  /** Called when the group has a possibly new leader. */
   readonly led: () => void;
-  /** The own log cannot be written any more. */
+  /** Called when the Raft node has halted, as after a failed log write. */
   readonly halted: (error: Error) => void;
   readonly askMember: AskMember;
 }
 
-/** The copy of the state for people is written no more often. */
+/** Minimum interval between writes of `state.json`. */
 const SHOW_EVERY_MS = 1_000;
 
-/** The place of one member. */
+/** One member's identity and current Raft group. */
 export class Belonging {
   readonly #options: BelongingOptions;
   #life: number;
   #only: string | undefined;
   #group: Group | undefined;
-  /** The Raft name under which the own stores were written. */
+  /** The Raft id under which the local log was written. */
   #raftId = "";
-  /** The log of a lost cluster, until the one that follows it has told its state: its founder may die first. */
+  /**
+   * A lost cluster's log, kept until its successor's state arrives, since the bootstrapping member
+   * may crash first.
+   */
   #former: { readonly id: string; readonly position: Position; restore(): void } | undefined;
   #cancelShow: (() => void) | undefined;
   #closed = false;
@@ -63,7 +66,7 @@ export class Belonging {
     return memberId(this.#options.name, this.#life);
   }
 
-  /** The cluster that it was taken out of, and the only one that it joins. */
+  /** The cluster that evicted this member, and the only one that it may join. */
   get only(): string | undefined {
     return this.#only;
   }
@@ -76,7 +79,7 @@ export class Belonging {
     return this.#group?.state ?? NO_STATE;
   }
 
-  /** What others are told of the own cluster. */
+  /** Describes the cluster for hellos. */
   knowledge(works: boolean): ClusterKnowledge | undefined {
     const group = this.#group;
     return group &&
@@ -89,7 +92,7 @@ export class Belonging {
       };
   }
 
-  /** Goes on where the process before ended. */
+  /** Loads what the previous process saved. */
   async wake(): Promise<void> {
     const { stores, logger } = this.#options;
     const memory = await stores.open();
@@ -102,14 +105,14 @@ export class Belonging {
     if (group.position !== NOWHERE) {
       return logger.info("goes on as a member", { cluster: memory.cluster });
     }
-    // The process before ended before there was anything to remember.
+    // The previous process ended before it wrote a log entry.
     this.#group = undefined;
     this.outlive(this.#life);
     this.#options.groupChanged();
     await group.close();
   }
 
-  /** Begins a cluster, alone, or goes on with what is left of one. */
+  /** Bootstraps a one-member cluster, or re-bootstraps from the local state. */
   async found(): Promise<void> {
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
@@ -124,7 +127,7 @@ export class Belonging {
       former?.restore();
       const id = former?.id ?? this.#raftId;
       const next = nextId(cluster, mark);
-      // The name first: who dies between must not vote alone under the old one.
+      // Save the new id first: after a crash, this member must not be sole voter under the old one.
       await stores.remember({ ...this.#memory, cluster: next, raftId: id });
       await survive({ cluster, id, addr: profile().addr }, stores.again(), logger);
       await this.#open(next, { id });
@@ -134,7 +137,7 @@ export class Belonging {
     logger.info("founded a cluster", { cluster: group.cluster });
   }
 
-  /** Takes part in a cluster that let it in. */
+  /** Opens the group of a cluster that admitted this member. */
   async enter(cluster: string): Promise<void> {
     if (this.#group?.cluster === cluster) return; // Raft refuses a second log under one name
     const before = this.#group;
@@ -148,19 +151,19 @@ export class Belonging {
     this.#options.logger.info("joined a cluster", { cluster });
   }
 
-  /** Another life had the name: the next one must be later. */
+  /** Chooses an incarnation above the given one, which used the same name. */
   outlive(life: number): void {
     this.#life = Math.max(Math.floor(this.#options.wallMs()), life + 1);
   }
 
-  /** It is no member of its cluster any more: another life begins, which joins that cluster only. */
+  /** After an eviction, starts a new incarnation that rejoins the same cluster. */
   async forget(cluster: string): Promise<void> {
     const { stores, logger, groupChanged } = this.#options;
     const group = this.#group;
     if (group?.cluster !== cluster) return;
     logger.warn("this member was taken out; it joins again", { cluster });
     this.#group = undefined;
-    // Where nobody keeps anything, that cluster may be gone for good tomorrow.
+    // Without persistence that cluster may disappear permanently, so any other will do.
     if (stores.durable) this.#only = cluster;
     this.outlive(this.#life);
     groupChanged();
@@ -175,7 +178,7 @@ export class Belonging {
     await this.#options.stores.close();
   }
 
-  /** What the next process must know. */
+  /** The identity to persist. */
   get #memory(): MemberIdentity {
     const { name, clusterName } = this.#options;
     return {
@@ -229,7 +232,7 @@ export class Belonging {
     });
   }
 
-  /** Writes the state down for people, where there is a directory. */
+  /** With persistence, schedules a human-readable dump of the state. */
   #show(): void {
     const { stores, clock, logger } = this.#options;
     if (!stores.durable || this.#closed) return;

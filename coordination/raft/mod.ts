@@ -1,5 +1,5 @@
 /**
- * What decides by Raft, loaded when a member starts.
+ * The Raft strategy's implementation, loaded when a member starts.
  *
  * @module
  */

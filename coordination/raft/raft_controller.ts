@@ -8,10 +8,12 @@ import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import { Votes } from "./voter_changes.ts";
 
-/** Where members said last that they are, and what the configuration said then. */
+/** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
 export type Moved = Map<string, { readonly from: string; readonly to: string }>;
 
-/** A controller that decides while its node leads the Raft group. `prepare` is awaited before each reign. */
+/**
+ * A controller that is active while its node is the Raft leader. `prepare` runs before each term.
+ */
 export function raftController(
   node: RaftNode<Outcome>,
   options: Omit<ControllerOptions, "log">,
@@ -42,7 +44,7 @@ export function raftController(
       idle: () => votes.look(),
     },
   });
-  // A reign begins once everything from before is applied here.
+  // A term starts once all earlier entries are applied locally.
   const roleChanged = () => {
     const { role, term } = node.status;
     if (controller.active && (role !== "leader" || term !== reignTerm)) controller.end();
@@ -53,7 +55,7 @@ export function raftController(
       controller.begin();
     }, () => {
       const { role, term: now } = node.status;
-      // A timeout: no event will tell of this term again.
+      // After a timeout, retry: no further role event will come for this term.
       if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
     });
   };

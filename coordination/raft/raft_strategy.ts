@@ -1,5 +1,5 @@
 /**
- * The members decide by majority: they find each other, found one cluster, and agree by Raft.
+ * Coordination by embedded Raft: members discover each other and bootstrap one group.
  *
  * @module
  */
@@ -27,7 +27,7 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
   readonly snapshotEntries?: number;
   readonly leaseMs: number;
   readonly stores: MemberStorage;
-  /** Where the stores lie, for messages. */
+  /** The data directory, for messages. */
   readonly dir?: string | undefined;
   /** Makes a transport that shares no connection with any other. Absent in a simulated network. */
   readonly newTransport?: () => Transport;
@@ -35,7 +35,7 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
 
 const BYE_MS = 2_000;
 
-/** One member that decides together with the others. */
+/** One member of a `raft()` cluster. */
 export class RaftStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
   readonly protocols: Protocols;
@@ -44,7 +44,7 @@ export class RaftStrategy implements Strategy {
   readonly #belonging: Belonging;
   readonly #controller: ControllerLine;
   readonly #session: Session;
-  /** Resolves once it is known what the directory holds. */
+  /** Resolves once the persisted identity is loaded. */
   readonly #awake = Promise.withResolvers<void>();
   #ledSinceMs = 0;
   #closed = false;
@@ -78,7 +78,7 @@ export class RaftStrategy implements Strategy {
         addr === options.profile().addr
           ? options.handleRequest(question)
           : this.request(addr, question),
-      // It hears of no change any more, so it must not count as living.
+      // A halted member sees no more commits, so it must not count as live.
       halted: (error) => {
         this.#search.stop();
         this.#session.giveUp();
@@ -229,14 +229,14 @@ export class RaftStrategy implements Strategy {
     await this.protocols.close();
   }
 
-  /** When all end together, no majority may be left to hear it. */
+  /** Has a timeout, since no quorum may remain when all members shut down together. */
   async #bye(returns: boolean): Promise<void> {
     const late = Promise.withResolvers<void>();
     const cancel = this.#options.clock.setTimer(BYE_MS, late.resolve);
     await Promise.race([this.#session.bye(returns), late.promise]).finally(cancel);
   }
 
-  /** What it says of itself when it looks for others. */
+  /** The local part of a hello. */
   #own(): Omit<Hello, "askers" | "seeds" | "knowsYou"> {
     const { name, clusterName, profile, minClusterSize = 1, stores } = this.#options;
     const cluster = this.#belonging.knowledge(this.hasQuorum);
@@ -266,7 +266,8 @@ export class RaftStrategy implements Strategy {
     if (question.type === "member") return await this.#options.handleRequest(question.question);
     if (question.type === "who") return this.#session.start;
     if (question.type !== "hello") {
-      // Who is of an earlier founding keeps its life and its data: a hello tells it to join.
+      // A member from before a re-bootstrap keeps its incarnation and data. A hello makes it
+      // rejoin.
       if ("cluster" in question && question.cluster !== group?.cluster) {
         return { type: "notController" };
       }
@@ -277,7 +278,7 @@ export class RaftStrategy implements Strategy {
     if (own === undefined) throw new NoResponseError("another cluster");
     const isOurs = this.hasQuorum && cluster?.id === group?.cluster;
     const knowsYou = memberOf(state, memberId(name, life)) !== undefined;
-    // Others may not have been told yet who joined.
+    // Followers may not have applied a recent join.
     const isSure = isOurs && (knowsYou || group?.controller.active === true);
     return { type: "hello", hello: { ...own, ...(isSure && { knowsYou }) } };
   }

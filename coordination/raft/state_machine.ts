@@ -10,12 +10,12 @@ import { NO_STATE, type State } from "../core/state.ts";
 
 const encoder = new TextEncoder();
 
-/** Applies commands in order, and tells of each new state. */
+/** Applies commands in order and publishes each new state. */
 export class Machine implements StateMachine<Outcome> {
   #state: State = NO_STATE;
   readonly #changed: (state: State) => void;
 
-  /** @param changed Told of every state, in order. */
+  /** @param changed Called with every state, in order. */
   constructor(changed: (state: State) => void) {
     this.#changed = changed;
   }
@@ -36,13 +36,13 @@ export class Machine implements StateMachine<Outcome> {
     });
   }
 
-  /** What is no command changes nothing, on any member. */
+  /** A malformed command is a no-op on every member. */
   #reduced(command: Uint8Array, index: number): Reduced {
     const decoded = decodeCommand(command);
     try {
       if (decoded !== undefined) return reduce(this.#state, decoded, index);
     } catch {
-      // It lacks what its kind must have.
+      // A required field is missing.
     }
     return { state: this.#state, outcome: { done: false, reason: "outdated" } };
   }

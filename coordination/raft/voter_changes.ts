@@ -14,20 +14,20 @@ export interface VotesOptions {
   readonly logger: Logger;
 }
 
-/** A learner that lacks at most so many entries can vote. */
+/** A learner that lags by at most this many entries can be promoted. */
 const LAG = 64;
 
-/** Keeps the Raft group in step with the members: who learns, who votes, who is out. One change at a time. */
+/** Reconciles the Raft configuration with the cluster's members, one change at a time. */
 export class Votes {
   readonly #options: VotesOptions;
-  /** Who waits to be let in. */
+  /** Pending admissions. */
   #waiting: {
     readonly id: string;
     readonly addr: string;
     readonly done: (in_: boolean) => void;
   }[] = [];
   #changing = false;
-  /** Members for whom nothing is left to change, until the group does. */
+  /** The member list that last needed no change. Reset when the configuration changes. */
   #settled: State["members"] | undefined;
 
   constructor(options: VotesOptions) {
@@ -35,7 +35,7 @@ export class Votes {
     options.node.events.addEventListener("config", () => this.#settled = undefined);
   }
 
-  /** Lets a member into the Raft group, without a vote. All who come meanwhile are one change. */
+  /** Adds a learner. Concurrent admissions share one configuration change. */
   async admit(member: MemberId, addr: string): Promise<boolean> {
     const { node, state } = this.#options;
     const id = raftId(member, state().cluster);
@@ -48,16 +48,19 @@ export class Votes {
     });
   }
 
-  /** Whether somebody must stay a member for the sake of its vote: who is taken out drops its log. */
+  /** Whether a member must stay for its vote, since an evicted member deletes its log. */
   async keeps({ member, reason }: Evict): Promise<boolean> {
     if (reason !== "left") return reason === "removed" && await this.#needs(member);
-    // Nobody stayed to take its vote, and with disks a lost majority does not heal by itself.
+    // No member took over its vote, and with persistence a lost quorum needs manual recovery.
     const { node, state } = this.#options;
     return memberOf(state(), member)?.disk !== undefined &&
       node.status.config.voters.some((id) => memberOfRaftId(id) === member);
   }
 
-  /** Whether no majority of members answers without one that is down. It is coming back then. */
+  /**
+   * Whether the responding quorum depends on a member that is down, which means that it is
+   * returning.
+   */
   async #needs(member: MemberId): Promise<boolean> {
     const { node, state } = this.#options;
     const { lastIndex } = node.status;
@@ -105,7 +108,7 @@ export class Votes {
     const seats = this.#seats();
     const own = seats.find(({ id }) => id === status.id);
     const others = seats.filter(({ id, votes, stays }) => id !== status.id && votes && stays);
-    // Not to just anybody: several who end together would pass it around for ever.
+    // Only to a member that stays: leaving members would pass leadership around forever.
     const heir = others.find(({ ready }) => ready) ?? others[0];
     if (own?.leaving && heir !== undefined) return await node.transferLeadership(heir.id);
     const unreached = [...this.#moved(), ...this.#missing()];
@@ -121,7 +124,7 @@ export class Votes {
     }
   }
 
-  /** Members that are reached elsewhere than the group was told. */
+  /** Members whose address differs from the configuration. */
   #moved(): Parameters<RaftNode["changeMembership"]>[0] {
     const { config } = this.#options.node.status;
     return config.addresses.flatMap(([id, address]) => {
@@ -132,7 +135,7 @@ export class Votes {
     });
   }
 
-  /** Members that came back while the group was letting them go. */
+  /** Members that returned while they were being removed from the group. */
   #missing(): Parameters<RaftNode["changeMembership"]>[0] {
     const { cluster, members } = this.#options.state();
     const known = new Set(

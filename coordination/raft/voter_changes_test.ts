@@ -10,7 +10,7 @@ import { Votes } from "./voter_changes.ts";
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 describe("Votes", () => {
-  it("takes a member in again that came back while the Raft group let it go", async () => {
+  it("re-adds a member that returned during its removal from the Raft group", async () => {
     const own = { id: "a~1.1", address: "10.0.0.1:1" };
     const log = new Log().found();
     log.join("a~1", { addr: own.address });

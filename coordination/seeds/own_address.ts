@@ -5,20 +5,21 @@ import { Rpc } from "../../transport/rpc/rpc.ts";
 
 /** Options of {@link assertOwnAddress}. */
 export interface OwnAddressOptions {
-  /** What this process answers when it is asked who it is. */
+  /** This process's id. */
   readonly start: string;
   readonly clock: Clock;
   readonly newTransport: () => Transport;
 }
 
-/** Workers that share a port get its connections by turns, or by chance. */
+/** Workers that share a port receive its connections in turn or at random. */
 const CONNECTIONS = 8;
 const TIMEOUT_MS = 3_000;
 
 /**
- * Asks who answers at the own address. Silence proves nothing: not every machine reaches its own public address.
+ * Checks that the advertised address leads to this process. A timeout proves nothing, since not
+ * every machine reaches its own public address.
  *
- * @throws {Error} When another process does.
+ * @throws {Error} When another process responds.
  */
 export async function assertOwnAddress(
   addr: string,

@@ -1,5 +1,5 @@
 /**
- * Where other members may be: the seeds, with names resolved anew each time, and what discovery finds.
+ * Candidate peer addresses: periodically resolved seeds and discovery results.
  *
  * @module
  */
@@ -15,30 +15,30 @@ import type { Seeds } from "../core/bootstrap/contract.ts";
 export interface SeedListOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The own address. */
+  /** The local member's address. */
   readonly addr: string;
   readonly seeds: readonly string[];
   readonly discovery?: Discovery | undefined;
   readonly minClusterSize?: number | undefined;
   /** Finds all `ip:port` of a `name:port`. @default {the system's resolver} */
   readonly resolve?: (seed: string, options: DiscoverOptions) => Promise<readonly string[]>;
-  /** Whether this member hears a leader: then it asks less often. */
+  /** Whether this member has a quorum, in which case it refreshes less often. */
   readonly works: () => boolean;
   readonly listed: (seeds: Seeds) => void;
 }
 
-/** Pauses between two lists, without a leader and with one. */
+/** Refresh intervals without and with a quorum. */
 const SEARCHING_MS = 500;
 const WORKING_MS = 2_000;
 const TIMEOUT_MS = 10_000;
 
-/** Lists the seeds again and again, as far as they can change. */
+/** Refreshes the seed list, if it can change. */
 export class SeedList {
   readonly #options: SeedListOptions;
-  /** What each source gave last: a failure takes nobody off the list. */
+  /** Each source's last result, which is kept when the source fails. */
   readonly #resolved = new Map<string, readonly string[]>();
   #discovered: readonly string[] | undefined;
-  /** Names that have stood for several members. */
+  /** Names that have resolved to several members. */
   readonly #many = new Set<string>();
   #failing = new Set<string>();
   #stopped = false;
@@ -48,7 +48,7 @@ export class SeedList {
     this.#options = options;
   }
 
-  /** Tells the first list at once. */
+  /** Publishes the first list synchronously. */
   start(): void {
     const { seeds, discovery, listed } = this.#options;
     listed(this.#seeds());
@@ -106,7 +106,7 @@ export class SeedList {
 
   #seeds(): Seeds {
     const { seeds, discovery } = this.#options;
-    // The name of one member stays a name: its certificate has that.
+    // A single member's name stays unresolved, to match its certificate.
     const addrs = seeds.flatMap((seed) => this.#many.has(seed) ? this.#resolved.get(seed)! : seed);
     return {
       addrs: [...new Set([...addrs, ...this.#discovered ?? []])],
@@ -151,7 +151,7 @@ function isOwnName(seed: string): boolean {
   }
 }
 
-/** What is found without a port has that of this member. */
+/** Gives discovered addresses without a port this member's port. */
 export function withPort(discovery: Discovery, own: string): Discovery {
   return {
     source: discovery.source,

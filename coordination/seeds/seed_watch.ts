@@ -1,15 +1,16 @@
 import type { Conn, Transport } from "../../transport/transport.ts";
 
 /**
- * Holds a silent stream to seeds that are members. A seed that is started again, empty, founds a cluster after a second unless somebody
- * calls it. Its old session lasts longer than that; the stream ends with its process, and costs nothing until then.
+ * Keeps an idle stream to each seed that is a member. A seed that restarts empty bootstraps a
+ * cluster after one second unless it is probed. Its old session outlasts that, whereas the stream
+ * ends with the process.
  */
 export class SeedWatch {
   readonly #transport: Transport;
   readonly #ended: () => void;
   readonly #streams = new Map<string, Promise<Conn>>();
 
-  /** @param transport Closed by who made it. */
+  /** @param transport The caller closes it. */
   constructor(transport: Transport, ended: () => void) {
     this.#transport = transport;
     this.#ended = ended;
@@ -32,7 +33,7 @@ export class SeedWatch {
     });
   }
 
-  /** Nobody answers there: a machine that vanished ends no stream. */
+  /** Drops the stream after a failed probe, since a vanished machine does not close it. */
   delete(addr: string): void {
     this.#streams.get(addr)?.then((conn) => conn.abort(), () => {});
   }

@@ -1,5 +1,5 @@
 /**
- * What a member keeps in its directory: `member.json`, a folder with the log of its Raft group, and `state.json`, a copy for people.
+ * A member's directory: `member.json`, the Raft log's folder, and a human-readable `state.json`.
  *
  * @module
  */
@@ -21,7 +21,7 @@ const FILE = "member.json";
 
 /** Options of {@link DiskStorage}. */
 export interface DiskStoresOptions {
-  /** A directory of this member alone. Made if missing. */
+  /** A directory for this member only. Created if missing. */
   readonly directory: string;
   readonly name: string;
   readonly clusterName: string;
@@ -29,7 +29,7 @@ export interface DiskStoresOptions {
   readonly files?: FileSystem;
 }
 
-/** Keeps all in a directory. */
+/** Member storage in a directory. */
 export class DiskStorage implements MemberStorage {
   readonly durable = true;
   readonly #options: DiskStoresOptions;
@@ -75,7 +75,7 @@ export class DiskStorage implements MemberStorage {
     const { directory } = this.#options;
     const before = this.#file?.log;
     const { cluster = "", raftId: nodeId = "" } = memory;
-    // The number is above those before: what is left of a folder that was given up is never taken for a log.
+    // The number increases, so that the remains of an abandoned folder are never read as a log.
     const folder = `log-${Number(before?.folder.slice(4) ?? 0) + 1}`;
     await this.#removeAll(`${directory}/${folder}`);
     await this.#write({ ...memory, format: 1, log: { folder, cluster, nodeId } });
@@ -126,7 +126,7 @@ function read(bytes: Uint8Array, path: string): MemberFile {
   try {
     file = JSON.parse(new TextDecoder().decode(bytes));
   } catch {
-    // told below
+    // Reported below.
   }
   if (file?.format !== undefined && file.format !== 1) {
     throw new Error(

@@ -2,7 +2,7 @@ import { MemoryLogStore, MemorySnapshotStore } from "../../raft/mod.ts";
 import type { State } from "../core/state.ts";
 import type { LogStore, SnapshotStore } from "../../raft/mod.ts";
 
-/** What a member knows of itself from one process to the next. */
+/** The identity that a member keeps across restarts. */
 export interface MemberIdentity {
   readonly name: string;
   readonly clusterName: string;
@@ -10,37 +10,46 @@ export interface MemberIdentity {
   /** The cluster that it belongs to, and its name in that Raft group. */
   readonly cluster?: string;
   readonly raftId?: string;
-  /** The cluster that it was taken out of. */
+  /** The cluster that evicted it. */
   readonly only?: string;
 }
 
-/** Where one member keeps what it must not forget. */
+/** Stores a member's identity and Raft log. */
 export interface MemberStorage {
   /** Whether it outlives the process. */
   readonly durable: boolean;
-  /** Takes it for this process. @returns What the one before left. @throws {Error} When another one has it, or it belongs to another member. */
+  /**
+   * Locks the storage.
+   *
+   * @returns The saved identity.
+   * @throws {Error} When it is locked or belongs to another member.
+   */
   open(): Promise<MemberIdentity | undefined>;
-  /** Keeps what has changed. */
+  /** Saves the identity. */
   remember(memory: MemberIdentity): Promise<void>;
-  /** Empty stores for a member that begins, in place of those before. */
+  /** Replaces the Raft stores with empty ones. */
   fresh(memory: MemberIdentity): Promise<RaftStores>;
-  /** Keeps a copy of the state for people to read. Nothing reads it back. */
+  /** Writes a human-readable state, which is never read back. */
   show(state: State): Promise<void>;
-  /** What the last pair held, once that was closed. */
+  /** Reopens the latest Raft stores after they were closed. */
   again(): RaftStores;
-  /** Keeps what the last pair held beyond `fresh()`. Not on disks, whose members wait for each other. @returns Makes it the last pair again. */
+  /**
+   * Preserves the current stores across `fresh()`. Persistent members wait for each other instead.
+   *
+   * @returns A function that restores them.
+   */
   setAside?(): () => void;
-  /** Gives it back. */
+  /** Releases the lock. */
   close(): Promise<void>;
 }
 
-/** A log and its snapshots. They serve once: for each opening there is another pair. */
+/** A log and its snapshots. Each pair can be opened once. */
 export interface RaftStores {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;
 }
 
-/** Keeps all in memory: it goes with the process. */
+/** Member storage that ends with the process. */
 export class MemoryStorage implements MemberStorage {
   readonly durable = false;
   #log = new MemoryLogStore();

@@ -1,6 +1,7 @@
 /**
- * Many {@link Founding} cores in a world of their own: processes start and stop, networks are cut, disks are lost. Raft is abstract: a cluster works
- * while a majority of its voters lives with its memory and reaches one of them both ways; its changes of members are one step.
+ * Simulates {@link Founding} cores under restarts, network partitions and disk loss. Raft is
+ * abstracted: a cluster has a quorum while a majority of its voters keeps its state and reaches one
+ * of them both ways, and configuration changes are atomic.
  *
  * @module
  */
@@ -34,7 +35,7 @@ interface Slot {
   life: number;
   start: number;
   core: Founding | undefined;
-  /** What it keeps while its memory lasts. */
+  /** State that is lost with its storage. */
   cluster: string | undefined;
   only: string | undefined;
   votes: ClusterKnowledge["voters"];
@@ -77,7 +78,7 @@ export class FoundingWorld {
     }));
   }
 
-  /** Plays faults, then peace. @returns What is wrong, if anything is. */
+  /** Injects faults, then heals them. @returns The violation, if any. */
   play(): string | undefined {
     for (const slot of this.#slots) {
       this.#at(this.#random() * (this.#chance(0.5) ? 300 : 5_000), () => this.#start(slot));
@@ -301,7 +302,7 @@ export class FoundingWorld {
       members: new Set([this.#id(slot)]),
       index: 1,
     };
-    // Two that go on with one lost cluster are two clusters, even if they give it one name.
+    // Two re-bootstraps of one lost cluster are two clusters, even with the same id.
     if (this.#clusters.has(id) && this.#leader(this.#clusters.get(id)!)) {
       this.#clusters.set(`${id} again`, this.#clusters.get(id)!);
     }
@@ -318,7 +319,7 @@ export class FoundingWorld {
     ]);
   }
 
-  /** The leader forgets whom it lost, and gives 1, 3 or 5 votes to those it hears. */
+  /** The leader evicts lost members, and makes 1, 3 or 5 reachable ones voters. */
   #upkeep(): void {
     for (const cluster of this.#clusters.values()) {
       const leader = this.#leader(cluster);

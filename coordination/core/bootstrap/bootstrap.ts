@@ -1,8 +1,10 @@
 /**
- * How members that start in any order, some late, some without their memory, become one cluster.
+ * Forms one cluster from members that start in any order, possibly late or without their state.
  *
- * Who hears of a cluster with a leader joins it. Where nobody does, the first of all that answer founds one: silence may hide a cluster, so
- * only answers, and closed ports where nobody keeps anything, let it begin. The order is the same for all; nobody votes.
+ * A member joins any cluster with a leader that it discovers. Otherwise the highest-ranked member
+ * bootstraps one; all members compute the same ranking, so there is no vote. An unreachable address
+ * may hide a cluster, so every address must respond. Without persistence, a refused connection also
+ * counts.
  *
  * @module
  */
@@ -17,7 +19,7 @@ import { isBefore, isLost, lifeToOutlive, Listing, waitingFor, workingOf } from 
 import { belongsTo, type Hello, isAfter } from "./hello.ts";
 import { memberId } from "../state.ts";
 
-/** The latest that is known of an address. */
+/** The latest probe result for an address. */
 interface Reply {
   readonly askedMs: number;
   readonly round: number;
@@ -26,20 +28,23 @@ interface Reply {
   readonly why?: string | undefined;
 }
 
-/** One member that looks for others, until it hears a leader, and for others that look while it does. */
+/**
+ * The bootstrap state machine of one member. Once it has a leader, it keeps probing for members
+ * that have none.
+ */
 export class Founding {
   readonly #startedMs: number;
   #own: Own;
-  /** The last round in which it asked as somebody else: it had another life. */
+  /** The last round that a previous incarnation sent. */
   #roundBefore = 0;
   #seeds: readonly string[] = [];
   #partial = false;
   #nextMs: number;
   #round = 0;
-  /** When the latest rounds began. */
+  /** Start times of recent rounds. */
   readonly #rounds = new Map<number, number>();
   readonly #replies = new Map<string, Reply>();
-  /** Since when this member could found a cluster: all must answer once more. */
+  /** Since when this member is eligible to bootstrap. All peers must respond again after that. */
   #firstMs: number | undefined;
   readonly #listing = new Listing();
   #obstacle: string | undefined;
@@ -62,14 +67,14 @@ export class Founding {
     return this.#waiting;
   }
 
-  /** What this member says to others. */
+  /** This member's hello. */
   hello(nowMs: number): Hello {
     const askers = this.#lately(nowMs, FOUNDING_TIMES.askersMs)
       .map(({ name, life, addr }) => [memberId(name, life), addr] as const);
     return { ...this.#own.hello, seeds: this.#seeds, askers };
   }
 
-  /** Takes what happened. */
+  /** Processes one input. */
   step(input: FoundingInput, nowMs: number): readonly FoundingEffect[] {
     switch (input.type) {
       case "seeds":
@@ -115,13 +120,13 @@ export class Founding {
     this.#replies.set(addr, { ...reply, askedMs, round });
   }
 
-  /** Those who answered what was asked since an instant. */
+  /** Responses to probes sent since the given time. */
   answers(sinceMs: number): readonly Hello[] {
     return [...this.#replies.values()]
       .flatMap(({ askedMs, hello }) => hello !== undefined && askedMs >= sinceMs ? hello : []);
   }
 
-  /** Those who asked within a time. Whoever has another life by now counts once. */
+  /** Hellos received within the given time, one per address. */
   #lately(nowMs: number, withinMs: number): readonly Hello[] {
     for (const [addr, { atMs }] of this.#askers) {
       if (nowMs - atMs >= FOUNDING_TIMES.askersMs) this.#askers.delete(addr);
@@ -130,7 +135,7 @@ export class Founding {
       .map(({ hello }) => hello);
   }
 
-  /** Begins a round. */
+  /** Starts a probe round. */
   #ask(nowMs: number): readonly FoundingEffect[] {
     const patientMs = this.#startedMs + FOUNDING_TIMES.patienceMs;
     this.#nextMs = Math.min(
@@ -156,7 +161,7 @@ export class Founding {
     return addrs.length === 0 ? [] : [{ type: "ask", round: this.#round, addrs }];
   }
 
-  /** All who must answer before a cluster begins: the own seeds, and whom a hello names. */
+  /** Addresses that must respond before a bootstrap: the seeds and all that a hello names. */
   #circle(nowMs: number): readonly string[] {
     const hellos = [
       ...this.answers(nowMs - FOUNDING_TIMES.freshMs),
@@ -197,7 +202,7 @@ export class Founding {
     }
     const to = ids[0];
     if (to !== undefined) {
-      // A seed that is about to answer may tell of a second cluster.
+      // A pending response from a seed may reveal a second cluster.
       if (
         this.#round < 2 && this.#seeds.some((addr) => !this.#replies.has(addr)) &&
         nowMs < this.#nextMs
@@ -212,14 +217,14 @@ export class Founding {
     return life === undefined ? this.#found(nowMs, answers, callers) : [{ type: "outlive", life }];
   }
 
-  /** Whether somebody denied that it belongs to its cluster, as who it is now. */
+  /** Whether a peer denied that the current incarnation is a member. */
   #isOut(cluster: string): boolean {
     return [...this.#replies.values()].some(({ round, hello }) =>
       round > this.#roundBefore && hello?.cluster?.id === cluster && hello.knowsYou === false
     );
   }
 
-  /** Founds a cluster, if this member is the first of all, and nobody that may know better is silent. */
+  /** Bootstraps a cluster if this member ranks first and no required peer is unreachable. */
   #found(
     nowMs: number,
     answers: readonly Hello[],

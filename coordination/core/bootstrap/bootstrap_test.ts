@@ -18,18 +18,18 @@ describe("Founding", () => {
       assertEquals(failures(25, { seeds, disks: false, faults: false }), []);
     });
 
-    it(`crashes, cuts and restarts leave one cluster, and one again after all were lost (${seeds})`, () => {
+    it(`crashes, network partitions and restarts leave one cluster, even after total loss (${seeds})`, () => {
       assertEquals(failures(25, { seeds, disks: false, faults: true }), []);
     });
   }
 
-  it("with disks there are never two", () => {
+  it("never forms two clusters with persistence", () => {
     const wrong = failures(25, { seeds: "same", disks: true, faults: true });
-    // A majority of the disks may be gone: then a person decides.
+    // A majority of the disks may be lost, which needs an operator.
     assertEquals(wrong.filter((text) => text.includes("two clusters")), []);
   });
 
-  it("members that start together are one cluster soon after the patience of the first", () => {
+  it("members that start together form a cluster soon after the initial delay", () => {
     const times = Array.from({ length: 40 }, (_, seed) => {
       const world = new FoundingWorld(seed, { seeds: "same", disks: false, faults: false });
       world.play();
@@ -38,7 +38,7 @@ describe("Founding", () => {
     assertLessOrEqual(times.toSorted((a, b) => a - b)[20]!, 8_000);
   });
 
-  it("who was taken out and joined again is not put out by answers to its former life", () => {
+  it("a member that rejoined ignores responses to its previous incarnation", () => {
     const cluster = { id: "1.1", voters: [], position: [1, 1, 1], works: false } as const;
     const own = (life: number): Own => ({
       hello: {
@@ -77,7 +77,7 @@ describe("Founding", () => {
   });
 });
 
-describe("who is left of a lost cluster joins one that works", () => {
+describe("survivors of a lost cluster join one with a quorum", () => {
   const hello = (name: string, life: number, cluster: ClusterKnowledge): Hello => ({
     name,
     life,

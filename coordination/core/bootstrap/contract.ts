@@ -1,5 +1,5 @@
 /**
- * Inputs, effects and times of founding.
+ * Inputs, effects and timing of the bootstrap protocol.
  *
  * @module
  */
@@ -8,28 +8,28 @@ import type { ClusterKnowledge, Hello } from "./hello.ts";
 /** The seeds of a member at one moment. */
 export interface Seeds {
   readonly addrs: readonly string[];
-  /** There may be more than these, as with discovery, or a name for many. */
+  /** The list may be partial, as with discovery or a DNS name for several members. */
   readonly partial: boolean;
-  /** A source failed: whom the list lacks is not gone for that. */
+  /** A source failed, so absence from the list proves nothing. */
   readonly incomplete?: boolean;
-  /** Why no cluster may be founded by this list. */
+  /** Why this list does not permit a bootstrap. */
   readonly obstacle?: string | undefined;
 }
 
-/** What a member knows of itself. */
+/** The local member's bootstrap state. */
 export interface Own {
   readonly hello: Omit<Hello, "askers" | "seeds" | "knowsYou">;
-  /** Where the members of its cluster are: nobody else's hello is needed there. Only while it hears a leader. */
+  /** Addresses of its cluster's members, which need no probes while it has a leader. */
   readonly memberAddrs: ReadonlySet<string>;
-  /** Whether it calls seeds that are no members: ten members do it for all. */
+  /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
   readonly calls: boolean;
 }
 
-/** What happens to a member that looks for others. */
+/** Inputs of the state machine. */
 export type FoundingInput =
   | { readonly type: "seeds" } & Seeds
   | { readonly type: "own"; readonly own: Own }
-  /** Somebody asked. */
+  /** A peer sent a probe. */
   | { readonly type: "hello"; readonly hello: Hello }
   | {
     readonly type: "answer";
@@ -37,31 +37,31 @@ export type FoundingInput =
     readonly addr: string;
     readonly hello: Hello;
   }
-  /** Nobody answers at an address: nobody listens there, or it is silent. */
+  /** A probe was refused or timed out. */
   | {
     readonly type: "failed";
     readonly round: number;
     readonly addr: string;
     readonly refused: boolean;
-    /** What is wrong there, if somebody answers. */
+    /** The problem, if something did respond. */
     readonly why?: string;
   }
-  /** Something changed here that others wait for. */
+  /** Peers are waiting for a local change: probe now. */
   | { readonly type: "wake" }
   | { readonly type: "timeout" };
 
-/** What it does. */
+/** Effects of the state machine. */
 export type FoundingEffect =
   | { readonly type: "ask"; readonly round: number; readonly addrs: readonly string[] }
   | { readonly type: "join"; readonly cluster: string; readonly addrs: readonly string[] }
-  /** Founds a cluster, alone. `from`: the lost one whose state it goes on with. */
+  /** Bootstrap a one-member cluster. `from` is the lost cluster whose state it inherits. */
   | { readonly type: "found"; readonly from: string | undefined }
-  /** A voter had its name, and by the clocks no earlier life: it takes one above that. */
+  /** A voter had the same name and an equal or higher incarnation: choose one above it. */
   | { readonly type: "outlive"; readonly life: number }
-  /** It is a member of its own cluster no more: it begins another life. */
+  /** The member was evicted: start a new incarnation. */
   | { readonly type: "out"; readonly cluster: string };
 
-/** Why nothing happens yet. */
+/** What blocks the bootstrap or join. */
 export type Waiting =
   | { readonly type: "silent"; readonly addr: string; readonly why: string | undefined }
   | { readonly type: "few"; readonly seen: readonly string[]; readonly needed: number }
@@ -72,7 +72,7 @@ export type Waiting =
     readonly cluster: string;
     /** Voters that do not answer. */
     readonly missing: ClusterKnowledge["voters"];
-    /** Who has the newest state of those that do. */
+    /** The responding member with the newest state. */
     readonly newest: string;
   }
   /** `of`: the member that belongs to it, unless that is this one. */
@@ -81,16 +81,16 @@ export type Waiting =
 
 /** All times in milliseconds. */
 export const FOUNDING_TIMES = Object.freeze({
-  /** Between two rounds of questions. */
+  /** Interval between probe rounds. */
   roundMs: 500,
-  /** Nobody founds before it has run for so long: others may have started at the same time. */
+  /** Minimum uptime before a bootstrap, since peers may be starting at the same time. */
   patienceMs: 1_000,
-  /** For so long who asked is named to others. */
+  /** How long the sender of a probe is listed in hellos. */
   askersMs: 5_000,
-  /** For so long a question that came counts as news of who asked: two rounds, and a while. */
+  /** How long a received probe describes its sender: two rounds plus a margin. */
   callsMs: 1_500,
-  /** For so long an answer counts, from when it was asked for. */
+  /** How long a response is valid, from when the probe was sent. */
   freshMs: 2_000,
-  /** Whom discovery has not listed for so long is gone. */
+  /** An address that discovery has not listed for this long is gone. */
   unlistedMs: 10_000,
 });

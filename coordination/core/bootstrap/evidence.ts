@@ -1,5 +1,5 @@
 /**
- * What hellos and lists of seeds prove: who is first, who is gone, whether a cluster is lost.
+ * Conclusions from hellos and seed lists: bootstrap rank, departed voters and lost quorums.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { incarnationOf, type MemberId, memberId, nameOf } from "../state.ts";
 
 type Speaker = Omit<Hello, "askers" | "seeds">;
 
-/** Whether one comes before another when a cluster is founded: who has the newest state, then by name. */
+/** Whether `a` outranks `b` for a bootstrap: by newest state, then by name. */
 export function isBefore(a: Speaker, b: Speaker): boolean {
   const order = comparePositions(
     a.cluster?.position ?? NOWHERE,
@@ -26,11 +26,11 @@ function newest(id: string, hellos: readonly Speaker[]): Speaker | undefined {
   return members.length === 0 ? undefined : members.reduce((a, b) => isBefore(b, a) ? b : a);
 }
 
-/** What is to be said of a cluster whose leader nobody hears. @param hellos The own one first. */
+/** Explains the wait for a cluster without a leader. @param hellos The local one first. */
 export function waitingFor(cluster: string, hellos: readonly Speaker[]): Waiting {
   const known = newest(cluster, hellos);
   const [first, second] = hellos.filter((one) => belongsTo(one) === cluster);
-  // Beside a cluster that works, the advice to call recover() would make two.
+  // If another cluster has a quorum, advising recover() would create a second one.
   const isLeftOver = first?.disk && second === undefined &&
     hellos.some((one) => one.cluster?.works);
   if (known === undefined || isLeftOver) {
@@ -46,10 +46,11 @@ export function waitingFor(cluster: string, hellos: readonly Speaker[]): Waiting
 }
 
 /**
- * Whether so many voters lost their memory that the rest is no majority, for ever. Nothing proves it where there are disks.
+ * Whether so many voters lost their state that the quorum is permanently lost. This cannot be
+ * proved with persistence.
  *
- * @param hellos The own one first.
- * @param isVacant Whether it is proved that nobody is at an address.
+ * @param hellos The local one first.
+ * @param isVacant Whether an address is proved to have no member.
  */
 export function isLost(
   id: string,
@@ -74,7 +75,10 @@ export function isLost(
   return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
 }
 
-/** Those whose cluster works. Members of one that was founded anew say so for a while, too. */
+/**
+ * Members whose cluster has a quorum. Excludes superseded clusters, whose members briefly still
+ * claim one.
+ */
 export function workingOf(
   hellos: readonly Speaker[],
   isLost: (id: string) => boolean,
@@ -84,7 +88,10 @@ export function workingOf(
   return hellos.filter(({ cluster }) => cluster?.works === true && current.includes(cluster.id));
 }
 
-/** The life of a voter that a member without a cluster replaces, unless its own is higher: only then others see that the voter is gone. */
+/**
+ * The incarnation of the voter that a restarted member replaces, unless its own is higher. Only a
+ * higher one shows peers that the voter is gone.
+ */
 export function lifeToOutlive(own: Speaker, hellos: readonly Speaker[]): number | undefined {
   if (own.cluster !== undefined) return undefined;
   return hellos.flatMap(({ cluster }) => [...cluster?.voters ?? [], ...cluster?.outgoing ?? []])
@@ -92,13 +99,13 @@ export function lifeToOutlive(own: Speaker, hellos: readonly Speaker[]): number 
     .find((life) => life >= own.life && Number.isSafeInteger(life + 1));
 }
 
-/** Whom discovery lists. Only an unbroken run of complete lists proves that somebody is gone. */
+/** Tracks discovery results. Only consecutive complete lists prove that an address is gone. */
 export class Listing {
   readonly #listedMs = new Map<string, number>();
   #completeSinceMs = Infinity;
   #latestMs = -Infinity;
 
-  /** Takes a list. */
+  /** Records a list. */
   add({ addrs, partial, incomplete }: Seeds, nowMs: number): void {
     this.#completeSinceMs = !partial || incomplete
       ? Infinity
@@ -110,7 +117,7 @@ export class Listing {
     }
   }
 
-  /** Whether an address has been missing for long enough, by lists that are still new. */
+  /** Whether recent lists have omitted an address for long enough. */
   lacks(addr: string, nowMs: number): boolean {
     const { unlistedMs } = FOUNDING_TIMES;
     return !this.#listedMs.has(addr) && this.#latestMs - this.#completeSinceMs >= unlistedMs &&

@@ -1,50 +1,53 @@
 /**
- * The one message by which members find each other: question and answer alike.
+ * The bootstrap protocol's only message, used as both request and response.
  *
  * @module
  */
 import type { MemberId } from "../state.ts";
 
-/** How new a state is: when its cluster was founded, then Raft's term and index. */
+/** Orders states: by bootstrap time, then by Raft term and index. */
 export type Position = readonly [base: number, term: number, index: number];
 
-/** What somebody knows of the cluster that it belongs to. */
+/** A member's knowledge of its cluster. */
 export interface ClusterKnowledge {
-  /** The cluster's id: `7f3a.1`. Founded anew from what is left of it: `7f3a.2-91c0`. */
+  /** The cluster id, such as `7f3a.1`, or `7f3a.2-91c0` after a re-bootstrap. */
   readonly id: string;
-  /** Who votes, and where they were reached last. */
+  /** The voters and their last known addresses. */
   readonly voters: readonly (readonly [member: MemberId, addr: string])[];
-  /** During a change of votes: those of before, whose majority is needed as well. */
+  /** During joint consensus: the previous voters, whose majority is also needed. */
   readonly outgoing?: ClusterKnowledge["voters"];
   readonly position: Position;
-  /** Whether a leader is heard. */
+  /** Whether the member is in contact with a leader. */
   readonly works: boolean;
 }
 
-/** What a member says to others that may belong with it. */
+/** A member's description of itself to potential peers. */
 export interface Hello {
   readonly name: string;
   readonly life: number;
-  /** Drawn by each process: by it a process knows itself. */
+  /** Random process id, by which a process recognizes itself. */
   readonly start: string;
   readonly addr: string;
   readonly clusterName: string;
-  /** Whom it asks by itself. */
+  /** The sender's seeds. */
   readonly seeds: readonly string[];
-  /** Who said hello to it lately. */
+  /** Members that probed the sender recently. */
   readonly askers: readonly (readonly [member: MemberId, addr: string])[];
-  /** How many a new cluster needs. */
+  /** Members required for a bootstrap. */
   readonly minClusterSize: number;
-  /** Whether it keeps its state on a disk. */
+  /** Whether the sender persists its state. */
   readonly disk: boolean;
   readonly cluster?: ClusterKnowledge;
-  /** The cluster that it was taken out of: it joins no other one. */
+  /** The cluster that evicted the sender. It joins no other. */
   readonly only?: string;
-  /** In an answer: whether the asking member belongs to this one's cluster. Only who hears a leader says so, and only who decides denies it. */
+  /**
+   * In a response: whether the requester is a member. Only members with a quorum confirm it, and
+   * only the controller denies it.
+   */
   readonly knowsYou?: boolean;
 }
 
-/** The cluster that somebody belongs to, or belonged to. */
+/** The sender's current or former cluster. */
 export function belongsTo({ cluster, only }: Pick<Hello, "cluster" | "only">): string | undefined {
   return cluster?.id ?? only;
 }
@@ -54,10 +57,10 @@ export function comparePositions(a: Position, b: Position): number {
   return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 }
 
-/** Before anything was founded. */
+/** The position of a member without state. */
 export const NOWHERE: Position = Object.freeze([0, 0, 0] as const);
 
-/** Whether a cluster was founded anew from what was left of another one. */
+/** Whether `id` descends from `before` by re-bootstrap. */
 export function isAfter(id: string, before: string): boolean {
   const [root, count] = split(id);
   const [otherRoot, otherCount] = split(before);
@@ -65,9 +68,9 @@ export function isAfter(id: string, before: string): boolean {
 }
 
 /**
- * The id of the cluster that is founded from what is left of another one.
+ * The cluster id after a re-bootstrap.
  *
- * @param mark Tells it from those of other founders, where they may not know of each other. Without a dot.
+ * @param mark Distinguishes concurrent re-bootstraps. Must not contain a dot.
  */
 export function nextId(id: string, mark?: string): string {
   const [root, count] = split(id);
@@ -79,7 +82,7 @@ function split(id: string): readonly [root: string, count: number] {
   return [id.slice(0, dot), Number.parseInt(id.slice(dot + 1))];
 }
 
-/** Reads a hello that came from outside; `undefined` when it is none. */
+/** Validates a received hello. Returns `undefined` if it is malformed. */
 export function readHello(value: unknown): Hello | undefined {
   const it = value as Partial<Record<keyof Hello, unknown>> | null;
   if (typeof it !== "object" || it === null) return undefined;
@@ -93,7 +96,7 @@ export function readHello(value: unknown): Hello | undefined {
   return fits ? it as unknown as Hello : undefined;
 }
 
-/** More than this in one list is no list of members. */
+/** Longer lists are malformed. */
 const MOST = 10_000;
 
 function isList(value: unknown, fits: (one: unknown) => boolean): boolean {

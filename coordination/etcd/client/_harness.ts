@@ -214,7 +214,7 @@ function run(program: string, args: readonly string[]): Promise<string> {
   );
 }
 
-/** Below those that the system hands out: no connection takes one while its etcd is stopped. */
+/** Ports below the ephemeral range, so that no connection takes one while etcd is stopped. */
 export async function listenablePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
   for (let tries = 0; ports.size < count; tries++) {

@@ -1,19 +1,18 @@
-/** How long calls of one kind may take. It follows how long they do take: an etcd that is slow is better than none. */
+/** A timeout that follows observed latency, since a slow etcd is better than none. */
 export class Patience {
   readonly #most: number;
   #factor: number = 1;
 
-  /** @param most The largest factor. */
   constructor(most: number) {
     this.#most = most;
   }
 
-  /** Of the usual timeout. */
+  /** The multiplier of the base timeout. */
   get factor(): number {
     return this.#factor;
   }
 
-  /** An answer came after so many usual timeouts. */
+  /** Records a response's latency, in multiples of the base timeout. */
   answered(timeouts: number): void {
     this.#set(Math.max(1, 0.8 * this.#factor, 2 * timeouts));
   }

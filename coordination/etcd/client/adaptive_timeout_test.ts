@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Patience } from "./adaptive_timeout.ts";
 
 describe("Patience", () => {
-  it("lasts while answers are slow, has a limit, and ends when they are fast", () => {
+  it("grows up to a limit while responses are slow, and shrinks when they are fast", () => {
     const patience = new Patience(8);
     for (let calls = 0; calls < 20; calls++) {
       patience.answered(1.5);

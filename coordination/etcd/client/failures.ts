@@ -1,11 +1,11 @@
 /**
- * What etcd and the network say, as cause and remedy.
+ * Translates etcd and network errors into cause and remedy.
  *
  * @module
  */
 import { EtcdError, type EtcdFailure } from "./key_value.ts";
 
-// By the text: etcd gives one code to several causes, and none where it cancels a watch.
+// Matched by message: etcd uses one code for several causes, and none when it cancels a watch.
 const KNOWN: readonly (readonly [said: RegExp, reason: EtcdFailure, meaning: string])[] = [
   [/has been compacted/, "compacted", "has compacted its history"],
   [/future revision/, "future", "has gone back to an earlier revision"],
@@ -36,7 +36,7 @@ const KNOWN: readonly (readonly [said: RegExp, reason: EtcdFailure, meaning: str
 const NO_ETCD =
   "does not answer as etcd does: it must be a client URL of etcd 3.4 or later, with enable-grpc-gateway";
 
-/** An answer of etcd that is no result. */
+/** Converts an error response. */
 export function refusalOf(endpoint: string, status: number, said: string): EtcdError {
   const quoted = said.replace(/\p{C}+/gu, " ").trim().slice(0, 160);
   const mayPass = status >= 500 || [408, 429, 499].includes(status);
@@ -46,7 +46,7 @@ export function refusalOf(endpoint: string, status: number, said: string): EtcdE
   return new EtcdError(reason, `etcd at ${endpoint} ${meaning} (${quoted || status})`);
 }
 
-/** A call that got no answer. */
+/** Converts a network error. */
 export function silenceOf(endpoint: string, error: unknown): EtcdError {
   const { code = "", message } = error as Error & { readonly code?: string };
   const said = `${code} ${message}`;
@@ -69,7 +69,9 @@ export function silenceOf(endpoint: string, error: unknown): EtcdError {
   );
 }
 
-/** The failures of all endpoints as one, in which each cause stands once. It may pass if one of them may. */
+/**
+ * Merges the errors of all endpoints, naming each cause once. The result is transient if any is.
+ */
 export function together(errors: readonly EtcdError[]): EtcdError {
   const parts = errors.map(({ message }) => message).sort()
     .map((message) => /^etcd at (\S+) (.*)$/s.exec(message)!);

@@ -1,5 +1,6 @@
 /**
- * etcd 3.4 and later, through the JSON gateway on its client port. Numbers come as text, and what is zero, false or empty is left out.
+ * A client for the JSON gateway of etcd 3.4 and later. The gateway sends numbers as strings and
+ * omits zero, false and empty values.
  *
  * @module
  */
@@ -26,9 +27,9 @@ export interface GatewayOptions {
   readonly username?: string | undefined;
   readonly password?: string | undefined;
   readonly tls?: ClientTlsOptions | undefined;
-  /** For how long an endpoint may be silent before the next one is asked. */
+  /** Inactivity timeout after which the next endpoint is tried. */
   readonly timeoutMs: number;
-  /** Told of what happened in etcd and needs nobody's help. */
+  /** Called for etcd events that need no action. */
   readonly notice?: (message: string) => void;
 }
 
@@ -49,7 +50,7 @@ interface Answer {
   readonly cancel_reason?: string;
 }
 
-/** A request gets a millisecond more for so many bytes. */
+/** Extends the timeout of large requests. */
 const BYTES_PER_MS = 1_000;
 /** etcd checks passwords slowly on purpose. */
 const LOGIN_MS = 2_000;
@@ -116,7 +117,7 @@ export class Gateway implements KeyValue {
     throw new EtcdError("away", `etcd at ${endpoint} ended the watch`);
   }
 
-  /** Asks each endpoint once, at most. */
+  /** Tries each endpoint at most once. */
   async #call(op: string, body: object, signal: AbortSignal): Promise<Answer> {
     const { endpoints, notice } = this.#options;
     const first = endpoints.indexOf(this.#endpoint);
@@ -140,7 +141,7 @@ export class Gateway implements KeyValue {
     throw together(errors);
   }
 
-  /** Logs in first where that is needed, and once more if the token has run out. */
+  /** Authenticates first if needed, and again if the token has expired. */
   async #asUser(
     endpoint: string,
     signal: AbortSignal,

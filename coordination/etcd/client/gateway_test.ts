@@ -96,7 +96,7 @@ describe("Gateway", needsEtcd(), () => {
     assertMatch(notices[0]!, /goes on with .* does not answer as etcd does/);
   });
 
-  it("gives up on silence and on half an answer, and takes nothing else for an empty etcd", async () => {
+  it("times out on missing and partial responses, and never mistakes them for an empty etcd", async () => {
     using silent = await impostor(() => {});
     using half = await impostor((_, response) => response.write('{"header":'));
     for (const { url } of [silent, half]) {

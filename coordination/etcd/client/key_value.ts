@@ -1,5 +1,5 @@
 /**
- * What a cluster needs of etcd: to read, to compare and set, and to watch.
+ * The etcd operations that a cluster needs: range, compare-and-swap and watch.
  *
  * @module
  */
@@ -10,9 +10,9 @@ export type Change = readonly [key: string, value: Uint8Array | undefined];
 
 /** What to read. */
 export interface Range {
-  /** One key; if it ends with `/`, all that begin with it. */
+  /** A key, or a prefix if it ends with `/`. */
   readonly key: string;
-  /** As it was then. Default: as it is now, with everything that was written before the call. */
+  /** Reads at this revision. The default is a linearizable read of the latest. */
   readonly revision?: number;
 }
 
@@ -23,12 +23,12 @@ export interface Found {
   readonly entries: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Changes that are made together, if one key has the value that is expected. */
+/** A transaction that applies if one key has the expected value. */
 export interface Swap {
   readonly key: string;
   /** `undefined`: there is no such key. */
   readonly expected: Uint8Array | undefined;
-  /** One that the key never had: so the call is safe to repeat. */
+  /** Must be a value that the key never had, which makes retries safe. */
   readonly value: Uint8Array;
   readonly changes: readonly Change[];
 }
@@ -38,34 +38,39 @@ export interface Watch {
   /** As in {@link Range}. */
   readonly key: string;
   readonly fromRevision: number;
-  /** Told of each revision, in order. */
+  /** Called for each revision, in order. */
   readonly changed: (revision: number, changes: readonly Change[]) => void;
 }
 
 /** An etcd. Calls reject with an {@link EtcdError}, or with the reason of their signal. */
 export interface KeyValue {
   range(range: Range, signal: AbortSignal): Promise<Found>;
-  /** @returns Whether it was done, by this call or an equal one before. After a rejection that is not known. */
+  /**
+   * @returns Whether this call or an identical earlier one applied. After a rejection the outcome
+   * is unknown.
+   */
   swap(swap: Swap, signal: AbortSignal): Promise<boolean>;
-  /** Never resolves. It may fall silent without a sign. */
+  /** Never resolves. It may stall without an error. */
   watch(watch: Watch, signal: AbortSignal): Promise<never>;
-  /** How long calls took, by their kind. */
+  /** Call latencies, by operation. */
   readonly operations: ReadonlyMap<string, Durations>;
 }
 
-/** Of one swap, by etcd's defaults (128 operations, 1.5 MiB), less what the compared key needs. */
+/**
+ * etcd's default transaction limits (128 operations, 1.5 MiB), less a margin for the compared key.
+ */
 export const MOST_CHANGES = 120;
 export const MOST_SWAP_BYTES: number = 1_500 * 1024;
 
 /**
- * - `away`: no answer, or no majority. It may pass by itself.
- * - `refused`: settings are wrong, here or there.
- * - `login`: the token is missing, or too old.
+ * - `away`: no response or no quorum; may be transient.
+ * - `refused`: the client or etcd is misconfigured.
+ * - `login`: the token is missing or expired.
  * - `compacted`, `future`: etcd has no such revision.
  */
 export type EtcdFailure = "away" | "refused" | "login" | "full" | "compacted" | "future";
 
-/** A call did not succeed. The message says why and what helps, and holds no secret. */
+/** A failed call. The message gives cause and remedy, and contains no secret. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly reason: EtcdFailure;

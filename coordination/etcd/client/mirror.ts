@@ -1,5 +1,5 @@
 /**
- * A copy of keys of etcd that a watch keeps up to date.
+ * A local cache of an etcd prefix, updated by a watch.
  *
  * @module
  */
@@ -11,24 +11,24 @@ import { pause } from "./pause.ts";
 export interface MirrorOptions {
   readonly etcd: KeyValue;
   readonly clock: Clock;
-  /** Where the keys begin; it ends with `/`. */
+  /** The key prefix, ending with `/`. */
   readonly prefix: string;
-  /** One of them that gets a new value with every change: reading it tells whether the copy is right. */
+  /** A key that changes with every write, so that reading it verifies the cache. */
   readonly pulseKey: string;
-  /** A watch that is silent for so long is checked. */
+  /** A watch that is idle for this long is verified. */
   readonly quietMs: number;
-  /** The copy has changed, or was found to be right. */
+  /** Called when the cache was updated or verified. */
   readonly heard: () => void;
-  /** A try failed. The next one follows. */
+  /** Called when an attempt fails, before the retry. */
   readonly failed: (error: EtcdError) => void;
-  /** Told of what happened in etcd and needs nobody's help. */
+  /** Called for etcd events that need no action. */
   readonly notice?: (message: string) => void;
 }
 
-/** After a longer break it is cheaper to read everything than to hear all that was missed. */
+/** After a longer outage, reloading is cheaper than replaying the missed events. */
 const RESUME_WITHIN_MS = 60_000;
 
-/** Follows from `run()` to `close()`, through whatever happens to etcd. */
+/** Mirrors the prefix from `run()` to `close()`, across outages and restores. */
 export class Mirror {
   readonly #options: MirrorOptions;
   #entries = new Map<string, Uint8Array>();
@@ -43,17 +43,17 @@ export class Mirror {
     this.#options = options;
   }
 
-  /** All keys as they were at one revision. A value stays the same object until it is written or read anew. */
+  /** All keys at one revision. A value keeps its identity until it is written or reloaded. */
   get entries(): ReadonlyMap<string, Uint8Array> {
     return this.#entries;
   }
 
-  /** When `heard` was called last. */
+  /** When the cache was last updated or verified. */
   get heardMs(): number {
     return this.#heardMs;
   }
 
-  /** What failed since then. */
+  /** The latest error since then. */
   get problem(): EtcdError | undefined {
     return this.#problem;
   }
@@ -81,7 +81,7 @@ export class Mirror {
     }
   }
 
-  /** What is heard next is not older than this call. */
+  /** Ensures that the next update is no older than this call. */
   reload(): void {
     this.#mayResume = false;
     this.#round.abort();
@@ -92,7 +92,10 @@ export class Mirror {
     this.#round.abort();
   }
 
-  /** Whether etcd still has the history that was followed. A watch does not tell: after a restore it waits for its revision to come again. */
+  /**
+   * Whether etcd still has the mirrored history. A watch cannot tell: after a restore it waits for
+   * its revision to recur.
+   */
   async #resumes(signal: AbortSignal): Promise<boolean> {
     const { clock, notice } = this.#options;
     if (!this.#mayResume || clock.now() - this.#heardMs > RESUME_WITHIN_MS) return false;
@@ -126,7 +129,7 @@ export class Mirror {
     this.#heard(revision, []);
   }
 
-  /** A watch that breaks is no problem yet: another endpoint may answer. */
+  /** A broken watch is not an error yet, since another endpoint may respond. */
   async #watch(signal: AbortSignal): Promise<void> {
     await this.#options.etcd.watch({
       key: this.#options.prefix,
@@ -137,7 +140,7 @@ export class Mirror {
     });
   }
 
-  /** Resolves when the watch has kept quiet about a change, as that of a frozen endpoint does. */
+  /** Resolves when the watch has missed a change, as happens with a frozen endpoint. */
   async #untilBehind(signal: AbortSignal): Promise<void> {
     const { clock, quietMs } = this.#options;
     const beganMs = clock.now();

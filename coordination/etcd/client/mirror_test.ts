@@ -44,7 +44,7 @@ describe("Mirror", () => {
     });
   }
 
-  it("reads anew when what it missed was compacted", async () => {
+  it("reloads when the missed events were compacted", async () => {
     const seen = await shown((model, write) => {
       model.dropWatches(false);
       [2, 3].forEach(write);

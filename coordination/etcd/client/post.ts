@@ -1,5 +1,6 @@
 /**
- * One request to etcd's JSON gateway. By `node:http`: `fetch` takes no certificates, and ends a quiet watch after five minutes.
+ * One request to etcd's JSON gateway. Uses `node:http`, since `fetch` accepts no certificates and
+ * ends an idle watch after five minutes.
  *
  * @module
  */
@@ -13,11 +14,11 @@ export interface PostOptions {
   /** Empty: none. */
   readonly token: string;
   readonly tls: ClientTlsOptions | undefined;
-  /** For how long nothing may come. */
+  /** Inactivity timeout. */
   readonly timeoutMs: number;
-  /** Whether that counts only until the answer begins. */
+  /** Whether the timeout applies only until the response starts. */
   readonly endless: boolean;
-  /** Told of each line of the answer. What it throws ends the request. */
+  /** Called for each response line. If it throws, the request fails. */
   readonly line: (text: string, status: number) => void;
   readonly signal: AbortSignal;
 }
@@ -25,7 +26,7 @@ export interface PostOptions {
 /** Several times what a cluster can have in etcd. */
 const MOST_LINE_LENGTH = 64 * 1024 * 1024;
 
-/** Resolves with the status, at the end of the answer. */
+/** Resolves with the status when the response ends. */
 export function post(url: string, options: PostOptions): Promise<number> {
   const { body, token, tls, timeoutMs, endless, line, signal } = options;
   return new Promise((resolve, reject) => {

@@ -1,8 +1,9 @@
 /**
- * Whether etcd still has the history that a member knows, and how a controller goes on if it has not.
+ * Detects that etcd has lost history, and computes the state that a controller continues from.
  *
- * Each controller begins with a number that the time and chance give it, and the document lists the numbers that were left out. So no number is
- * used twice, also not after a restore, and a member whose version was left out knows that etcd has lost something.
+ * Each controller starts at a version derived from time and randomness, and the document lists the
+ * skipped ranges. No version is reused, even after a restore, so a member whose version was skipped
+ * knows that etcd has lost data.
  *
  * @module
  */
@@ -10,30 +11,36 @@ import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
 import { reduce } from "../../core/reduce.ts";
 import { NO_STATE, type State } from "../../core/state.ts";
 
-/** What etcd holds of a cluster. */
+/** A cluster's data in etcd. */
 export interface Document {
   readonly state: State;
-  /** The numbers between the two of a pair were never used. Of the latest controllers. */
+  /** Exclusive ranges of versions that recent controllers skipped. */
   readonly gaps: readonly (readonly [after: number, next: number])[];
-  /** The cluster that a newcomer had begun in an emptied etcd, and that had to give way. */
+  /** The cluster that a new member bootstrapped in an emptied etcd, and that this one replaced. */
   readonly replaced?: string;
 }
 
-/** How far a member has heard. */
+/** The latest state that a member has seen. */
 export type Position = Pick<State, "cluster" | "version">;
 
 /** Seconds since 2020 leave room for a million commands each. */
 const BEGINNING_MS = 1_577_836_800_000;
 const MOST_GAPS = 64;
-/** For so long a cluster gives way to an older one whose members still run. */
+/** For this long, a new cluster yields to an older one whose members still run. */
 const YOUNG_MS = 60_000;
 
-/** What stays of an id when the cluster is founded anew. It begins with the second of the first founding. */
+/**
+ * The part of an id that survives re-bootstraps. It starts with the first bootstrap's time in
+ * seconds.
+ */
 export function rootOf(cluster: string): string {
   return cluster.split(".")[0]!;
 }
 
-/** `follows`: the document comes after what is known. `lost`: it lacks something of that. `foreign`: it is another cluster's. */
+/**
+ * `follows`: the document includes the known state. `lost`: it lacks part of it. `foreign`: it
+ * belongs to another cluster.
+ */
 export function standingOf(
   known: Position,
   stored: Document | undefined,
@@ -51,12 +58,14 @@ export function standingOf(
     : "follows";
 }
 
-/** Whether a foreign cluster was begun only a moment ago, by somebody who came first to an emptied etcd. */
+/**
+ * Whether a foreign cluster was just bootstrapped by a member that reached an emptied etcd first.
+ */
 export function givesWay(foreign: string, to: string, wallMs: number): boolean {
   return to < foreign && wallMs - parseInt(foreign.slice(0, 9), 16) * 1_000 < YOUNG_MS;
 }
 
-/** What {@link firstDocument} is made of. */
+/** Input of {@link firstDocument}. */
 export interface Beginning {
   readonly stored: Document | undefined;
   /** The newest state that a member knows and etcd has lost. */

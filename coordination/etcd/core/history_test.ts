@@ -13,7 +13,7 @@ const changed = ({ state, ...rest }: Document): Document => ({
 });
 
 describe("the history of a cluster in etcd", () => {
-  it("tells exactly what a restore has lost, whatever the clocks say and whoever went on", () => {
+  it("detects exactly what a restore has lost, with any clocks and controllers", () => {
     // A command, or a new controller with a wrong clock.
     const steps = fc.array(fc.option(fc.integer({ min: -5_000, max: 5_000 }), { freq: 2 }));
     fc.assert(

@@ -1,31 +1,37 @@
 /**
- * When a member takes the controller's key. Taking it is always safe, as a new controller waits a whole lease before it ends a session: these
- * rules only choose a good moment, and a good member.
+ * Decides when a member acquires the controller key. That is always safe, since a new controller
+ * waits a full lease before it expires a session: these rules only choose a good time and member.
  *
  * @module
  */
 
-/** What a member sees at one look. */
+/** A member's observation at one tick. */
 export interface Sight {
   /** Whether etcd answers. */
   readonly answers: boolean;
-  /** Whether an answer of etcd is overdue. That time is left out, and what was counted stays: else a slow etcd never gets a new controller. */
+  /**
+   * Whether a response from etcd is overdue. Timers pause but do not reset, or a slow etcd would
+   * prevent every election.
+   */
   readonly slow: boolean;
-  /** Who holds the key, in which term; `undefined`: nobody. */
+  /** The id of the key's current acquisition, if it is held. */
   readonly holder: string | undefined;
-  /** Another one with each write of the key. */
+  /** Changes with each write of the key. */
   readonly beat: number;
   /** Whether etcd lacks something that this member knows. */
   readonly lost: boolean;
   /** `new`: it knows no cluster, or is not in it. */
   readonly role: "member" | "leaving" | "new";
-  /** Whether the document names others that may live. */
+  /** Whether the document lists other members with sessions. */
   readonly others: boolean;
   /** When the holder last answered this member. */
   readonly reachedMs: number;
 }
 
-/** `poll`: the holder beats but does not answer. Take the key if most others do not reach it either. */
+/**
+ * `poll`: the holder sends heartbeats but does not respond. Acquire the key if most members cannot
+ * reach it either.
+ */
 export type Step = "wait" | "take" | "poll";
 
 /** Follows the key for one member. */
@@ -53,7 +59,7 @@ export class Succession {
     const last = this.#last;
     this.#last = sight;
     this.#wasAway ||= !answers;
-    // Time in which etcd did not answer is nobody's silence.
+    // Time in which etcd did not respond does not count against the holder.
     if (slow) {
       this.#beatMs += nowMs - this.#lookedMs;
       this.#holderSinceMs += nowMs - this.#lookedMs;
@@ -64,7 +70,7 @@ export class Succession {
     } else if (beat !== last.beat) this.#beatMs = nowMs;
     if (!answers || slow || nowMs < this.#notBeforeMs) return "wait";
     const halfMs = this.#leaseMs / 2;
-    // A newcomer may have a wrong secret, or stand before an etcd that has forgotten the members.
+    // A new member yields: its secret may be wrong, or etcd may have lost the existing members.
     const yieldsMs = role === "new"
       ? (others || this.#wasAway ? halfMs : 0)
       : (role === "leaving" && others ? this.#leaseMs / 20 : 0);

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { type Sight, Succession } from "./succession.ts";
 
-/** When the key of a silent holder is taken, with a lease of 5 s and four looks a second. */
+/** When an unresponsive holder is replaced, with a 5 s lease and four ticks a second. */
 function takenMs(sight: (nowMs: number) => Partial<Sight>): number | undefined {
   const succession = new Succession(5_000);
   const usual = { answers: true, slow: false, holder: "a", beat: 1, lost: false, others: true };
@@ -12,16 +12,16 @@ function takenMs(sight: (nowMs: number) => Partial<Sight>): number | undefined {
 }
 
 describe("Succession", () => {
-  it("takes the key after half a lease without a beat, and a newcomer later", () => {
+  it("acquires the key after half a lease without a heartbeat, and later on a new member", () => {
     assertEquals(takenMs((beat) => ({ beat })), undefined);
     assertEquals([takenMs(() => ({})), takenMs(() => ({ role: "new" }))], [2_500, 5_000]);
   });
 
-  it("counts anew after etcd was away", () => {
+  it("restarts its timer after an etcd outage", () => {
     assertEquals(takenMs((ms) => ({ answers: ms < 2_000 || ms >= 9_000 })), 11_500);
   });
 
-  it("comes to an end though etcd is slow with each answer", () => {
+  it("completes although every etcd response is slow", () => {
     assertEquals(takenMs((ms) => ({ slow: ms % 2_500 > 1_500 })), 3_250);
   });
 });

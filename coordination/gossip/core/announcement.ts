@@ -1,37 +1,37 @@
 /**
- * What each member says of itself to all others, for a cluster without agreement.
+ * What each member of a `gossip()` cluster announces about itself.
  *
  * @module
  */
 import type { Profile } from "../../core/state.ts";
 
-/** How keys find their partitions: the same for all members, for good. */
+/** How keys map to partitions. Fixed, and equal on all members. */
 export interface Layout {
   readonly partitions: number;
   readonly hash: string;
 }
 
-/** All that one member says. */
+/** One member's announcement. */
 export interface Facts extends Profile, Layout {
-  /** It is about to end, and is given nothing. */
+  /** It is shutting down and gets no assignments. */
   readonly leaving: boolean;
-  /** Which partitions it has a whole copy of, four a hexadecimal digit. Counts if it copies. */
+  /** Hexadecimal bitmap of its complete replicas. Only used if `copies` is set. */
   readonly whole: string;
 }
 
-/** Writes a set of partitions. */
+/** Encodes a set of partitions as a bitmap. */
 export function digitsOf(partitions: ReadonlySet<number>, count: number): string {
   const digits = new Array<number>(Math.ceil(count / 4)).fill(0);
   for (const partition of partitions) digits[partition >> 2]! |= 1 << (partition & 3);
   return digits.map((digit) => digit.toString(16)).join("");
 }
 
-/** Whether a member has everything of a partition that it is given. */
+/** Whether a member's replica of a partition is complete. */
 export function isWhole({ copies, whole }: Facts, partition: number): boolean {
   return !copies || (parseInt(whole[partition >> 2] ?? "0", 16) >> (partition & 3) & 1) === 1;
 }
 
-/** Reads what came from outside; `undefined` when no member says such a thing. */
+/** Parses a received announcement. Returns `undefined` if it is malformed. */
 export function readFacts(text: string | undefined): Facts | undefined {
   let it: Partial<Record<keyof Facts, unknown>> | null;
   try {

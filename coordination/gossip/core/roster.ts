@@ -1,36 +1,36 @@
 import { type Facts, type Layout, readFacts } from "./announcement.ts";
 import type { Known } from "./state.ts";
 
-/** What gossip has of a member. */
+/** A member as the gossip layer reports it. */
 export interface Heard {
   readonly name: string;
-  /** Whether it was silent for too long. */
+  /** Whether the failure detector considers it down. */
   readonly down: boolean;
-  /** Its facts as text; `undefined`: it said nothing yet. */
+  /** Its encoded announcement, if it has made one. */
   readonly text: string | undefined;
 }
 
 /** What is remembered of a member. */
 interface Remembered {
   readonly facts: Facts;
-  /** Since when it is silent; `undefined`: it is heard. */
+  /** Since when it is unreachable, if it is. */
   readonly silentMs: number | undefined;
   readonly offlineMs: number | undefined;
 }
 
-/** Who belongs to the cluster, as one member sees it. */
+/** One member's view of the membership. */
 export class Roster {
   readonly #evictAfterMs: number;
   #records = new Map<string, Remembered>();
-  /** Names of those that share out keys in another way, and are passed over. */
+  /** Members that are ignored because their partitioning differs. */
   strangers: readonly string[] = [];
 
-  /** @param evictAfterMs How long a silent member stays. */
+  /** @param evictAfterMs How long an unreachable member stays. */
   constructor(evictAfterMs: number) {
     this.#evictAfterMs = evictAfterMs;
   }
 
-  /** When the next silent member has been so for too long. `Infinity`: none is silent. */
+  /** When the next eviction is due, or `Infinity`. */
   deadline(nowMs: number): number {
     const ends = [...this.#records.values()].map(({ silentMs = Infinity }) =>
       silentMs + this.#evictAfterMs
@@ -39,9 +39,9 @@ export class Roster {
   }
 
   /**
-   * The members now.
+   * Returns the current members.
    *
-   * @param all Those that did not say goodbye, sorted by name.
+   * @param all Peers that have not left, sorted by name.
    * @param nowMs Monotonic.
    */
   update(all: readonly Heard[], layout: Layout, nowMs: number): readonly Known[] {

@@ -1,5 +1,5 @@
 /**
- * The state of a cluster as one member computes it from what all say, without asking anybody.
+ * Computes the cluster state locally from the members' announcements.
  *
  * @module
  */
@@ -25,10 +25,10 @@ export const OWN_SESSION = 1;
 /** A member, as this one knows it. */
 export interface Known {
   readonly name: string;
-  /** Whether it is heard from. */
+  /** Whether it is reachable. */
   readonly live: boolean;
   readonly facts: Facts;
-  /** How long it was silent before it was heard again. */
+  /** How long it was offline before it returned. */
   readonly offlineMs?: number | undefined;
 }
 
@@ -42,20 +42,20 @@ export interface Seen {
   readonly nowMs: number;
 }
 
-/** So many versions that differ are made within a second. */
+/** Distinct versions per second. */
 const MARKS = 2 ** 20;
 
-/** The id of a member: nobody counts its lives. */
+/** A member's id. This strategy does not track incarnations. */
 export const idOf = (name: string): MemberId => memberId(name, 0);
 
-/** Makes one state after the other, for one member. */
+/** Builds one member's successive states. */
 export class States {
   readonly #self: string;
   #state: State = NO_STATE;
   #seen = "";
   #table: { readonly takers: string; readonly rows: readonly (readonly string[])[] } | undefined;
 
-  /** @param self The own name. */
+  /** @param self The local member's name. */
   constructor(self: string) {
     this.#self = self;
   }
@@ -101,7 +101,7 @@ export class States {
     return name === this.#self ? OWN_SESSION : OWN_SESSION + 1;
   }
 
-  /** Who is given a copy holds it once it says so; until then those who have one keep it, though others are to have it. */
+  /** A new replica is in sync once its member announces that. Until then the old replicas stay. */
   #partitions(
     members: readonly Known[],
     { partitions }: Layout,
@@ -155,19 +155,19 @@ export class States {
   }
 }
 
-/** Grows, and is the same on two members only if they see the same. */
+/** Increases, and is equal on two members only if their views are. */
 function versionOf(seen: string, before: number, nowMs: number): number {
   const mark = Number(stringKey(seen) % BigInt(MARKS));
   const version = Math.floor(nowMs / 1_000) * MARKS + mark;
   return version > before ? version : (Math.floor(before / MARKS) + 1) * MARKS + mark;
 }
 
-/** The one before, if it says the same: who compares objects sees no change. */
+/** Reuses the previous object if it is equal, for comparisons by identity. */
 function kept<T>(before: T | undefined, after: T): T {
   return JSON.stringify(before) === JSON.stringify(after) ? before! : after;
 }
 
-/** Copies that moved with the last change, or still do. */
+/** The current or latest rebalance. */
 function rebalanceOf(
   before: State,
   after: readonly PartitionRecord[],

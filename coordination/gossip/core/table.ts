@@ -2,17 +2,18 @@ import { plan } from "../../placement/mod.ts";
 import { rendezvous } from "../../../shard/rendezvous.ts";
 import type { Facts } from "./announcement.ts";
 
-/** A member that can be given something. */
+/** A member that can be assigned replicas. */
 export interface Taker extends Pick<Facts, "weight" | "replicas"> {
   readonly name: string;
   readonly zone: string | undefined;
 }
 
 /**
- * Who is to hold each partition, the leader first. Depends on the members alone, so that equal views give equal tables.
+ * The replicas of each partition, leader first. Depends only on the members, so equal views give
+ * equal tables.
  *
- * Each partition has its own order of members (rendezvous hashing), and the planner evens that out: so most copies stay where they are when
- * a member comes or goes, though nobody remembers where they were.
+ * Rendezvous hashing ranks the members for each partition, and the planner balances the result.
+ * Most replicas therefore stay in place when membership changes, without any stored history.
  *
  * @param members In any order, each with a weight.
  */

@@ -15,7 +15,7 @@ const members = fc.array(
   { minLength: 1, maxLength: 9 },
 ).map((list) => list.map((one, i): Taker => ({ name: `m${i}`, ...one })));
 
-describe("the table of a cluster without agreement", () => {
+describe("the partition table without consensus", () => {
   it("depends on the members alone, not on their order", () => {
     fc.assert(
       fc.property(
@@ -33,7 +33,7 @@ describe("the table of a cluster without agreement", () => {
     );
   });
 
-  it("is even, and leaves most copies where they were when a member comes", () => {
+  it("is balanced, and keeps most replicas in place when a member joins", () => {
     const named = (count: number) =>
       Array.from({ length: count }, (_, i) => ({
         name: `m${i}`,
@@ -48,13 +48,13 @@ describe("the table of a cluster without agreement", () => {
       );
       assertLessOrEqual(Math.max(...loads) - Math.min(...loads), 1);
       const moved = after.flatMap((row, i) => row.filter((name) => !before[i]!.includes(name)));
-      // The new one's share has to move; twice that is the price of remembering nothing.
+      // The new member's share must move; stateless placement may cost twice that.
       assertLessOrEqual(moved.length, 2 * 64 * 3 / (count + 1), `${count} members`);
     }
   });
 });
 
-describe("what members say of themselves", () => {
+describe("an announcement", () => {
   const facts = {
     addr: "10.0.0.1:7946",
     weight: 1,
@@ -70,13 +70,13 @@ describe("what members say of themselves", () => {
     whole: digitsOf(new Set([0, 5, 9]), 10),
   };
 
-  it("is read as it was written, with the partitions that are whole", () => {
+  it("round-trips, including its complete partitions", () => {
     const read = readFacts(JSON.stringify({ ...facts, session: "not theirs to say" }))!;
     assertEquals(read, facts);
     assertEquals([...Array(12).keys()].filter((id) => isWhole(read, id)), [0, 5, 9]);
   });
 
-  it("is passed over where no member would say it", () => {
+  it("is ignored if malformed", () => {
     const wrong = [undefined, "", "{", "null", "[]", "1"];
     const fields = [["weight", -1], ["weight", "1"], ["weight", 1e9], ["replicas", 0]] as const;
     const more = [["services", null], ["metadata", { a: 1 }], ["partitions", 1e9]] as const;

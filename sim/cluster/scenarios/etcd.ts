@@ -179,7 +179,7 @@ export const scenario: Scenario = {
       "return agreeing < 0 &&",
     ]),
     bug("etcd-silent-watch", "A watch that has fallen silent is trusted.", [
-      "../../etcd/mirror.ts",
+      "client/mirror.ts",
       "if (await this.#isRight({}, signal))",
       "if (!signal.aborted)",
     ]),
