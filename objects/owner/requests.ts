@@ -3,16 +3,18 @@
  *
  * @module
  */
-import { misuse } from "../../kit/pure/options.ts";
+import { detached } from "../../kit/context.ts";
+import { guardedAbortController } from "../../kit/guard.ts";
 import { type Failure, labelOf } from "../failures.ts";
 import { MOST_MESSAGE_BYTES, PATIENCE_MS } from "../limits.ts";
 import { assertFits, packed, unpacked } from "../values.ts";
 import { CREDIT_BYTES } from "../wire/bodies.ts";
 import { encodeError } from "../wire/errors.ts";
 import { headersOf, listOf, type Message, type RequestMessage } from "../wire/messages.ts";
-import type { ObjectEvent } from "./event.ts";
+import { isPromise, type ObjectEvent } from "./event.ts";
 import type { GateEnd } from "./gateway_connection.ts";
 import type { Life } from "./activation.ts";
+import { headResponse, type RelayedResponse, relayedResponse } from "./response.ts";
 import { OwnedSocket } from "./socket.ts";
 
 const HANDLERS = new Set(["fetch", "open", "message", "close", "alarm", "stop"]);
@@ -51,6 +53,11 @@ abstract class RequestEvent<Asked extends RequestMessage> {
     this.fail({ type: "failed", id: this.asked.id, reason, mayHaveRun: true });
   }
 
+  protected warn(message: string, error: unknown): void {
+    const { kind, key } = this.asked;
+    this.gate.owner.warn(message, { kind, key, error });
+  }
+
   protected fail(message: Message): void {
     this.gate.link.send(message);
   }
@@ -78,7 +85,9 @@ class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
 }
 
 class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
-  readonly #hangUp = new AbortController();
+  readonly #hangUp = guardedAbortController((error) =>
+    this.warn("a listener of request.signal failed", error)
+  );
   /** Kept, as Node aborts its signal only while it is not collected. */
   #request: Request | undefined;
 
@@ -92,7 +101,7 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
     const { signal } = this.#hangUp;
     signal.throwIfAborted();
     if (handlers.fetch === undefined) {
-      return new Response("The object has no handler 'fetch'", { status: 501 });
+      return relayedResponse(new Response("The object has no handler 'fetch'", { status: 501 }));
     }
     const init = {
       method,
@@ -101,18 +110,17 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
       signal,
       duplex: "half",
     };
-    this.#request = new Request(url, init);
-    return handlers.fetch(this.#request, { address });
+    // A Request derives a signal of its own, whose listeners would be unguarded.
+    this.#request = Object.defineProperty(new Request(url, init), "signal", { value: signal });
+    const result = handlers.fetch(this.#request, { address });
+    const { defer } = this.gate.owner.context;
+    const relay = (value: unknown) =>
+      method === "HEAD" ? headResponse(relayedResponse(value), defer) : relayedResponse(value);
+    return isPromise(result) ? Promise.resolve(result).then(relay) : relay(result);
   }
 
   /** The body is read from now on, so that a short one waits for the same change as its head, and leaves with it. */
-  returned(value: unknown, life: Life): Message<"head"> {
-    // Not by `instanceof`: servers on Node exchange the global class.
-    const response = value as Response | undefined;
-    if (!(response?.headers instanceof Headers && response.status >= 200 && !response.bodyUsed)) {
-      throw new TypeError(misuse("answer", "'fetch' must return an unread Response", value));
-    }
-    const { status, statusText, headers, body } = response;
+  returned({ status, statusText, headers, body }: RelayedResponse, life: Life): Message<"head"> {
     const { id, method } = this.asked;
     const hasBody = body !== null && method !== "HEAD" && !this.#hangUp.signal.aborted;
     if (hasBody) this.#stream(body, life);
@@ -168,12 +176,22 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
 
   #finish(isWhole: boolean): void {
     if (!this.gate.hangUps.delete(this.asked.id)) return;
-    if (!isWhole) this.#hangUp.abort();
+    if (!isWhole) detached(() => this.#hangUp.abort());
     const { id, body } = this.asked;
     this.gate.bodies.breakOff(id);
     if (body === "stream" && this.#request === undefined) {
       this.gate.link.send({ type: "cancel", id });
     }
+  }
+}
+
+/** Throwing is how `open` refuses a client. Errors from bugs and failed I/O have a specific name or a code. */
+function isRefusal(error: unknown): boolean {
+  try {
+    const { name = "Error", code } = Object(error);
+    return name === "Error" && code === undefined;
+  } catch {
+    return false; // a getter threw
   }
 }
 
@@ -201,7 +219,9 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
   override threw(error: unknown): void {
     if (this.#socket === undefined) return super.threw(error);
     const { kind, key } = this.asked;
-    this.gate.owner.context.logger.debug("an object refused a socket", { kind, key, error });
+    if (isRefusal(error)) {
+      this.gate.owner.context.logger.debug("an object refused a socket", { kind, key, error });
+    } else this.warn("the 'open' handler of an object failed; the client gets 403", error);
     this.#decline(403);
   }
 

@@ -79,8 +79,8 @@ describe(
         await owner.json("/take/k");
         for (const { name, run, expected, except } of CASES) {
           await eachGate(async (url, _, kind) => {
-            if (kind === except) return;
             const actual = await run(url);
+            if (kind === except) return assertNotEquals(actual, expected, "remove `except`");
             assertEquals(actual, expected, JSON.stringify(actual));
           }).catch(({ message }) =>
             failures.push(`${name}, owner on ${owner.runtime}: ${message}`)

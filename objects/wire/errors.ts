@@ -6,6 +6,7 @@
 import { HTTPException } from "hono/http-exception";
 import { ClusterError } from "../../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../../store/values.ts";
+import { relayedHeaders } from "../../transport/_headers.ts";
 import { joined } from "../../transport/_joined.ts";
 import { headersOf, listOf, type Message } from "./messages.ts";
 
@@ -83,7 +84,7 @@ function detailsOf(error: unknown, nestedErrors: { remaining: number }): Details
     const { status, res } = error;
     const body = res && responseBodies.get(res);
     const isComplete = res !== undefined && (body !== undefined || res.body === null);
-    details.http = { status, headers: isComplete ? listOf(res.headers) : undefined, body };
+    details.http = { status, headers: isComplete ? listOf(relayedHeaders(res)) : undefined, body };
   }
   let length = 0;
   for (const name of new Set(["code", "status", "cause", "errors", ...Object.keys(error)])) {

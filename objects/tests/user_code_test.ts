@@ -1,0 +1,52 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { Client } from "../../sim/objects/client.ts";
+import { never, Team } from "./_harness.ts";
+
+describe("objects: faults in user code", () => {
+  it("a bug in open is logged as a warning, and a refusal is not", async () => {
+    const errors = [
+      new Error("not you"),
+      new TypeError("title is undefined"),
+      Object.assign(new Error("no database"), { code: "ECONNREFUSED" }),
+    ];
+    const team = await new Team(() => ({ open: () => Promise.reject(errors.shift()) })).start(1);
+    for (const expected of [0, 1, 2]) {
+      assertEquals((await new Client().connect(team.k)).response.status, 403);
+      assertEquals(team.warnings.filter((line) => line.includes("'open'")).length, expected);
+      await team.pass(11_000); // past the log throttle
+    }
+  });
+
+  it("errors of listeners on request.signal are logged", async () => {
+    let calls = 0;
+    const fail = () => {
+      throw new Error(`listener ${++calls}`);
+    };
+    const team = await new Team(() => ({
+      fetch({ signal }) {
+        signal.addEventListener("abort", fail);
+        signal.onabort = () => Promise.resolve().then(fail);
+        return never();
+      },
+    })).start(1);
+    const client = new AbortController();
+    const request = new Request("http://localhost/", { signal: client.signal });
+    const rejected = assertRejects(() => team.k.fetch(request));
+    await team.pass(100);
+    client.abort();
+    await Promise.all([rejected, team.pass(100)]);
+    assertEquals([calls, team.warnings.some((line) => line.includes("request.signal"))], [2, true]);
+  });
+
+  it("HEAD of a body that never stops producing is answered, and the body cancelled", async () => {
+    let isCancelled = false;
+    const body = new ReadableStream({
+      pull: (controller) => controller.enqueue(new Uint8Array(0)),
+      cancel: () => void (isCancelled = true),
+    });
+    const team = await new Team(() => ({ fetch: () => new Response(body) })).start(1);
+    const { headers } = await team.k.fetch(new Request("http://localhost/", { method: "HEAD" }));
+    assertEquals([headers.get("content-length"), isCancelled], [null, true]);
+  });
+});
