@@ -144,8 +144,8 @@ export class MemberRuntime implements DataContext {
     }));
     // The leader of a name decides about its lock or job, also where the program has none.
     this.rpc.serve("jobs", async (question) => {
-      const { participantOf } = await import("../jobs/job_service.ts");
-      return await participantOf(this).answer(question);
+      const { jobServiceOf } = await import("../jobs/job_service.ts");
+      return await jobServiceOf(this).answer(question);
     });
     this.#health = this.health;
   }

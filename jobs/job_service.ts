@@ -29,7 +29,7 @@ const DRAIN_LOOK_MS = 10;
 const WARN_EVERY_MS = 60_000;
 
 /** The part of a member, which begins with the first call. */
-export function participantOf(context: DataContext): Participant {
+export function jobServiceOf(context: DataContext): Participant {
   return context.service("jobs", () => new Participant(context));
 }
 

@@ -3,7 +3,7 @@ import { backendOf, coordination } from "../../coordination/coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { Cluster, type JoinOptions, memory, type MemoryCoordination } from "../../cluster/mod.ts";
 import type { LogFields } from "../../kit/logger.ts";
-import { participantOf } from "../../jobs/job_service.ts";
+import { jobServiceOf } from "../../jobs/job_service.ts";
 
 /** For tests of whole members on a slow machine. */
 export const SLOW = { timeout: 300_000 };
@@ -54,7 +54,7 @@ export class Members {
     const cluster = await this.finish(
       Cluster.join({ ...this.#options, name, partitions, coordination: own, logger }),
     );
-    internalsOf(cluster, "join").onStart(participantOf); // so would loading it when asked
+    internalsOf(cluster, "join").onStart(jobServiceOf); // so would loading it when asked
     this.living.set(name, cluster);
     return cluster;
   }

@@ -9,7 +9,7 @@ import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Declaration } from "../../jobs/core/declarations.ts";
-import { participantOf } from "../../jobs/job_service.ts";
+import { jobServiceOf } from "../../jobs/job_service.ts";
 import { full, type LeaderRequest, PATIENCE_MS, unanswered } from "../../jobs/messages.ts";
 import { keyOf, type Work } from "../../jobs/runner.ts";
 
@@ -60,7 +60,7 @@ export function declare(
   let isDisposed = false;
   let withdraw = () => {};
   withEngine((context) => {
-    const participant = participantOf(context);
+    const participant = jobServiceOf(context);
     context.until(({ partitions }) => partitions.length > 0, action).then(() => {
       if (!isDisposed) withdraw = participant.declare(cluster.partition(name), declaration, work);
     }, () => {}); // it has closed before
@@ -88,7 +88,7 @@ export async function askAbout<T>(
   const answer = await waiting(context.calls.run(
     action,
     options,
-    (signal) => participantOf(context).askLeader<T>(partition, request, { patienceMs, signal }),
+    (signal) => jobServiceOf(context).askLeader<T>(partition, request, { patienceMs, signal }),
   ));
   if (answer === null) throw unanswered(action, request.name);
   if (answer === "full") throw full(action, request.name);

@@ -3,7 +3,7 @@ import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertFunction, assertName, enter } from "./access.ts";
-import { participantOf } from "../../jobs/job_service.ts";
+import { jobServiceOf } from "../../jobs/job_service.ts";
 
 const ACTION = "take a lock";
 
@@ -48,7 +48,7 @@ export async function exclusive<R>(
   assertName(ACTION, name);
   assertFunction(ACTION, "work", work);
   assertKnown(ACTION, options, ["signal"]);
-  const participant = participantOf(running(ACTION));
+  const participant = jobServiceOf(running(ACTION));
   const lock = await waiting(participant.lock(cluster.partition(name), name, options.signal));
   try {
     return await work(lock.held);

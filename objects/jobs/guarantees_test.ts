@@ -4,7 +4,7 @@ import { internalsOf } from "../../cluster/internals.ts";
 import type { Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { coordinator, elect, exclusive, once } from "./mod.ts";
-import { participantOf } from "../../jobs/job_service.ts";
+import { jobServiceOf } from "../../jobs/job_service.ts";
 
 const EACH_SECOND = "* * * * * *";
 const never = () => new Promise<never>(() => {});
@@ -42,7 +42,7 @@ describe("guarantees of jobs, locks and elect()", () => {
     const locks: Held[] = [];
     void exclusive(b, "x", (lock) => (locks.push(lock), never()));
     await members.until(() => locks.length);
-    participantOf(internalsOf(b, "look").running("look")).answer = () => Promise.resolve(null);
+    jobServiceOf(internalsOf(b, "look").running("look")).answer = () => Promise.resolve(null);
     void exclusive(a, "x", (lock) => locks.push(lock));
     await members.world.advance(15_000);
     assertEquals(locks.map(({ signal }) => signal.aborted), [false]);
