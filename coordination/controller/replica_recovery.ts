@@ -38,7 +38,7 @@ export async function settleDoubt(
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
     const [newest, ...others] = copies;
     if (newest === undefined) return { partition, on, chosen: true, empty: true, lost: true };
-    if (!newest.isCarried) { // it gets what the application keeps itself, first
+    if (!newest.isCarried) { // transfer the application-managed data first
       const placed = behind.map(({ member }) => member);
       return placed.includes(newest.id) ? [] : { partition, on, behind: [...placed, newest.id] };
     }

@@ -205,7 +205,7 @@ export class Session {
     const { group } = this.#belonging;
     this.#cancelRenewal();
     if (this.#givenUp || group === undefined) return;
-    const isNew = this.#lease.session === 0; // the first answer is waited for
+    const isNew = this.#lease.session === 0; // startup waits for the first response
     this.#renewIn(isNew ? Math.min(leaseMs / 20, 250) : leaseMs / 4);
     if (!isNew && (!this.holds || clock.now() - this.#heardMs > leaseMs * 0.4)) {
       this.#lapsed = true;
@@ -228,7 +228,7 @@ export class Session {
     });
     if (group !== this.#belonging.group || this.#givenUp || answer === undefined) return;
     if (answer.type !== "notController") this.#heardMs = asked.monotonicMs;
-    else if (this.holds) this.#renewIn(this.#options.leaseMs / 20); // an election must not cost the belief
+    else if (this.holds) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
     if (answer.type === "session") {
       const isNews = !this.holds || this.#lapsed || answer.number !== this.number;
       this.#lapsed = false;

@@ -147,7 +147,7 @@ export class Control {
 
     for (const partition of lost) {
       const { data, behind, stored } = state.partitions[partition]!;
-      if (data === undefined || stored !== undefined) continue; // the copies of a store decide
+      if (data === undefined || stored !== undefined) continue; // replica recovery handles stores
       const target = replicas[partition]!.map((name) => ids.get(name)!);
       if (target.length === 0 || behind.some(({ member }) => target.includes(member))) continue;
       change(partition, { lost: true, synced: [], behind: target });
@@ -176,9 +176,9 @@ export class Control {
     for (const { partition, member } of surplus) {
       const record = state.partitions[partition]!;
       if (changes.has(partition) || record.behind.some((one) => one.member !== ids.get(member))) {
-        continue; // first the new ones have everything
+        continue; // wait until the new replicas are in sync
       }
-      if (record.leader?.member === ids.get(member)) continue; // it hands on the leadership first
+      if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
       change(partition, {
         synced: without(record.synced, ids.get(member)!),
         behind: without(record.behind, ids.get(member)!),

@@ -52,7 +52,7 @@ export function open(draft: Draft, { member, start, profile, atMs }: Open): Outc
   if (draft.before.pinned !== undefined) draft.set({ pinned: [] });
   draft.setMember({
     ...profile,
-    ...((before.lastStart ?? start) === start && { weight }), // somebody may have drained it
+    ...((before.lastStart ?? start) === start && { weight }), // it may have been drained
     id,
     name,
     session: Object.freeze({ number, start }),

@@ -51,7 +51,7 @@ function changed(draft: Draft, change: PartitionChange): boolean {
     ...(floor !== undefined && isWanted && { floor: Math.min(floor, Math.max(1, synced.length)) }),
     ...(chosen === true && { doubt: undefined, chosen: draft.number, floor: 1 }),
     ...(empty === true && { stored: undefined, floor: undefined, chosen: undefined }),
-    ...(empty === true && synced.length === 0 && { data: undefined, behind: [] }), // as if nobody had ever held it
+    ...(empty === true && synced.length === 0 && { data: undefined, behind: [] }), // as if never assigned
     ...(next !== undefined && { next: next ?? undefined }),
     ...(lost === true && { lost: draft.number }),
   });

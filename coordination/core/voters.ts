@@ -58,7 +58,7 @@ function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefin
   const leaver = voters.find(({ id, leaving }) => leaving && id !== leader) ??
     voters.find(({ leaving }) => leaving);
   if (leaver === undefined || staying.length === 0) return undefined;
-  if (leaver.id === leader && voters.length > 1) return undefined; // it hands on the leadership first
+  if (leaver.id === leader && voters.length > 1) return undefined; // it transfers leadership first
   if (spare !== undefined) {
     return {
       promote: [spare.id],
@@ -66,7 +66,7 @@ function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefin
       remove: [],
     };
   }
-  if (leaver.id === leader || staying.some(({ votes }) => !votes)) return undefined; // soon ready
+  if (leaver.id === leader || staying.some(({ votes }) => !votes)) return undefined; // a learner is catching up
   const rest = voters.filter((seat) => seat !== leaver);
   const living = rest.filter(({ stays }) => stays);
   const kept = new Set(

@@ -118,7 +118,7 @@ export class DocumentWriter {
         state = reduced.state;
         return reduced.outcome;
       } catch {
-        return { done: false, reason: "outdated" }; // it lacks what its kind must have
+        return { done: false, reason: "outdated" }; // a required field is missing
       }
     });
     if (state === before.state) return { document: before, changes: [], outcomes };

@@ -91,7 +91,7 @@ export class Knowledge implements Belongs {
 
   async enter(cluster: string): Promise<void> {
     await this.#keep();
-    if (cluster !== this.#state.cluster) return; // it asks again
+    if (cluster !== this.#state.cluster) return; // the join is retried
     this.#group = { cluster };
     this.#options.logger.info("joined a cluster", { cluster });
   }

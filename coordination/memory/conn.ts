@@ -69,7 +69,7 @@ export class SimConn implements Conn {
   /** Simulates a crash, which loses unsent data. */
   vanish(): void {
     this.#sent = [];
-    this.#over = false; // also where it had said goodbye, and that is lost now
+    this.#over = false; // an undelivered close is lost too
     this.abort();
   }
 

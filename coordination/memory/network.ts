@@ -85,7 +85,7 @@ export class SimTransport implements Transport {
     this.handlers = handlers;
   }
 
-  send(): void {} // nobody in a cluster sends packets
+  send(): void {} // clusters use only streams
 
   dial(to: string, { signal, timeoutMs = Infinity }: DialOptions = {}): Promise<Conn> {
     const { time } = this.#network;

@@ -54,7 +54,7 @@ export class VirtualTime {
 
   /** Lets time pass until a promise settles. */
   during<T>(promise: Promise<T>): Promise<T> {
-    this.#release(); // what holds time may be who waits now
+    this.#release(); // the caller may be the work that holds time
     return this.#passWhile(promise);
   }
 

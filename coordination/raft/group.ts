@@ -216,7 +216,7 @@ export async function survive(
     address: before.addr,
     ...stores,
     iAcceptThat: "acknowledged writes may be lost and the other members never come back",
-    logger: { ...logger, warn: logger.debug }, // it speaks to who recovers by hand
+    logger: { ...logger, warn: logger.debug }, // its warnings are for manual recovery
   });
   logger.warn("goes on without the lost majority: what only those members had is gone", {
     cluster: before.cluster,

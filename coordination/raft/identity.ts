@@ -118,7 +118,7 @@ export class Belonging {
     const before = this.#group;
     const former = this.#former;
     const mark = Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0");
-    if (before === undefined || (former ?? before).position === NOWHERE) { // nobody ever told it anything
+    if (before === undefined || (former ?? before).position === NOWHERE) { // its log is empty
       await before?.close();
       await this.#open(`${mark}.1`, { founds: true });
     } else {

@@ -258,7 +258,7 @@ export class RaftStrategy implements Strategy {
     await this.#belonging.found();
     await this.#session.renewed(this.#belonging.group!);
     this.#session.renew();
-    this.#search.wake(); // the others wait for a word
+    this.#search.wake(); // peers are waiting for this bootstrap
   }
 
   async #answer(question: Question): Promise<unknown> {

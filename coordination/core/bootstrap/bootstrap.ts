@@ -266,7 +266,7 @@ export class Founding {
       this.#firstMs = undefined;
       return [];
     }
-    if (this.#firstMs === undefined) { // a cut may have come between
+    if (this.#firstMs === undefined) { // probe again: the network may have partitioned
       this.#firstMs = nowMs;
       return this.#ask(nowMs);
     }

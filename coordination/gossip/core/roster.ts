@@ -56,7 +56,7 @@ export class Roster {
         strangers.push(name);
         return [];
       }
-      const live = said !== undefined && !down; // a new life has said nothing at first
+      const live = said !== undefined && !down; // a new incarnation has no announcement at first
       const since = before?.silentMs;
       const offlineMs = since === undefined ? before?.offlineMs : nowMs - since;
       const silentMs = live ? undefined : since ?? nowMs;

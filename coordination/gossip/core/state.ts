@@ -129,7 +129,7 @@ export class States {
       return kept<PartitionRecord>(
         before,
         Object.freeze({
-          number: 0, // nobody decides on a record
+          number: 0, // there are no conditional changes
           synced: replicas(synced),
           behind: replicas(behind),
           ...(first !== undefined && {
