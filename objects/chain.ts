@@ -1,16 +1,17 @@
 /**
- * Calls that handlers make carry the age of the request that began them all. A partition that is leaving still answers the older ones: else
- * a handler would wait for the next owner, which waits for the handler.
+ * A call from a handler carries the age of the request that started its chain. A draining partition
+ * still serves older chains: otherwise a handler would wait for the next owner, which waits for
+ * that handler.
  *
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/** A handler, as the calls that it makes see it. */
+/** The call chain of a running handler. */
 export interface Chain {
   /** When the first request began, on the clock of this member; `undefined` once the handler has ended. */
-  beganMs: number | undefined;
+  chainStartMs: number | undefined;
 }
 
-/** The handler that the running code belongs to. */
+/** The chain of the running code. */
 export const chains: AsyncLocalStorage<Chain> = new AsyncLocalStorage();

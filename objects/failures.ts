@@ -1,5 +1,5 @@
 /**
- * Why an object did not answer, for callers and for HTTP clients.
+ * Why a request to an object failed, for callers and for HTTP clients.
  *
  * @module
  */
@@ -7,13 +7,14 @@ import { ClusterError } from "../coordination/errors.ts";
 
 const CAUSES = {
   noOwner: "no member served it for 10 s: see cluster.health",
-  noMajority: "this member is cut off from the others: see cluster.health",
+  noMajority: "this member cannot reach a majority: see cluster.health",
   notRunning: "this member is not started yet, or is closed",
   unknownKind: "its owner does not know its kind: call objects() on every member that has a weight",
-  notStarted: "it did not start within 10 s: its 'make' hangs, or too few holders of its data live",
-  overloaded: "too much waits for it or for its member: try again later",
-  ownerLost: "its owner was lost before it answered",
-  notSaved: "what it wrote was refused, or not saved within 10 s: see the owner's log",
+  notStarted:
+    "it did not start within 10 s: its 'make' hangs, or too few replicas of its data are available",
+  overloaded: "it or its member has too many pending requests: try again later",
+  ownerLost: "its owner was lost before it responded",
+  notSaved: "its write was rejected, or not committed within 10 s: see the owner's log",
 } as const;
 
 /** The `reason` of a `ClusterError` of objects. */

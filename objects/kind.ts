@@ -2,13 +2,13 @@ import { misuse, settle } from "../kit/pure/options.ts";
 import type { ObjectsOptions, Self } from "./types.ts";
 import { assertName } from "./values.ts";
 
-/** What `objects()` was told. */
+/** The validated arguments of `objects()`. */
 export interface Kind extends Required<ObjectsOptions> {
   readonly name: string;
   readonly make: (self: Self) => unknown;
 }
 
-/** Checks what `objects()` was told. @throws {TypeError | RangeError} */
+/** Validates the arguments of `objects()`. @throws {TypeError | RangeError} */
 export function kindOf(name: string, make: Kind["make"], options: ObjectsOptions): Kind {
   const action = "declare objects";
   assertName(action, "kind", name);

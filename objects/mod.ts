@@ -1,5 +1,5 @@
 /**
- * One place for each key: objects, jobs, locks and duties.
+ * Stateful objects, scheduled jobs, locks and singleton tasks, each on one member at a time.
  *
  * @module
  */

@@ -5,6 +5,7 @@ import { StoppedError } from "../kit/stopped_error.ts";
 import { chains } from "./chain.ts";
 import { failureOf, labelOf, unavailable } from "./failures.ts";
 import { fetchFrom } from "./gateway/fetch.ts";
+import type { Gateway } from "./gateway/gateway.ts";
 import { openAt } from "./gateway/open.ts";
 import { PendingCall, type Target } from "./gateway/pending.ts";
 import { type Kind, kindOf } from "./kind.ts";
@@ -13,7 +14,7 @@ import { assertName } from "./values.ts";
 import { type ObjectsPart, objectsPart } from "./part.ts";
 
 /**
- * The live state of each key, on one member at a time. `make` runs there when the key is first asked for; the methods that it returns can be
+ * Declares a kind of stateful object. Each key is active on one member at a time. `make` runs there on first use; the methods that it returns can be
  * called from every member, and so can `fetch`. Declare a kind on every member that has a weight, before or after its start.
  *
  * @example Usage
@@ -27,7 +28,7 @@ import { type ObjectsPart, objectsPart } from "./part.ts";
  *   add(amount: number): number {
  *     const sum = (storage.get<number>("sum") ?? 0) + amount;
  *     storage.set("sum", sum);
- *     return sum; // leaves once every holder has the sum
+ *     return sum; // sent once the write is committed
  *   },
  * }));
  *
@@ -35,7 +36,7 @@ import { type ObjectsPart, objectsPart } from "./part.ts";
  * assertEquals(await counters.get("visits").add(3), 5);
  * ```
  *
- * @param kind Names these objects and their data, for good.
+ * @param kind Identifies these objects and their stored data, so it must not change.
  * @throws {TypeError | RangeError} When an argument or option is wrong, or this member has the kind already.
  * @throws {ClusterError} `noAgreement`, with `gossip()`.
  */
@@ -64,7 +65,7 @@ export function objects<T extends object>(
   });
 }
 
-/** Turns what is done with the result of `get()` into requests. */
+/** Turns method calls on the result of `get()` into requests. */
 class Remotes implements ProxyHandler<{ readonly key: string }> {
   readonly #cluster: Cluster;
   readonly #internals: Internals;
@@ -79,7 +80,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
   }
 
   get({ key }: { readonly key: string }, name: string | symbol): unknown {
-    // The language asks for these by itself, when a value is awaited or printed.
+    // JavaScript reads these implicitly when a value is awaited or printed.
     if (typeof name === "symbol" || name === "then" || name === "toJSON") return undefined;
     if (name === "toString") return () => labelOf({ kind: this.#kind.name, key });
     if (name === "valueOf") return undefined;
@@ -87,15 +88,19 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     return (...args: unknown[]) => this.#call(key, name, args);
   }
 
+  get #gateway(): Gateway {
+    return this.#part.host!.gateway;
+  }
+
   #call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
     try {
       const target = this.#target(key);
       if (target === undefined) {
-        if (this.#part.host?.gate.isDraining) throw new StoppedError("call an object");
+        if (this.#part.host?.gateway.isDraining) throw new StoppedError("call an object");
         throw failureOf(labelOf({ kind: this.#kind.name, key }), "notRunning", false);
       }
       const call = new PendingCall(target, method, args);
-      target.route.submit(call);
+      this.#gateway.route(target.partition).submit(call);
       return this.#waiting(call.promise);
     } catch (error) {
       return Promise.reject(error);
@@ -105,26 +110,32 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
   async #fetch(key: string, request: Request, env: unknown): Promise<Response> {
     if (typeof request?.headers?.get !== "function") {
       const rule = "'request' must be a Request, such as Hono's c.req.raw";
-      throw new TypeError(misuse("pass on a request", rule, request));
+      throw new TypeError(misuse("forward a request", rule, request));
     }
     const target = this.#target(key);
     if (target === undefined) return unavailable("notRunning", false);
     return await this.#waiting(
       request.headers.get("upgrade")?.toLowerCase() === "websocket"
-        ? openAt(target, this.#kind.sockets === "resend", request, env)
-        : fetchFrom(target, request, env),
+        ? openAt(this.#gateway, target, this.#kind.sockets === "resend", request, env)
+        : fetchFrom(this.#gateway.route(target.partition), target, request, env),
     );
   }
 
-  /** `undefined` before the member has a table, and once it closes; the handlers that it waits for then may still call. */
+  /**
+   * `undefined` before the member has a partition table, and once it closes, except for the
+   * handlers that it is draining.
+   */
   #target(key: string): Target | undefined {
-    const gate = this.#part.host?.gate;
-    if (!gate?.context.state.partitions.length) return undefined;
-    if (gate.isDraining && chains.getStore()?.beganMs === undefined) return undefined;
-    return { route: gate.route(this.#cluster.partition(key)), kind: this.#kind.name, key };
+    const gateway = this.#part.host?.gateway;
+    if (!gateway?.hasPartitionTable) return undefined;
+    if (gateway.isDraining && chains.getStore()?.chainStartMs === undefined) return undefined;
+    return { partition: this.#cluster.partition(key), kind: this.#kind.name, key };
   }
 
-  /** Virtual time passes for a test that waits, not for an object that does: its member may crash, and it would pass for ever. */
+  /**
+   * Virtual time advances while a test waits, but not while an object does: its member may crash,
+   * and time would advance forever.
+   */
   #waiting<R>(promise: Promise<R>): Promise<R> {
     return chains.getStore() === undefined ? this.#internals.waiting(promise) : promise;
   }

@@ -2,17 +2,17 @@ import type { Internals } from "../cluster/internals.ts";
 import { Host } from "./host.ts";
 import { metricsOf } from "./metrics.ts";
 
-/** What a member has once for all its kinds. */
+/** The state that all kinds on a member share. */
 export interface ObjectsPart {
   readonly kinds: Set<string>;
-  /** From its start on. */
+  /** Set when the member starts. */
   host?: Host;
 }
 
 /** For `Internals.part`. */
-export function objectsPart({ onStart: withEngine, addMetrics }: Internals): ObjectsPart {
+export function objectsPart({ onStart, addMetrics }: Internals): ObjectsPart {
   const part: ObjectsPart = { kinds: new Set() };
-  withEngine((context) => {
+  onStart((context) => {
     part.host = new Host(context);
     context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.host)));
   });

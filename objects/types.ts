@@ -1,19 +1,22 @@
 /**
- * What the code of an object works with.
+ * The public types of objects.
  *
  * @module
  */
 import type { Held } from "../coordination/leaderships.ts";
 
-/** What an object may answer beside its own methods. These cannot be called from outside. */
+/** The event handlers of an object. Unlike its methods, they cannot be called remotely. */
 export interface Handlers {
-  /** Answers a request. `from.address` is the IP address of the client's connection, or empty if the gate was given no `env`. */
+  /** Handles an HTTP request. `from.address` is the IP address of the client's connection, or empty if the gateway was given no `env`. */
   fetch?(request: Request, from: { readonly address: string }): Response | Promise<Response>;
-  /** A WebSocket came by `fetch`. Throw to refuse it: the client gets 403. Not called again after a move or a sleep. */
+  /**
+   * A client opens a WebSocket. Throw a plain `Error` to refuse it with 403; other errors are also
+   * logged as warnings. Not called again on reactivation.
+   */
   open?(socket: ObjectSocket, request: Request): unknown;
   /** A client sent something. What this throws is logged, and the socket is closed with 1011. */
   message?(socket: ObjectSocket, data: string | Uint8Array): unknown;
-  /** A socket was closed, by either side; 1006: its gate was lost. It is not in `sockets` any more. */
+  /** A socket was closed, by either side; 1006: its gateway was lost. It is not in `sockets` any more. */
   close?(socket: ObjectSocket, code: number, reason: string): unknown;
   /** An alarm is due. Called until it succeeds: again after 1 s, doubling to 5 minutes. */
   alarm?(name: string, due: Date): unknown;
@@ -21,19 +24,22 @@ export interface Handlers {
   stop?(why: "idle" | "moving" | "closing"): unknown;
 }
 
-/** What an object has of the cluster. Once the object is gone, all that reads, writes or sends throws `ClusterError` `gone`. */
+/**
+ * An object's access to the cluster. After deactivation, every read, write and send throws
+ * `ClusterError` `gone`.
+ */
 export interface Self extends Held {
-  /** The key that it is the state of. */
+  /** The object's key. */
   readonly key: string;
   /** Its data. @throws {TypeError} With `storage: false`. */
   readonly storage: ObjectStorage;
   /** Its open WebSockets, on all members. */
   readonly sockets: ReadonlySet<ObjectSocket>;
   /**
-   * Has the handler `alarm` called then, also after a crash. `undefined` takes it back. Saved together with the writes of this turn.
-   * In `make`, a new date for an alarm that is due takes effect after that alarm has rung.
+   * Schedules the `alarm` handler, surviving crashes; `undefined` cancels. Committed atomically with the writes of this turn.
+   * In `make`, a new date for an alarm that is due takes effect after that alarm has fired.
    *
-   * @throws {TypeError} With `storage: false`, or when `at` is no valid date.
+   * @throws {TypeError} With `storage: false`, or when `at` is not a valid date.
    * @throws {ClusterError} `tooLarge`: the object has 100 alarms.
    */
   alarm(name: string, at: Date | undefined): void;
@@ -70,19 +76,22 @@ export interface Self extends Held {
   destroy(): void;
 }
 
-/** An object's data, all in memory. What is written between two `await`s is kept whole or not at all; answers leave once it is kept. */
+/**
+ * An object's data, held in memory. The writes between two `await`s are atomic, and responses are
+ * sent once they are committed.
+ */
 export interface ObjectStorage {
   /** How many entries there are. */
   readonly size: number;
   /** A frozen copy of a value. */
   get<V>(name: string): V | undefined;
-  /** The entries of now whose names begin with `prefix`, sorted by name. */
+  /** A snapshot of the entries whose names begin with `prefix`, sorted by name. */
   entries<V>(prefix?: string): IterableIterator<[name: string, value: V]>;
   /**
    * Sets an entry. When it throws, nothing has changed.
    *
-   * @throws {TypeError} When the value is not plain data: what JSON has, and `Uint8Array`.
-   * @throws {ClusterError} `tooLarge`: above 1 MiB a value, or 16 MiB an object. `full`: a holder has 1 GiB.
+   * @throws {TypeError} When the value is not plain data: JSON values and `Uint8Array`.
+   * @throws {ClusterError} `tooLarge`: above 1 MiB a value, or 16 MiB an object. `full`: a replica's member has 1 GiB.
    */
   set(name: string, value: unknown): void;
   /** Sets the next free name, `#` and 15 digits, so that `entries("#")` has the order of appending. Throws as `set` does. */
@@ -95,18 +104,21 @@ export interface ObjectStorage {
 
 /** A client's WebSocket, on whichever member it is connected to. */
 export interface ObjectSocket {
-  /** Yours, kept while the socket is open: plain data, up to 16 KiB. Setting anything else throws. */
+  /** Application data, kept while the socket is open: plain data, up to 16 KiB. Setting anything else throws. */
   data: unknown;
-  /** Sends up to 16 MiB, once what was written before is saved. Does nothing on a closed socket. */
+  /** Sends up to 16 MiB, once earlier writes are committed. Does nothing on a closed socket. */
   send(data: string | Uint8Array): void;
-  /** Closes, with 1000 unless told. @throws {RangeError} When WebSockets do not allow the code, or the reason has over 123 bytes. */
+  /** Closes the socket, by default with 1000. @throws {RangeError} When WebSockets do not allow the code, or the reason has over 123 bytes. */
   close(code?: number, reason?: string): void;
 }
 
-/** The methods of an object, from afar. Arguments and results are plain data. They reject with `ClusterError`, or what the method throws. */
+/** A proxy for the methods of an object. Arguments and results are plain data. They reject with `ClusterError`, or what the method throws. */
 export type Remote<T> =
   & {
-    /** Has the object answer a request, or take a WebSocket. `env` is what the server gave beside the request: Hono's `c.env`. */
+    /**
+     * Forwards an HTTP or WebSocket request to the object. `env` is the server's second handler
+     * argument: Hono's `c.env`.
+     */
     fetch(request: Request, env?: unknown): Promise<Response>;
   }
   & {
@@ -117,7 +129,7 @@ export type Remote<T> =
 
 /** The objects of one kind. */
 export interface Objects<T> {
-  /** The object of a key. Costs no network, and starts nothing. @throws {TypeError | RangeError} Unless it is a text of up to 1,024 characters. */
+  /** A proxy for the object of a key. Sends and activates nothing. @throws {TypeError | RangeError} Unless the key is a string of up to 1,024 characters. */
   get(key: string): Remote<T>;
 }
 
@@ -125,9 +137,9 @@ export interface Objects<T> {
 export interface ObjectsOptions {
   /** Whether objects keep data. Without, `self.storage` and `self.alarm()` throw. @default {true} */
   readonly storage?: boolean;
-  /** Silence after which an object is stopped; its data and sockets stay. At least 1 ms, or `Infinity`. @default {60000} */
+  /** Idle time after which an object is stopped; its data and sockets stay. At least 1 ms, or `Infinity`. @default {60000} */
   readonly idleMs?: number;
-  /** When the member of an object dies, its sockets are closed with 1012; with `resend` they stay, and a message may come twice. @default {"close"} */
+  /** When the member of an object dies, its sockets are closed with 1012; with `resend` they stay, and a message may arrive twice. @default {"close"} */
   readonly sockets?: "close" | "resend";
   /** Whether metrics name the ten busiest keys. Keys may be secrets, and each makes a time series. @default {false} */
   readonly keysInMetrics?: boolean;

@@ -7,7 +7,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { loadavg, tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { range } from "../../objects/tests/_harness.ts";
-import { Line, rawRequest } from "../../objects/tests/_harness_servers.ts";
+import { rawRequest, TestSocket } from "../../objects/tests/_harness_servers.ts";
 import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
 import { help } from "../../tasks/usage.ts";
 
@@ -56,13 +56,13 @@ async function duringMoves(act: (index: number) => Promise<unknown>): Promise<nu
   return await Promise.all(samples);
 }
 
-async function connected(key: string): Promise<Line> {
-  const line = new Line(url(`/things/${key}`));
+async function connected(key: string): Promise<TestSocket> {
+  const line = new TestSocket(url(`/things/${key}`));
   await line.take(1);
   return line;
 }
 
-async function echo(line: Line, data: string | Uint8Array<ArrayBuffer>): Promise<void> {
+async function echo(line: TestSocket, data: string | Uint8Array<ArrayBuffer>): Promise<void> {
   line.socket.send(data);
   const [heard] = await line.take(1);
   if (typeof data === "string" ? heard !== data : !heard) throw new Error(`heard ${heard}`);

@@ -1,34 +1,33 @@
 /**
- * A request for a WebSocket: the object is asked first, and the client is upgraded if it agrees.
+ * Opens a WebSocket: the client is upgraded only after the object has accepted it.
  *
  * @module
  */
 import { acceptorOf } from "../../transport/websocket/accept.ts";
 import { type Failure, unavailable } from "../failures.ts";
 import { listOf, type Message } from "../wire/messages.ts";
-import type { OwnerEnd } from "./owner_connection.ts";
+import type { Channel } from "../wire/bodies.ts";
+import type { Gateway } from "./gateway.ts";
 import { Pending, type Target } from "./pending.ts";
-import { GateSocket } from "./socket.ts";
+import { GatewaySocket, type SocketRoute } from "./socket.ts";
 
 /** Connects a client with an object. @throws {TypeError} When the server cannot upgrade this request. */
 export async function openAt(
+  gateway: Pick<Gateway, "throttleSocket" | "route">,
   target: Target,
   resends: boolean,
   request: Request,
   env: unknown,
 ): Promise<Response> {
-  const { route } = target;
   const accept = acceptorOf(request, env);
   if (accept === undefined) return new Response("Not a WebSocket handshake", { status: 400 });
-  if (!route.gate.admitsSocket()) {
-    route.gate.failures.add("overloaded");
-    const retryAfterS = 1 + Math.floor(route.gate.context.random() * 5);
-    return unavailable("overloaded", false, retryAfterS);
-  }
-  const pending = new PendingOpen(target, resends, request);
+  const retryAfterS = gateway.throttleSocket();
+  if (retryAfterS > 0) return unavailable("overloaded", false, retryAfterS);
+  const route = gateway.route(target.partition);
+  const pending = new PendingOpen(route, target, resends, request);
   route.submit(pending);
   const socket = await pending.promise;
-  if (!(socket instanceof GateSocket)) return socket;
+  if (!(socket instanceof GatewaySocket)) return socket;
   try {
     return accept(socket);
   } catch (error) {
@@ -37,41 +36,43 @@ export async function openAt(
   }
 }
 
-class PendingOpen extends Pending<GateSocket | Response> {
+class PendingOpen extends Pending<GatewaySocket | Response> {
+  readonly #route: SocketRoute;
   readonly #head: Pick<Message<"open">, "resends" | "url" | "headers">;
-  #socket: GateSocket | undefined;
+  #socket: GatewaySocket | undefined;
 
-  constructor(target: Target, resends: boolean, { url, headers }: Request) {
+  constructor(route: SocketRoute, target: Target, resends: boolean, { url, headers }: Request) {
     super(target);
+    this.#route = route;
     this.#head = { resends, url, headers: listOf(headers) };
   }
 
-  send({ link }: OwnerEnd, ageMs: number): void {
-    const { id, target: { route: { partition }, kind, key } } = this;
-    this.#socket?.forget();
-    this.#socket = new GateSocket(this.target, id, this.#head.resends);
+  send({ link }: Channel, ageMs: number): void {
+    const { id, target: { partition, kind, key } } = this;
+    this.#socket?.detach();
+    this.#socket = new GatewaySocket(this.#route, this.target, id, this.#head.resends);
     link.send({ type: "open", id, partition, ageMs, kind, key, socket: id, ...this.#head });
   }
 
-  answer(message: Message<"result" | "head">): void {
+  complete(message: Message<"result" | "head">): void {
     if (message.type === "head") {
-      return this.#refuse(new Response(null, { status: message.status }));
+      return this.#decline(new Response(null, { status: message.status }));
     }
     this.#socket!.admit();
     this.resolve(this.#socket!);
   }
 
   override threw(message: Message<"threw">): void {
-    this.#socket?.forget();
+    this.#socket?.detach();
     super.threw(message);
   }
 
   fail(reason: Failure): void {
-    this.#refuse(unavailable(reason, this.mayHaveRun));
+    this.#decline(unavailable(reason, this.mayHaveRun));
   }
 
-  #refuse(response: Response): void {
-    this.#socket?.forget();
+  #decline(response: Response): void {
+    this.#socket?.detach();
     this.resolve(response);
   }
 }

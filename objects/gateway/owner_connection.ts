@@ -1,55 +1,74 @@
-import { NotServedError } from "../../transport/protocols/protocols.ts";
 import type { Failure } from "../failures.ts";
 import { Bodies } from "../wire/bodies.ts";
 import type { Link, Receiver } from "../wire/link.ts";
 import type { Message } from "../wire/messages.ts";
-import type { Gate } from "./gateway.ts";
 import type { Pending } from "./pending.ts";
-import type { GateSocket } from "./socket.ts";
+import type { GatewaySocket, SocketRegistry } from "./socket.ts";
 
-/** An owner, as a gate has it: one link, and what is under way on it. */
-export class OwnerEnd implements Receiver {
+/** What a connection reports to the route of one partition. */
+export interface RouteListener {
+  readonly owner: OwnerConnection | undefined;
+  isServedBy(owner: OwnerConnection): boolean;
+  receive(
+    message: Message<"notMine" | "ready" | "leaving" | "released">,
+    from: OwnerConnection,
+  ): void;
+  requeue(pending: Pending): void;
+  failed(pending: Pending, reason: Failure, mayHaveRun: boolean): void;
+  disconnected(hasNoObjects: boolean): void;
+}
+
+/** What a connection needs of its gateway. */
+export interface ConnectionHost extends Pick<SocketRegistry, "clock" | "sockets"> {
+  readonly routes: ReadonlyMap<number, RouteListener>;
+  nextId(): number;
+  lose(socket: GatewaySocket): void;
+}
+
+/** A gateway's link to one owner, and the requests in flight on it. */
+export class OwnerConnection implements Receiver {
   readonly link: Link;
   readonly bodies: Bodies;
-  /** What was sent and is not answered. */
+  /** Requests that await a response, by id. */
   readonly pending: Map<number, Pending> = new Map();
-  readonly #gate: Gate;
+  readonly #gateway: ConnectionHost;
 
-  constructor(gate: Gate, link: Link) {
-    this.#gate = gate;
+  constructor(gateway: ConnectionHost, link: Link) {
+    this.#gateway = gateway;
     this.link = link;
     this.bodies = new Bodies(link);
     link.receiver = this;
   }
 
   send(pending: Pending): void {
-    const { beganMs } = pending;
-    this.pending.set(pending.id = this.#gate.nextId(), pending);
-    if (beganMs === undefined) pending.send(this, 0);
-    else pending.send(this, Math.max(1, Math.ceil(this.#gate.context.clock.now() - beganMs)));
+    const { chainStartMs } = pending;
+    this.pending.set(pending.id = this.#gateway.nextId(), pending);
+    if (chainStartMs === undefined) pending.send(this, 0);
+    else pending.send(this, Math.max(1, Math.ceil(this.#gateway.clock.now() - chainStartMs)));
   }
 
-  /** Wants no answer to a request any more. */
+  /** Cancels a request in flight. */
   abort(id: number): void {
     this.pending.delete(id);
     this.link.send({ type: "abort", id });
-    this.bodies.breakOff(id);
+    this.bodies.abort(id);
   }
 
   receive(message: Message): void {
     switch (message.type) {
       case "result":
       case "head":
-        return this.#take(message.id)?.answer(message, this);
+        return this.#take(message.id)?.complete(message, this);
       case "threw":
         return this.#take(message.id)?.threw(message);
       case "again": {
         const pending = this.#take(message.id);
-        return pending?.target.route.waiting.putBack(pending);
+        return pending && this.#routeOf(pending).requeue(pending);
       }
       case "failed": {
         const pending = this.#take(message.id);
-        return pending?.target.route.failed(pending, message.reason as Failure, message.mayHaveRun);
+        return pending &&
+          this.#routeOf(pending).failed(pending, message.reason as Failure, message.mayHaveRun);
       }
       case "deliver":
         for (const id of message.sockets) this.#socket(id)?.deliver(message.data);
@@ -59,8 +78,8 @@ export class OwnerEnd implements Receiver {
       case "close":
         return this.#socket(message.socket)?.close(message.code, message.reason);
       case "lose": {
-        const socket = this.#gate.sockets.get(message.socket); // may come before `ready`
-        if (socket?.target.route.owner === this) this.#gate.lose(socket);
+        const socket = this.#gateway.sockets.get(message.socket); // may come before `ready`
+        if (socket && this.#routeOf(socket).owner === this) this.#gateway.lose(socket);
         return;
       }
       case "keep": {
@@ -73,7 +92,7 @@ export class OwnerEnd implements Receiver {
       case "ready":
       case "leaving":
       case "released":
-        return this.#gate.routes.get(message.partition)?.receive(message, this);
+        return this.#gateway.routes.get(message.partition)?.receive(message, this);
       default:
         return this.bodies.receive(message);
     }
@@ -81,9 +100,15 @@ export class OwnerEnd implements Receiver {
 
   ended(cause: unknown): void {
     this.bodies.close();
-    for (const route of this.#gate.routes.values()) {
-      if (route.owner === this) route.broken(cause instanceof NotServedError);
+    // Recognizes a `NotServedError` by its field: it may come from another copy of the package.
+    const isNotServed = cause instanceof Error && "protocol" in cause;
+    for (const route of this.#gateway.routes.values()) {
+      if (route.owner === this) route.disconnected(isNotServed);
     }
+  }
+
+  #routeOf({ target }: Pending | GatewaySocket): RouteListener {
+    return this.#gateway.routes.get(target.partition)!;
   }
 
   #take(id: number): Pending | undefined {
@@ -92,9 +117,9 @@ export class OwnerEnd implements Receiver {
     return pending;
   }
 
-  /** A former owner has nothing to say to a client. */
-  #socket(id: number): GateSocket | undefined {
-    const socket = this.#gate.sockets.get(id);
-    return socket?.target.route.isServedBy(this) ? socket : undefined;
+  /** Only the current owner may address a socket. */
+  #socket(id: number): GatewaySocket | undefined {
+    const socket = this.#gateway.sockets.get(id);
+    return socket && this.#routeOf(socket).isServedBy(this) ? socket : undefined;
   }
 }

@@ -1,13 +1,13 @@
 import type { Clock } from "../../kit/clock.ts";
-import { MIB, MOST_REQUESTS } from "../limits.ts";
+import { MAX_REQUESTS, MIB } from "../limits.ts";
 import type { Pending } from "./pending.ts";
 
-const MOST_WAITING_BYTES = 16 * MIB;
+const MAX_WAITING_BYTES = 16 * MIB;
 
-/** The requests that wait at a gate for the owner of one partition. */
-export class Waiting {
+/** The requests that wait at a gateway for the owner of one partition. */
+export class RequestQueue {
   readonly #clock: Clock;
-  readonly #all = new Set<Pending>();
+  readonly #requests = new Set<Pending>();
   #bytes = 0;
 
   constructor(clock: Clock) {
@@ -15,32 +15,32 @@ export class Waiting {
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#requests.size;
   }
 
-  /** Adds a new one. Returns whether there was room. */
+  /** Adds a new request. Returns `false` if the queue is full. */
   add(pending: Pending): boolean {
-    if (this.size >= MOST_REQUESTS || this.#bytes + pending.bytes > MOST_WAITING_BYTES) {
+    if (this.size >= MAX_REQUESTS || this.#bytes + pending.bytes > MAX_WAITING_BYTES) {
       return false;
     }
-    this.putBack(pending);
+    this.requeue(pending);
     return true;
   }
 
-  /** Adds one that was let in before. */
-  putBack(pending: Pending): void {
-    pending.sinceMs ??= this.#clock.now();
-    this.#all.add(pending);
+  /** Adds a request that was admitted earlier, regardless of the limits. */
+  requeue(pending: Pending): void {
+    pending.queuedAtMs ??= this.#clock.now();
+    this.#requests.add(pending);
     this.#bytes += pending.bytes;
   }
 
   delete(pending: Pending): void {
-    if (this.#all.delete(pending)) this.#bytes -= pending.bytes;
+    if (this.#requests.delete(pending)) this.#bytes -= pending.bytes;
   }
 
-  /** Takes some out, in the order in which they were made. */
-  take(which: (pending: Pending) => boolean = () => true): readonly Pending[] {
-    const taken = [...this.#all].filter(which).sort((a, b) => a.order - b.order);
+  /** Removes and returns the matching requests, in submission order. */
+  take(predicate: (pending: Pending) => boolean = () => true): readonly Pending[] {
+    const taken = [...this.#requests].filter(predicate).sort((a, b) => a.order - b.order);
     for (const pending of taken) this.delete(pending);
     return taken;
   }

@@ -1,91 +1,121 @@
+import type { Leadership } from "../../coordination/core/state.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Tally } from "../../kit/pure/tally.ts";
 import type { Failure } from "../failures.ts";
-import { GATEWAY_TIMEOUT_MS, PATIENCE_MS, TICK_MS } from "../limits.ts";
+import { GATEWAY_TIMEOUT_MS, REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
 import type { Message } from "../wire/messages.ts";
-import type { Gate } from "./gateway.ts";
-import type { OwnerEnd } from "./owner_connection.ts";
+import type { OwnerConnection, RouteListener } from "./owner_connection.ts";
 import type { Pending } from "./pending.ts";
-import type { GateSocket } from "./socket.ts";
-import { Waiting } from "./request_queue.ts";
+import type { GatewaySocket, SocketRegistry, SocketRoute } from "./socket.ts";
+import { RequestQueue } from "./request_queue.ts";
 
-/** Doubling from the first to the longest, these make fewer than 40 tries in 10 s. */
+/** Exponential backoff between these bounds makes fewer than 40 attempts in 10 s. */
 const FIRST_RETRY_MS = 5;
-const LONGEST_RETRY_MS = 400;
+const MAX_RETRY_MS = 400;
 
-/** The way from one gate to whoever owns one partition. Only gates route, so nothing can run in circles. */
-export class Route {
-  readonly gate: Gate;
+type RouteContext = Pick<MemberContext, "clock" | "state" | "local" | "leaderships">;
+
+/** What a route needs of its gateway. */
+export interface RouteHost extends SocketRegistry {
+  readonly failures: Tally;
+  readonly isClosed: boolean;
+  readonly hasJustResumed: boolean;
+  ownerOf(leader: Leadership): OwnerConnection;
+  lose(socket: GatewaySocket): void;
+}
+
+/**
+ * Connects one gateway to the current owner of one partition. Owners never forward, so there are no
+ * routing loops.
+ */
+export class Route implements RouteListener, SocketRoute {
   readonly partition: number;
-  readonly waiting: Waiting;
-  readonly sockets: Set<GateSocket> = new Set();
-  owner: OwnerEnd | undefined;
+  readonly waiting: RequestQueue;
+  readonly sockets: Set<GatewaySocket> = new Set();
+  owner: OwnerConnection | undefined;
+  readonly #context: RouteContext;
+  readonly #gateway: RouteHost;
+  #submitted = 0;
   #phase: "detached" | "attaching" | "open" | "leaving" = "detached";
-  /** Of the latest leader in the table. */
+  /** Token of the latest leader in the partition table. */
   #token: number | undefined;
-  /** How many leaderships there have been up to that one, and up to the latest that knew of this gate. */
-  #reigns = 0;
-  #servedReigns = 0;
-  /** The own session when an owner last spoke. */
+  /** Leader epochs up to that leader, and up to the latest one that served this gateway. */
+  #epochCount = 0;
+  #servedEpochCount = 0;
+  /** This member's session when an owner last served it. */
   #servedSession = 0;
   #attempt = 0;
   #detachedMs = 0;
   #retryMs = FIRST_RETRY_MS;
   #cancelRetry: (() => void) | undefined;
-  #hindrance: Failure = "noOwner";
+  #timeoutReason: Failure = "noOwner";
 
-  constructor(gate: Gate, partition: number) {
-    this.gate = gate;
+  constructor(context: RouteContext, gateway: RouteHost, partition: number) {
+    this.#context = context;
+    this.#gateway = gateway;
     this.partition = partition;
-    this.waiting = new Waiting(gate.context.clock);
+    this.waiting = new RequestQueue(context.clock);
   }
 
-  isServedBy(owner: OwnerEnd): boolean {
+  get registry(): SocketRegistry {
+    return this.#gateway;
+  }
+
+  isServedBy(owner: OwnerConnection): boolean {
     return this.owner === owner && this.#isServed;
   }
 
   submit(pending: Pending): void {
-    if (this.gate.isClosed) return pending.fail("notRunning");
+    pending.order = ++this.#submitted;
+    if (this.#gateway.isClosed) return pending.fail("notRunning");
     if (this.#phase === "open" && !this.owner!.link.isStalled) {
       this.#flush();
       this.owner!.send(pending);
-    } else if (this.#phase === "leaving" && pending.beganMs !== undefined) {
+    } else if (this.#phase === "leaving" && pending.chainStartMs !== undefined) {
       this.owner!.send(pending);
-    } else if (this.waiting.add(pending)) this.look();
+    } else if (this.waiting.add(pending)) this.update();
     else this.failed(pending, "overloaded");
   }
 
-  withdraw(pending: Pending): void {
+  requeue(pending: Pending): void {
+    this.waiting.requeue(pending);
+  }
+
+  cancel(pending: Pending): void {
     this.waiting.delete(pending);
     this.owner?.abort(pending.id);
   }
 
-  /** Passes on what a client did, if there is an owner to take it. */
-  pass(message: Message): void {
+  forward(message: Message): void {
     if (this.#phase === "open") this.owner!.link.send(message);
   }
 
   failed(pending: Pending, reason: Failure, mayHaveRun = false): void {
     pending.mayHaveRun ||= mayHaveRun;
-    if (reason === "ownerLost" && pending.isRepeatable) return this.waiting.putBack(pending);
-    this.gate.failures.add(reason);
+    if (reason === "ownerLost" && pending.isIdempotent) return this.waiting.requeue(pending);
+    this.#gateway.failures.add(reason);
     pending.fail(reason);
   }
 
-  /** Follows the table. `isUrgent`: its leader has said that it begins. */
-  look(isUrgent = false): void {
-    const leader = this.gate.context.state.partitions[this.partition]?.leader;
-    const isOther = leader?.token !== this.#token;
-    if (isOther) {
-      this.#reigns = this.gate.context.leaderships.countOf(this.partition);
-      if (this.#mayHaveMissedReign) this.#loseSockets();
+  /**
+   * Attaches to the current leader. `isUrgent` skips the backoff, as when a new owner has announced
+   * itself.
+   */
+  update(isUrgent = false): void {
+    const leader = this.#context.state.partitions[this.partition]?.leader;
+    const hasNewLeader = leader?.token !== this.#token;
+    if (hasNewLeader) {
+      this.#epochCount = this.#context.leaderships.countOf(this.partition);
+      if (this.#mayHaveMissedEpoch) this.#loseSockets();
       this.#detach(false);
       this.#token = leader?.token;
       this.#retryMs = FIRST_RETRY_MS;
     }
-    if (isOther || isUrgent) this.#stopRetry();
+    if (hasNewLeader || isUrgent) this.#stopRetry();
     if (leader === undefined || this.#phase !== "detached" || this.#cancelRetry) return;
-    if (this.waiting.size + this.sockets.size === 0 || this.gate.isClosed) return;
+    if (this.waiting.size + this.sockets.size === 0 || this.#gateway.isClosed) return;
     this.#phase = "attaching";
-    const { link } = this.owner = this.gate.ownerOf(leader);
+    const { link } = this.owner = this.#gateway.ownerOf(leader);
     for (const { id, target: { kind, key }, resends, data } of this.sockets) {
       link.send({ type: "socket", socket: id, kind, key, resends, data });
     }
@@ -93,14 +123,17 @@ export class Route {
     link.send({ type: "attach", partition, attempt: ++this.#attempt, token: leader.token });
   }
 
-  receive(message: Message<"notMine" | "ready" | "leaving" | "released">, from: OwnerEnd): void {
+  receive(
+    message: Message<"notMine" | "ready" | "leaving" | "released">,
+    from: OwnerConnection,
+  ): void {
     const { partition, attempt } = message;
     if (message.type === "released") from.link.send({ type: "confirm", partition, attempt });
     if (from !== this.owner || attempt !== this.#attempt) return;
-    this.#hindrance = "noOwner";
+    this.#timeoutReason = "noOwner";
     if (message.type !== "notMine") {
-      this.#servedReigns = this.#reigns;
-      this.#servedSession = this.gate.context.local.session;
+      this.#servedEpochCount = this.#epochCount;
+      this.#servedSession = this.#context.local.session;
     }
     if (message.type === "notMine" || message.type === "released") {
       this.#detach(message.type === "notMine" || message.isClean);
@@ -109,7 +142,7 @@ export class Route {
     this.#retryMs = FIRST_RETRY_MS;
     if (message.type === "leaving") {
       this.#phase = "leaving";
-      return this.#flush(({ beganMs }) => beganMs !== undefined);
+      return this.#flush(({ chainStartMs }) => chainStartMs !== undefined);
     }
     this.#phase = "open";
     for (const socket of this.sockets) socket.resend(from.link);
@@ -117,21 +150,23 @@ export class Route {
   }
 
   /** The link to the owner has ended. `hasNoObjects`: its member has declared none. */
-  broken(hasNoObjects: boolean): void {
-    this.#hindrance = hasNoObjects ? "unknownKind" : "noOwner";
-    if (!hasNoObjects) this.#loseSockets(); // its `ready` may be lost, and what it sent them
+  disconnected(hasNoObjects: boolean): void {
+    this.#timeoutReason = hasNoObjects ? "unknownKind" : "noOwner";
+    if (!hasNoObjects) this.#loseSockets(); // `ready` and later messages may have been lost
     this.#detach(false);
     this.#retry();
   }
 
-  /** `isCutOff`: this member has heard no majority for long, so its table may be old. */
-  tick(nowMs: number, isCutOff: boolean): void {
-    if (this.#unservedMs >= PATIENCE_MS) this.#loseSockets();
+  /**
+   * `isIsolated`: this member has lacked a quorum for a while, so its partition table may be stale.
+   */
+  tick(nowMs: number, isIsolated: boolean): void {
+    if (this.#unservedMs >= REQUEST_TIMEOUT_MS) this.#loseSockets();
     if (this.waiting.size === 0) return;
     if (this.#phase === "open" && !this.owner!.link.isStalled) return this.#flush();
-    const limitMs = isCutOff ? TICK_MS : PATIENCE_MS;
-    for (const pending of this.waiting.take(({ sinceMs }) => nowMs - sinceMs! >= limitMs)) {
-      this.failed(pending, isCutOff ? "noMajority" : this.#hindrance);
+    const limitMs = isIsolated ? TICK_MS : REQUEST_TIMEOUT_MS;
+    for (const pending of this.waiting.take(({ queuedAtMs }) => nowMs - queuedAtMs! >= limitMs)) {
+      this.failed(pending, isIsolated ? "noMajority" : this.#timeoutReason);
     }
   }
 
@@ -146,46 +181,50 @@ export class Route {
   }
 
   get #unservedMs(): number {
-    return this.#isServed ? 0 : this.gate.context.clock.now() - this.#detachedMs;
+    return this.#isServed ? 0 : this.#context.clock.now() - this.#detachedMs;
   }
 
-  /** An owner serves without the sockets of a gate that is late, or down; and a member that is down sees no tables. */
-  get #mayHaveMissedReign(): boolean {
-    const { holdsLease: holds, session } = this.gate.context.local;
-    if (!holds || session !== this.#servedSession) return true;
-    const wasSkipped = this.#reigns > this.#servedReigns + 1;
-    return wasSkipped && (this.#unservedMs >= GATEWAY_TIMEOUT_MS / 2 || this.gate.hasJustWoken);
+  /**
+   * An owner serves without the sockets of a gateway that is late or down, and a member that is
+   * down misses table updates.
+   */
+  get #mayHaveMissedEpoch(): boolean {
+    const { holdsLease, session } = this.#context.local;
+    if (!holdsLease || session !== this.#servedSession) return true;
+    const wasSkipped = this.#epochCount > this.#servedEpochCount + 1;
+    return wasSkipped &&
+      (this.#unservedMs >= GATEWAY_TIMEOUT_MS / 2 || this.#gateway.hasJustResumed);
   }
 
-  #flush(which?: (pending: Pending) => boolean): void {
+  #flush(predicate?: (pending: Pending) => boolean): void {
     if (this.waiting.size === 0) return;
-    for (const pending of this.waiting.take(which)) this.owner!.send(pending);
+    for (const pending of this.waiting.take(predicate)) this.owner!.send(pending);
   }
 
-  /** `isClean`: the owner has answered all that it began. */
+  /** `isClean`: the owner has responded to every request that it started. */
   #detach(isClean: boolean): void {
     const { owner } = this;
     const wasServed = this.#isServed;
     this.owner = undefined;
     this.#phase = "detached";
     if (!wasServed) return;
-    this.#detachedMs = this.gate.context.clock.now();
+    this.#detachedMs = this.#context.clock.now();
     if (!isClean) this.#loseSockets();
     for (const pending of owner!.pending.values()) {
-      if (pending.target.route !== this) continue;
+      if (pending.target.partition !== this.partition) continue;
       owner!.abort(pending.id);
-      if (isClean) this.waiting.putBack(pending);
+      if (isClean) this.waiting.requeue(pending);
       else this.failed(pending, "ownerLost", true);
     }
   }
 
   #loseSockets(): void {
-    for (const socket of this.sockets) if (!socket.resends) this.gate.lose(socket);
+    for (const socket of this.sockets) if (!socket.resends) this.#gateway.lose(socket);
   }
 
   #retry(): void {
-    this.#cancelRetry = this.gate.context.clock.setTimer(this.#retryMs, () => this.look(true));
-    this.#retryMs = Math.min(2 * this.#retryMs, LONGEST_RETRY_MS);
+    this.#cancelRetry = this.#context.clock.setTimer(this.#retryMs, () => this.update(true));
+    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
   }
 
   #stopRetry(): void {

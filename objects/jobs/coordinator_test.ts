@@ -7,7 +7,7 @@ import { Members, SLOW } from "./_harness.ts";
 import { coordinator } from "./mod.ts";
 
 describe("coordinator()", () => {
-  it("O57 node-cron on three members: one run each time", {
+  it("node-cron on three members: one run each time", {
     ...SLOW,
     ...needs("net", "read", "env", "sys"),
   }, async () => {

@@ -28,7 +28,7 @@ class Duties {
 }
 
 describe("elect()", () => {
-  it("O56 100 duties on 5 members: 5 to 40 each, none twice, and no write", SLOW, async () => {
+  it("100 duties on 5 members: 5 to 40 each, none twice, and no write", SLOW, async () => {
     const members = await Members.of("abcde", 64);
     const duties = new Duties();
     for (const one of members.all) for (let i = 0; i < 100; i++) duties.declare(one, `duty ${i}`);

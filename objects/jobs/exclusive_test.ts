@@ -9,7 +9,7 @@ import { elect, exclusive } from "./mod.ts";
 const never = () => new Promise<never>(() => {});
 
 describe("exclusive()", () => {
-  it("O53 ten members add 1 a hundred times each: 1,000, and tokens only grow", SLOW, async () => {
+  it("ten members add 1 a hundred times each: 1,000, and tokens only grow", SLOW, async () => {
     const members = await Members.of("abcdefghij");
     let [sum, lastToken] = [0, 0];
     await members.finish(Promise.all(members.all.map(async (cluster) => {
@@ -28,7 +28,7 @@ describe("exclusive()", () => {
 
   for (const at of [0, 1] as const) {
     const who = at === 0 ? "that leads the name" : "beside the leader";
-    it(`O54 a holder ${who} is paused: the next has the lock within 5 s`, SLOW, async () => {
+    it(`a holder ${who} is paused: the next has the lock within 5 s`, SLOW, async () => {
       const members = await Members.of("abc");
       const around = members.around("x");
       const locks: Held[] = [];
@@ -44,7 +44,7 @@ describe("exclusive()", () => {
     });
   }
 
-  it("O55 waiters keep their order when the leader moves, and when it dies", SLOW, async () => {
+  it("waiters keep their order when the leader moves, and when it dies", SLOW, async () => {
     const members = await Members.of("abc");
     const [leader, next, third] = members.around("x");
     const gate = Promise.withResolvers<void>();

@@ -14,7 +14,7 @@ const EACH_SECOND = "* * * * * *";
 const gapsOf = (dues: readonly number[]) => dues.slice(1).map((due, i) => due - dues[i]!);
 
 describe("once()", () => {
-  it("O47 ten minutes with kills: no run twice, each missing one counted", SLOW, async () => {
+  it("ten minutes with kills: no run twice, each missing one counted", SLOW, async () => {
     const members = await Members.of("abcde");
     const dues: number[] = [];
     let job!: Job;
@@ -40,7 +40,7 @@ describe("once()", () => {
     assertEquals(missed + skipped, (dues.at(-1)! - dues[0]!) / 1_000 + 1 - dues.length);
   });
 
-  it("O48 with retry a run finishes, with one due and a growing attempt", SLOW, async () => {
+  it("with retry a run finishes, with one due and a growing attempt", SLOW, async () => {
     const members = await Members.of("abcde");
     const runs: (JobRun & { readonly cluster: Cluster })[] = [];
     const finished: number[] = [];
@@ -61,7 +61,7 @@ describe("once()", () => {
     assert(gapsOf(runs.map(({ token }) => token)).every((step) => step > 0));
   });
 
-  it("O49 after a stop of all the latest run is made up for, unless it is to be skipped", {
+  it("after a stop of all the latest run is made up for, unless it is to be skipped", {
     ...SLOW,
     ...needs("net", "read", "write", "env", "sys"),
   }, async () => {
@@ -94,7 +94,7 @@ describe("once()", () => {
     }
   });
 
-  it("O50 a clock an hour ahead: no run twice, and every member warns", SLOW, async () => {
+  it("a clock an hour ahead: no run twice, and every member warns", SLOW, async () => {
     const members = await Members.of("abc");
     const dues: number[] = [];
     for (const one of members.all) once(one, "tick", EACH_SECOND, ({ due }) => dues.push(+due));
@@ -114,7 +114,7 @@ describe("once()", () => {
     assert(gapsOf(dues).every((ms) => ms > 0));
   });
 
-  it("O51 02:30 in Berlin runs once on both days of a time change", SLOW, async () => {
+  it("02:30 in Berlin runs once on both days of a time change", SLOW, async () => {
     for (const [day, at] of [["2030-03-31", "01:00"], ["2030-10-27", "00:30"]] as const) {
       const members = new Members();
       const midnightMs = Date.parse(day) - Date.UTC(2030, 0, 1);
@@ -131,7 +131,7 @@ describe("once()", () => {
     }
   });
 
-  it("O52 a run that is due while the one before works is skipped and counted", SLOW, async () => {
+  it("a run that is due while the one before works is skipped and counted", SLOW, async () => {
     const members = await Members.of("abc");
     const [, worker] = members.around("slow"); // its leader has no jobs
     const dues: number[] = [];

@@ -6,89 +6,112 @@ import { chains } from "../chain.ts";
 import { type Failure, labelOf } from "../failures.ts";
 import type { Handlers, ObjectSocket } from "../types.ts";
 import { bufferResponseOf } from "../wire/errors.ts";
-import { isPromise, type ObjectEvent } from "./event.ts";
-import type { Population } from "./activation_pool.ts";
-import { type Output, Saving } from "./write_barrier.ts";
-import { ObjectSelf } from "./self.ts";
-import type { Slot } from "./slot.ts";
+import { type ActiveObject, isPromise, type ObjectEvent, type Output } from "./event.ts";
+import type { ActivationPool, Pooled } from "./activation_pool.ts";
+import { WriteBarrier, type Writer } from "./write_barrier.ts";
+import { ObjectSelf, type SelfHost } from "./self.ts";
+import type { ObjectScope, PartitionScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
+import type { OwnedSocket } from "./socket.ts";
 
 /** Why an object is stopped. */
 export type StopReason = Parameters<NonNullable<Handlers["stop"]>>[0];
 
-/** One object in memory, from `make` until it is gone. */
-export class Life {
-  readonly slot: Slot;
-  readonly population: Population;
-  /** What `make` returned. */
+/** What an activation needs of its slot. */
+export interface ActivationSlot extends ObjectScope {
+  readonly sockets: ReadonlySet<OwnedSocket> | undefined;
+  startFailed(error: unknown): void;
+  /** Stops the activation, which is idle. */
+  deactivate(): void;
+  /** Removes the activation. The next one does not start before `cleanUp` has returned. */
+  vacate(cleanUp: () => void): void;
+}
+
+/** One in-memory instance of an object, from `make` until deactivation. */
+export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
+  readonly #slot: ActivationSlot;
+  readonly #services: OwnerServices;
+  readonly #partition: PartitionScope;
+  readonly #pool: ActivationPool;
   handlers!: Handlers;
   phase: "starting" | "live" | "stopping" | "gone" = "starting";
   events: number = 0;
-  /** Its place among the idle ones. */
-  older: Life | undefined;
-  newer: Life | undefined;
-  /** While it starts: since when. */
+  older: Pooled | undefined;
+  newer: Pooled | undefined;
+  /** While starting: the time at which `make` was called. */
   idleSinceMs: number;
-  /** Handlers and changes under way. */
+  /** Running handlers and uncommitted changes. */
   #busy = 0;
-  /** Events that ran and are not answered, in order. */
-  #unanswered: Set<ObjectEvent> | undefined;
-  /** Responses whose bodies flow: they keep it awake, but no move waits for them. Told whether its end was planned. */
+  /** Events that have run but are not complete, in order. */
+  #pendingEvents: Set<ObjectEvent> | undefined;
+  /** Streaming responses. They prevent idling, but no handoff waits for them. */
   #streams: Set<(isPlanned: boolean) => void> | undefined;
-  #saving: Saving | undefined;
+  #barrier: WriteBarrier | undefined;
   #abort: AbortController | undefined;
   #isAborted = false;
-  /** `self.sockets`, once it was asked for. */
-  shownSockets: Set<ObjectSocket> | undefined;
+  /** `self.sockets`, created on first use. */
+  socketHandles: Set<ObjectSocket> | undefined;
 
-  constructor(slot: Slot, population: Population) {
-    this.slot = slot;
-    this.population = population;
-    this.idleSinceMs = slot.reign.owner.clock.now();
-    population.live++;
+  constructor(slot: ActivationSlot, pool: ActivationPool) {
+    this.#slot = slot;
+    this.#services = slot.services;
+    this.#partition = slot.partition;
+    this.#pool = pool;
+    this.idleSinceMs = this.#services.clock.now();
+    pool.live++;
   }
 
   get isGone(): boolean {
     return this.phase === "gone";
   }
 
+  get isStarting(): boolean {
+    return this.phase === "starting";
+  }
+
+  get hasStorage(): boolean {
+    return this.#pool.kind.storage;
+  }
+
   get isBusy(): boolean {
     return this.#busy > 0;
   }
 
-  get unanswered(): number {
-    return this.#unanswered?.size ?? 0;
+  get pendingEvents(): number {
+    return this.#pendingEvents?.size ?? 0;
   }
 
-  get saving(): Saving {
-    return this.#saving ??= new Saving(this);
+  get barrier(): WriteBarrier {
+    return this.#barrier ??= new WriteBarrier(this.#slot, this);
   }
 
   get signal(): AbortSignal {
     this.#abort ??= guardedAbortController((error) =>
-      this.slot.warn("a listener of self.signal failed", { error })
+      this.#slot.warn("a listener of self.signal failed", { error })
     );
     if (this.#isAborted) this.abort();
     return this.#abort.signal;
   }
 
   get sockets(): ReadonlySet<ObjectSocket> {
-    return this.shownSockets ??= new Set(
-      this.slot.sockets?.values().filter(({ isOpen }) => isOpen).map((one) => one.seenBy(this)),
+    return this.socketHandles ??= new Set(
+      this.#slot.sockets?.values().filter(({ isOpen }) => isOpen).map((one) => one.handleFor(this)),
     );
   }
 
   /** @throws {ClusterError} `gone` */
-  assertLives(action: string): void {
+  assertActive(action: string): void {
     if (!this.isGone) return;
-    const cause = `the object ${labelOf(this.slot)} is gone: end its work when self.signal aborts`;
+    const cause = `the object ${labelOf(this.#slot)} is gone: end its work when self.signal aborts`;
     throw new ClusterError("gone", `Cannot ${action} as ${cause}`);
   }
 
-  /** Runs `make`. `beganMs`: of the event that it starts for. */
-  start(beganMs: number | undefined): void {
-    const { slot, population: { kind: { make } } } = this;
+  /** Runs `make` in the call chain of the event that caused the activation. */
+  start(chainStartMs: number | undefined): void {
+    const slot = this.#slot;
+    const { make } = this.#pool.kind;
     const failed = (error: unknown) => this.isGone || slot.startFailed(error);
-    this.#call({ beganMs }, () => make(new ObjectSelf(this)), (handlers) => {
+    this.#call({ chainStartMs }, () => make(new ObjectSelf(slot, this)), (handlers) => {
       if (typeof handlers !== "object" || handlers === null) {
         const rule = "'make' must return an object";
         return failed(new TypeError(misuse(`start ${labelOf(slot)}`, rule, handlers)));
@@ -96,17 +119,17 @@ export class Life {
       if (this.isGone) return;
       this.handlers = handlers;
       this.phase = "live";
-      this.#rest();
+      this.#markIfIdle();
       slot.advance();
     }, failed);
   }
 
   run(event: ObjectEvent): void {
     this.events++;
-    this.population.events++;
+    this.#pool.events++;
     this.retain();
-    (this.#unanswered ??= new Set()).add(event);
-    const threw = (error: unknown) => this.#answer(event, () => event.threw(error));
+    (this.#pendingEvents ??= new Set()).add(event);
+    const threw = (error: unknown) => this.#complete(event, () => event.threw(error));
     this.#call(event, () => event.run(this), (value) => {
       if (this.isGone) return;
       try {
@@ -114,109 +137,126 @@ export class Life {
       } catch (error) {
         return threw(error);
       }
-      this.#answer(event, () => event.answer(value, this));
+      this.#complete(event, () => event.complete(value, this));
     }, threw);
   }
 
-  /** Lets something leave once all that was written before is saved, if the lease holds then. */
   output(output: Output): void {
-    if (this.#saving?.isDone === false) return this.#saving.hold(output);
-    output(!this.isGone && this.slot.reign.holds());
-    this.#rest();
+    if (this.#barrier?.isDone === false) return this.#barrier.hold(output);
+    output(!this.isGone && this.#partition.checkLease());
+    this.#markIfIdle();
   }
 
-  /** Notes a body that flows. Returns what to call at its end. */
   stream(ended: (isPlanned: boolean) => void): () => void {
     const streams = this.#streams ??= new Set();
     streams.add(ended);
     return () => {
       streams.delete(ended);
-      this.#rest();
+      this.#markIfIdle();
     };
+  }
+
+  writeAlarm(name: string, dueMs: number | undefined): void {
+    this.barrier.alarm(name, dueMs);
+  }
+
+  hasUnflushedAlarm(name: string): boolean {
+    return this.#barrier?.alarms?.has(name) === true;
+  }
+
+  deactivate(): void {
+    this.#slot.deactivate();
   }
 
   retain(): void {
     if (this.#busy++ > 0) return;
-    this.population.remove(this);
-    this.slot.reign.busy++;
+    this.#pool.remove(this);
+    this.#partition.retain();
   }
 
   release(): void {
     if (this.isGone || --this.#busy > 0) return;
-    this.slot.reign.rested();
-    if (this.phase === "stopping") this.slot.advance();
-    else this.#rest();
+    this.#partition.release();
+    if (this.phase === "stopping") this.#slot.advance();
+    else this.#markIfIdle();
   }
 
   abort(): void {
     this.#isAborted = true;
     const controller = this.#abort;
     if (controller === undefined) return;
-    const reason = new ClusterError("gone", `The object ${labelOf(this.slot)} is stopped`);
+    const reason = new ClusterError("gone", `The object ${labelOf(this.#slot)} is stopped`);
     detached(() => controller.abort(reason));
   }
 
-  /** Calls `stop`. The slot or the reign ends the object afterwards. */
-  stop(why: StopReason): void {
+  /** Calls `stop`. The slot or the partition then ends the activation. */
+  stop(reason: StopReason): void {
     this.phase = "stopping";
     this.retain();
     this.abort();
-    const { slot } = this;
-    const beganMs = Math.min(slot.reign.leftMs, slot.reign.owner.clock.now());
-    this.#call({ beganMs }, () => this.handlers.stop?.(why), () => this.release(), (error) => {
-      slot.warn("the handler 'stop' of an object failed", { error });
-      this.release();
-    });
+    const slot = this.#slot;
+    const chainStartMs = Math.min(this.#partition.drainStartMs, this.#services.clock.now());
+    this.#call(
+      { chainStartMs },
+      () => this.handlers.stop?.(reason),
+      () => this.release(),
+      (error) => {
+        slot.warn("the 'stop' handler of an object failed", { error });
+        this.release();
+      },
+    );
   }
 
-  /** It is gone. `failure`: why, unless that was planned. What is under way is lost. Idempotent. */
+  /**
+   * Ends the activation and fails its pending events. `failure` is absent for a planned end.
+   * Idempotent.
+   */
   end(failure?: Failure): void {
     if (this.isGone) return;
     this.phase = "gone";
-    this.population.remove(this);
-    this.population.live--;
-    if (this.isBusy) this.slot.reign.rested();
-    this.slot.life = undefined;
-    const { owner, partition, token } = this.slot.reign;
-    owner.endedUnder.set(partition, token);
-    this.slot.pausing(() => {
-      this.#saving?.abandon();
-      // The latest first, as a message that is tried again goes to the front.
-      for (const event of [...this.#unanswered ?? []].reverse()) event.lose(failure ?? "ownerLost");
+    this.#pool.remove(this);
+    this.#pool.live--;
+    if (this.isBusy) this.#partition.release();
+    this.#partition.recordDeactivation();
+    this.#slot.vacate(() => {
+      this.#barrier?.abandon();
+      // In reverse, as each retried message goes to the front of the queue.
+      for (const event of [...this.#pendingEvents ?? []].reverse()) {
+        event.lose(failure ?? "ownerLost");
+      }
       for (const ended of [...this.#streams ?? []]) ended(failure === undefined);
-      for (const socket of this.slot.sockets ?? []) socket.forgetLife();
+      for (const socket of this.#slot.sockets ?? []) socket.dropHandle();
       this.abort();
     });
   }
 
-  #rest(): void {
+  #markIfIdle(): void {
     if (this.isBusy || this.phase !== "live" || this.#streams?.size) return;
-    this.population.rest(this, this.slot.reign.owner.clock.now());
+    this.#pool.markIdle(this, this.#services.clock.now());
   }
 
-  #answer(event: ObjectEvent, tell: () => void): void {
-    this.output((isSaved) => {
-      if (!isSaved) return;
-      this.#unanswered!.delete(event);
-      tell();
+  #complete(event: ObjectEvent, notify: () => void): void {
+    this.output((isCommitted) => {
+      if (!isCommitted) return;
+      this.#pendingEvents!.delete(event);
+      notify();
       this.release();
     });
   }
 
-  /** Runs the user's code. What needs no `await` is finished in this turn. */
+  /** Runs user code. A synchronous result is handled synchronously. */
   #call(
-    { beganMs }: Pick<ObjectEvent, "beganMs">,
+    { chainStartMs }: Pick<ObjectEvent, "chainStartMs">,
     code: () => unknown,
     returned: (value: unknown) => unknown,
     threw: (error: unknown) => unknown,
   ): void {
-    const { owner } = this.slot.reign;
-    const sinceMs = owner.clock.now();
-    const chain: Pick<ObjectEvent, "beganMs"> = { beganMs: beganMs ?? sinceMs };
-    const finish = (tell: (value: unknown) => unknown, value: unknown) => {
-      chain.beganMs = undefined;
-      owner.noteIfBlocked(this.slot, sinceMs);
-      tell(value);
+    const sinceMs = this.#services.clock.now();
+    const chain: Pick<ObjectEvent, "chainStartMs"> = { chainStartMs: chainStartMs ?? sinceMs };
+    const finish = (notify: (value: unknown) => unknown, value: unknown) => {
+      chain.chainStartMs = undefined;
+      this.#services.reportIfBlocked(this.#slot, sinceMs);
+      notify(value);
     };
     const failed = (error: unknown) => {
       const buffering = bufferResponseOf(error);
@@ -229,7 +269,7 @@ export class Life {
       try {
         result = chains.run(chain, code);
         if (isPromise(result)) {
-          owner.noteIfBlocked(this.slot, sinceMs);
+          this.#services.reportIfBlocked(this.#slot, sinceMs);
           return void Promise.resolve(result).then((value) => finish(returned, value), failed);
         }
       } catch (error) {

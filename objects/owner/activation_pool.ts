@@ -1,37 +1,88 @@
 import type { Kind } from "../kind.ts";
-import type { Life } from "./activation.ts";
+import { MAX_OBJECTS } from "../limits.ts";
 
-/** The live objects of one kind on one member. The idle ones are linked in the order in which they became so. */
-export class Population {
+/** For each kind. */
+const MAX_DEACTIVATIONS_PER_TICK = 2_500;
+
+/** An activation, as a node of the idle list. */
+export interface Pooled {
+  older: Pooled | undefined;
+  newer: Pooled | undefined;
+  idleSinceMs: number;
+  deactivate(): void;
+}
+
+/** The activations of one kind on one member. The idle ones form an LRU list. */
+export class ActivationPool {
   readonly kind: Kind;
   live: number = 0;
   events: number = 0;
   /** The one that is idle for longest. */
-  oldest: Life | undefined;
-  #newest: Life | undefined;
+  oldest: Pooled | undefined;
+  #newest: Pooled | undefined;
 
   constructor(kind: Kind) {
     this.kind = kind;
   }
 
-  /** It is idle from now on. */
-  rest(life: Life, nowMs: number): void {
-    life.idleSinceMs = nowMs;
-    if (this.#newest === life) return;
-    this.remove(life);
-    life.older = this.#newest;
-    if (this.#newest === undefined) this.oldest = life;
-    else this.#newest.newer = life;
-    this.#newest = life;
+  markIdle(activation: Pooled, nowMs: number): void {
+    activation.idleSinceMs = nowMs;
+    if (this.#newest === activation) return;
+    this.remove(activation);
+    activation.older = this.#newest;
+    if (this.#newest === undefined) this.oldest = activation;
+    else this.#newest.newer = activation;
+    this.#newest = activation;
   }
 
-  /** It is not idle. */
-  remove(life: Life): void {
-    const { older, newer } = life;
+  /** Removes an activation from the idle list. */
+  remove(activation: Pooled): void {
+    const { older, newer } = activation;
     if (older !== undefined) older.newer = newer;
-    else if (this.oldest === life) this.oldest = newer;
+    else if (this.oldest === activation) this.oldest = newer;
     if (newer !== undefined) newer.older = older;
-    else if (this.#newest === life) this.#newest = older;
-    life.older = life.newer = undefined;
+    else if (this.#newest === activation) this.#newest = older;
+    activation.older = activation.newer = undefined;
+  }
+}
+
+/** The pools of all kinds on a member. */
+export class ActivationPools {
+  readonly #byKind = new Map<string, ActivationPool>();
+
+  declare(kind: Kind): void {
+    this.#byKind.set(kind.name, new ActivationPool(kind));
+  }
+
+  get(kind: string): ActivationPool | undefined {
+    return this.#byKind.get(kind);
+  }
+
+  values(): Iterable<ActivationPool> {
+    return this.#byKind.values();
+  }
+
+  /** Whether one more object may be activated. At the limit, evicts the one idle for longest. */
+  makeRoom(): boolean {
+    let count = 0;
+    let idlest: Pooled | undefined;
+    for (const { live, oldest } of this.values()) {
+      count += live;
+      if (oldest && oldest.idleSinceMs < (idlest?.idleSinceMs ?? Infinity)) idlest = oldest;
+    }
+    if (count < MAX_OBJECTS) return true;
+    idlest?.deactivate();
+    return idlest !== undefined;
+  }
+
+  /** Deactivates the objects that have been idle for their kind's `idleMs`. */
+  tick(nowMs: number): void {
+    for (const pool of this.values()) {
+      for (let count = 0; count < MAX_DEACTIVATIONS_PER_TICK; count++) {
+        const { oldest, kind } = pool;
+        if (oldest === undefined || nowMs - oldest.idleSinceMs < kind.idleMs) break;
+        oldest.deactivate();
+      }
+    }
   }
 }

@@ -1,26 +1,27 @@
 /**
- * The alarms of one partition. They are stored in one group, so that a new owner finds them without starting any object.
+ * The alarms of one partition. They are stored in one group, so that a new owner finds them without activating any object.
  *
  * @module
  */
 import { groupOf, type PartitionData } from "../../store/partition_data.ts";
 import { DeadlineTimer } from "../../kit/deadline.ts";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
-import type { OwnedPartition } from "./owned_partition.ts";
-import { type Address, idOf } from "./slot_id.ts";
+import { idOf, type ObjectId } from "./slot_id.ts";
+import type { EventSink } from "./event.ts";
+import type { OwnerServices } from "./services.ts";
 
 const GROUP = groupOf("alarms");
 const FIRST_RETRY_MS = 1_000;
-const LONGEST_RETRY_MS = 300_000;
+const MAX_RETRY_MS = 300_000;
 /** The wall clock may be set while a timer runs. */
-const LONGEST_SLEEP_MS = 10_000;
+const MAX_SLEEP_MS = 10_000;
 
-/** Where an alarm is stored. */
-export function alarmKey({ kind, key }: Address, name: string): string {
+/** The storage key of an alarm. */
+export function alarmKey({ kind, key }: ObjectId, name: string): string {
   return GROUP + JSON.stringify([kind, key, name]);
 }
 
-interface Alarm extends Address {
+interface Alarm extends ObjectId {
   readonly name: string;
   readonly dueMs: number;
   failures: number;
@@ -30,9 +31,18 @@ interface Alarm extends Address {
   next?: Scheduled;
 }
 
+type Clocks = Pick<OwnerServices, "clock" | "wallMs">;
+
+/** The object of an alarm. */
+export interface AlarmTarget extends EventSink {
+  /** Whether the object has set or cancelled the alarm in this turn. */
+  hasUnflushedAlarm(name: string): boolean;
+}
+
 /** Calls the handlers of alarms until they succeed. */
 export class Alarms {
-  readonly #reign: OwnedPartition;
+  readonly #clocks: Clocks;
+  readonly #targetOf: (object: ObjectId) => AlarmTarget;
   readonly #byObject = new Map<string, Map<string, Alarm>>();
   /** In wall time. */
   readonly #heap = new EventHeap();
@@ -40,9 +50,10 @@ export class Alarms {
   #wakesAtMs = Infinity;
   #isStopped = false;
 
-  constructor(reign: OwnedPartition) {
-    this.#reign = reign;
-    const { clock } = reign.owner;
+  constructor(clocks: Clocks, targetOf: (object: ObjectId) => AlarmTarget) {
+    this.#clocks = clocks;
+    this.#targetOf = targetOf;
+    const { clock } = clocks;
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#wake(), fired: () => {} });
   }
 
@@ -54,21 +65,21 @@ export class Alarms {
   }
 
   /** The due time of each alarm of an object, by name. */
-  dueTimesOf(object: Address): Map<string, number> {
+  dueTimesOf(object: ObjectId): Map<string, number> {
     const alarms = this.#byObject.get(idOf(object))?.values();
     return new Map(alarms?.map(({ name, dueMs }) => [name, dueMs] as const));
   }
 
-  /** If the alarm is due, keeps it and sets `dueMs` once it has rung. Returns whether it is due. */
-  setAfterRinging(object: Address, name: string, dueMs: number): boolean {
+  /** If the alarm is due, keeps it and sets `dueMs` once it has fired. Returns whether it is due. */
+  setAfterFiring(object: ObjectId, name: string, dueMs: number): boolean {
     const alarm = this.#byObject.get(idOf(object))?.get(name);
     if (alarm === undefined || !(alarm.hasFired || alarm.dueMs <= this.#wallMs)) return false;
     alarm.nextDueMs = dueMs === alarm.dueMs ? undefined : dueMs;
     return true;
   }
 
-  /** Takes what was written to the storage. */
-  set({ kind, key }: Address, name: string, dueMs: number | undefined): void {
+  /** Applies a write of an alarm; `undefined` deletes it. */
+  set({ kind, key }: ObjectId, name: string, dueMs: number | undefined): void {
     const id = idOf({ kind, key });
     const alarms = this.#byObject.get(id) ?? new Map<string, Alarm>();
     const before = alarms.get(name)?.next;
@@ -77,7 +88,7 @@ export class Alarms {
     else {
       const alarm = { kind, key, name, dueMs, failures: 0 };
       alarms.set(name, alarm);
-      this.#plan(alarm, dueMs);
+      this.#schedule(alarm, dueMs);
     }
     if (alarms.size === 0) this.#byObject.delete(id);
     else this.#byObject.set(id, alarms);
@@ -89,25 +100,25 @@ export class Alarms {
   }
 
   get #wallMs(): number {
-    return this.#reign.owner.context.wallMs();
+    return this.#clocks.wallMs();
   }
 
-  #plan(alarm: Alarm, atMs: number): void {
+  #schedule(alarm: Alarm, atMs: number): void {
     alarm.next = this.#heap.add(atMs, { run: () => this.#fire(alarm) });
     this.#wakeBy(atMs);
   }
 
   #wakeBy(wallMs: number): void {
     if (this.#isStopped) return;
-    const sleepMs = Math.min(Math.max(1, wallMs - this.#wallMs), LONGEST_SLEEP_MS);
-    this.#wakesAtMs = Math.min(this.#wakesAtMs, this.#reign.owner.clock.now() + sleepMs);
+    const sleepMs = Math.min(Math.max(1, wallMs - this.#wallMs), MAX_SLEEP_MS);
+    this.#wakesAtMs = Math.min(this.#wakesAtMs, this.#clocks.clock.now() + sleepMs);
     this.#timer.arm(this.#wakesAtMs);
   }
 
   #wake(): void {
     this.#wakesAtMs = Infinity;
     const wallMs = this.#wallMs;
-    // Many that are due together must not block the thread.
+    // Batched, so that many due alarms do not block the event loop.
     for (let count = 0; count < 200 && !this.#isStopped; count++) {
       const due = this.#heap.take(wallMs);
       if (due === undefined) break;
@@ -119,25 +130,25 @@ export class Alarms {
   #fire(alarm: Alarm): void {
     const { name, dueMs } = alarm;
     alarm.hasFired = true;
-    const slot = this.#reign.slot(alarm);
+    const slot = this.#targetOf(alarm);
     const isSet = () =>
-      this.#byObject.get(idOf(alarm))?.get(name) === alarm && !slot.life?.saving.alarms?.has(name);
+      this.#byObject.get(idOf(alarm))?.get(name) === alarm && !slot.hasUnflushedAlarm(name);
     const retry = () => {
-      const afterMs = Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, LONGEST_RETRY_MS);
-      if (isSet()) this.#plan(alarm, this.#wallMs + afterMs);
+      const afterMs = Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, MAX_RETRY_MS);
+      if (isSet()) this.#schedule(alarm, this.#wallMs + afterMs);
     };
     slot.dispatch({
-      beganMs: undefined,
+      chainStartMs: undefined,
       isRequest: true,
       run: ({ handlers }) => {
-        if (!isSet()) return; // `make` took it back
+        if (!isSet()) return; // `make` cancelled it
         if (handlers.alarm === undefined) throw new TypeError("The object has no handler 'alarm'");
         return handlers.alarm(name, new Date(dueMs));
       },
-      returned: (_, life) => isSet() && life.saving.alarm(name, alarm.nextDueMs),
-      answer: () => {},
+      returned: (_, activation) => isSet() && activation.writeAlarm(name, alarm.nextDueMs),
+      complete: () => {},
       threw: (error) => {
-        slot.warn("an alarm failed; it is tried again", { name, error });
+        slot.warn("an alarm failed and will be retried", { name, error });
         retry();
       },
       refuse: retry,

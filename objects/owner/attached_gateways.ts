@@ -1,55 +1,76 @@
 import type { Message } from "../wire/messages.ts";
-import type { GateEnd } from "./gateway_connection.ts";
-import type { OwnedPartition } from "./owned_partition.ts";
-import { OwnedSocket } from "./socket.ts";
+import { OwnedSocket, type SocketGateway, type SocketSlot } from "./socket.ts";
+import type { PartitionScope } from "./scope.ts";
+import type { ObjectId } from "./slot_id.ts";
 
-/** The gates that are attached to one reign, and what they are told of it. */
-export class ReignGates {
-  readonly #reign: OwnedPartition;
-  readonly #attempts = new Map<GateEnd, number>();
+/** What a partition needs of the connection to a gateway. */
+export interface AttachedGateway extends SocketGateway {
+  /** Identifies the gateway, once it has arrived. */
+  readonly hello: Message<"hello"> | undefined;
+  /** Takes over a socket from an earlier connection of the same gateway. Returns whether there was one. */
+  adopt(id: number): boolean;
+}
 
-  constructor(reign: OwnedPartition) {
-    this.#reign = reign;
+/** The partition to which gateways attach. */
+export interface AttachmentHost extends Pick<PartitionScope, "phase"> {
+  readonly partition: number;
+  /** Whether any activation has ended in this leader epoch. */
+  readonly hasDeactivated: boolean;
+  slot(object: ObjectId): SocketSlot;
+  /** Re-evaluates the condition that the partition is waiting for. */
+  recheck(): void;
+}
+
+/** Tracks the gateways attached to one owned partition, and notifies them of its phases. */
+export class AttachedGateways {
+  readonly #owned: AttachmentHost;
+  readonly #attempts = new Map<AttachedGateway, number>();
+
+  constructor(owned: AttachmentHost) {
+    this.#owned = owned;
   }
 
   get size(): number {
     return this.#attempts.size;
   }
 
-  has(gate: GateEnd): boolean {
-    return this.#attempts.has(gate);
+  has(gateway: AttachedGateway): boolean {
+    return this.#attempts.has(gateway);
   }
 
   hasMember(name: string): boolean {
     return this.#attempts.keys().some(({ hello }) => hello?.member === name);
   }
 
-  attach(gate: GateEnd, attempt: number, sockets: readonly Message<"socket">[]): void {
-    const reign = this.#reign;
-    const { partition, phase } = reign;
-    this.#attempts.set(gate, attempt);
-    if (phase !== "beginning") {
-      gate.link.send({ type: phase === "serving" ? "ready" : "leaving", partition, attempt });
+  attach(gateway: AttachedGateway, attempt: number, sockets: readonly Message<"socket">[]): void {
+    const owned = this.#owned;
+    const { partition, phase } = owned;
+    this.#attempts.set(gateway, attempt);
+    if (phase !== "starting") {
+      gateway.link.send({ type: phase === "serving" ? "ready" : "leaving", partition, attempt });
     }
-    for (const told of sockets) {
-      if (gate.adopt(told.socket)) continue;
-      const slot = reign.slot(told);
-      // A gate that comes late: the object may have sent to all its sockets without this one.
-      const hasMissed = slot.life !== undefined ||
-        reign.owner.endedUnder.get(partition) === reign.token;
-      const socket = new OwnedSocket(slot, gate, told);
-      if (hasMissed && !told.resends) socket.lose();
+    for (const announced of sockets) {
+      if (gateway.adopt(announced.socket)) continue;
+      const slot = owned.slot(announced);
+      // If the gateway attaches late, this socket may have missed a broadcast.
+      const hasMissed = slot.activation !== undefined ||
+        owned.hasDeactivated;
+      const socket = new OwnedSocket(slot, gateway, announced);
+      if (hasMissed && !announced.resends) socket.lose();
     }
-    reign.look();
+    owned.recheck();
   }
 
-  detach(gate: GateEnd, attempt: number | undefined = this.#attempts.get(gate)): void {
-    if (this.#attempts.get(gate) === attempt) this.#attempts.delete(gate);
-    this.#reign.look();
+  detach(
+    gateway: AttachedGateway,
+    attempt: number | undefined = this.#attempts.get(gateway),
+  ): void {
+    if (this.#attempts.get(gateway) === attempt) this.#attempts.delete(gateway);
+    this.#owned.recheck();
   }
 
-  tell(type: "ready" | "leaving" | "released", isClean = false): void {
-    const { partition } = this.#reign;
+  notify(type: "ready" | "leaving" | "released", isClean = false): void {
+    const { partition } = this.#owned;
     for (const [{ link }, attempt] of this.#attempts) {
       link.send({ type, partition, attempt, isClean } as Message);
     }

@@ -1,172 +1,206 @@
-import type { PartitionData } from "../../store/partition_data.ts";
-import { DRAIN_MS, GATEWAY_TIMEOUT_MS } from "../limits.ts";
+import type { DataContext, PartitionData } from "../../store/partition_data.ts";
+import { DRAIN_TIMEOUT_MS, GATEWAY_TIMEOUT_MS } from "../limits.ts";
 import { Alarms } from "./alarms.ts";
 import type { ObjectEvent } from "./event.ts";
-import type { GateEnd } from "./gateway_connection.ts";
-import type { Life } from "./activation.ts";
-import type { Owner } from "./owner.ts";
-import { ReignGates } from "./attached_gateways.ts";
+import type { Activation } from "./activation.ts";
+import {
+  type AttachedGateway,
+  AttachedGateways,
+  type AttachmentHost,
+} from "./attached_gateways.ts";
 import { Slot } from "./slot.ts";
-import { type Address, idOf } from "./slot_id.ts";
+import { idOf, type ObjectId } from "./slot_id.ts";
+import type { ActivationPools } from "./activation_pool.ts";
+import type { PartitionScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
+import type { SocketQuery } from "./socket_query.ts";
 
 /** The age of a request does not count its time on the network. */
 const AGE_SLACK_MS = 100;
 
-/** The objects of one partition, for as long as this member leads it without a break. */
-export class OwnedPartition {
-  readonly owner: Owner;
+/** What the owned partitions of a member share. */
+export interface OwnedPartitionOptions extends Pick<DataContext, "data" | "leaderships"> {
+  readonly services: OwnerServices;
+  readonly pools: ActivationPools;
+  readonly socketQuery: SocketQuery;
+  /** By partition, the token under which an activation last ended. Shared, as the next instance may have the same token. */
+  readonly deactivationTokens: Map<number, number>;
+  readonly isClosing: () => boolean;
+}
+
+/**
+ * The objects of one partition, for as long as this member leads it under an uninterrupted lease.
+ */
+export class OwnedPartition implements AttachmentHost, PartitionScope {
   readonly partition: number;
   readonly token: number;
-  readonly gates: ReignGates = new ReignGates(this);
+  readonly gateways: AttachedGateways = new AttachedGateways(this);
   readonly alarms: Alarms;
-  phase: "beginning" | "serving" | "leaving" | "over" = "beginning";
-  /** Once it can be read and written. */
+  phase: PartitionScope["phase"] = "starting";
   data: PartitionData | undefined;
-  /** Objects with a handler or a change under way. */
-  busy: number = 0;
-  /** When it began to leave. */
-  leftMs: number = Infinity;
+  /** Objects with a running handler or an uncommitted change. */
+  #busy = 0;
+  drainStartMs: number = Infinity;
+  readonly #options: OwnedPartitionOptions;
+  readonly #services: OwnerServices;
   readonly #slots = new Map<string, Slot>();
-  #opensData = false;
-  #look: (() => void) | undefined;
+  #isOpeningData = false;
+  #recheck: (() => void) | undefined;
 
-  constructor(owner: Owner, partition: number, token: number) {
-    this.owner = owner;
+  constructor(options: OwnedPartitionOptions, partition: number, token: number) {
+    this.#options = options;
+    this.#services = options.services;
     this.partition = partition;
     this.token = token;
-    this.alarms = new Alarms(this);
+    this.alarms = new Alarms(options.services, (object) => this.slot(object));
   }
 
-  get lives(): readonly Life[] {
-    return [...this.#slots.values()].flatMap(({ life }) => life ?? []);
+  get hasDeactivated(): boolean {
+    return this.#options.deactivationTokens.get(this.partition) === this.token;
   }
 
-  /** From its beginning until the next owner may begin. */
+  get slots(): readonly Slot[] {
+    return [...this.#slots.values()];
+  }
+
+  get activations(): readonly Activation[] {
+    return this.slots.flatMap(({ activation }) => activation ?? []);
+  }
+
+  /** Starts, serves and drains. Resolves when the next owner may start. */
   async run(): Promise<void> {
-    const { owner, gates } = this;
-    if (owner.context.data.isStored(this.partition)) this.openData();
-    const awaited = owner.census.take(this.partition, () => this.look());
-    const isWhole = () => awaited.values().every((member) => gates.hasMember(member));
-    await this.#until(() => this.phase !== "beginning" || isWhole(), GATEWAY_TIMEOUT_MS);
-    if (this.phase === "beginning") {
+    const { gateways } = this;
+    if (this.#options.data.isStored(this.partition)) this.openData();
+    const awaited = this.#options.socketQuery.start(this.partition, () => this.recheck());
+    const areAllAttached = () => awaited.values().every((member) => gateways.hasMember(member));
+    await this.#until(() => this.phase !== "starting" || areAllAttached(), GATEWAY_TIMEOUT_MS);
+    if (this.phase === "starting") {
       this.phase = "serving";
-      gates.tell("ready");
+      gateways.notify("ready");
       this.#advance();
     }
     await this.#until(() => this.phase !== "serving");
-    if (this.holds()) await this.#drain();
-    if (!this.holds()) return;
-    if (this.lives.length > 0) owner.counts.moves++;
+    if (this.checkLease()) await this.#drain();
+    if (!this.checkLease()) return;
+    if (this.activations.length > 0) this.#services.counts.moves++;
     this.#end(true);
-    await this.#until(() => gates.size === 0, GATEWAY_TIMEOUT_MS);
+    await this.#until(() => gateways.size === 0, GATEWAY_TIMEOUT_MS);
   }
 
-  /** Whether this member may act for the partition now. If the lease is over, everything is dropped. */
-  holds(): boolean {
-    if (this.phase === "over") return false;
-    if (this.owner.context.leaderships.tokenOf(this.partition) === this.token) return true;
+  checkLease(): boolean {
+    if (this.phase === "ended") return false;
+    if (this.#options.leaderships.tokenOf(this.partition) === this.token) return true;
     this.drop();
     return false;
   }
 
-  admits(gate: GateEnd, { beganMs = Infinity }: ObjectEvent): boolean {
-    if (!this.gates.has(gate)) return false;
+  admits(gateway: AttachedGateway, { chainStartMs = Infinity }: ObjectEvent): boolean {
+    if (!this.gateways.has(gateway)) return false;
     return this.phase === "serving" ||
-      (this.phase === "leaving" && beganMs <= this.leftMs + AGE_SLACK_MS);
+      (this.phase === "draining" && chainStartMs <= this.drainStartMs + AGE_SLACK_MS);
   }
 
-  slot(address: Address): Slot {
-    const id = idOf(address);
+  slot(object: ObjectId): Slot {
+    const id = idOf(object);
     let slot = this.#slots.get(id);
-    if (slot === undefined) this.#slots.set(id, slot = new Slot(this, address));
+    if (slot === undefined) {
+      this.#slots.set(id, slot = new Slot(this.#services, this.#options.pools, this, object));
+    }
     return slot;
   }
 
-  forget(slot: Slot): void {
+  removeSlot(slot: ObjectId): void {
     const id = idOf(slot);
     if (this.#slots.get(id) === slot) this.#slots.delete(id);
   }
 
-  /** Gets {@link data}. A partition whose objects never ask for it stays without data, and moves without a copy. */
   openData(): void {
-    if (this.#opensData) return;
-    this.#opensData = true;
-    void this.owner.context.data.lead(this.partition, this.token).then((data) => {
+    if (this.#isOpeningData) return;
+    this.#isOpeningData = true;
+    void this.#options.data.lead(this.partition, this.token).then((data) => {
       if (data === undefined) return this.drop();
-      if (this.phase === "over") return;
+      if (this.phase === "ended") return;
       this.data = data;
       this.alarms.load(data);
       this.#advance();
     });
   }
 
-  /** The leadership is asked back, or over. */
+  /** Starts draining, as the leadership is being handed off or has ended. */
   leave(): void {
-    if (!this.holds() || this.phase === "leaving") return;
-    if (this.phase === "beginning") this.#end(true);
+    if (!this.checkLease() || this.phase === "draining") return;
+    if (this.phase === "starting") this.#end(true);
     else {
-      this.phase = "leaving";
-      this.leftMs = this.owner.clock.now();
+      this.phase = "draining";
+      this.drainStartMs = this.#services.clock.now();
       this.alarms.stop();
-      this.gates.tell("leaving");
+      this.gateways.notify("leaving");
       for (const slot of this.#slots.values()) {
         slot.refuse("moving", ({ event }) => !event.isNested);
-        slot.life?.abort();
+        slot.activation?.abort();
       }
     }
-    this.look();
+    this.recheck();
   }
 
-  /** Ends at once, without `stop`: nothing can be saved any more. */
   drop(): void {
-    if (this.phase !== "over") this.#end(this.phase === "beginning");
+    if (this.phase !== "ended") this.#end(this.phase === "starting");
   }
 
-  /** An object is not busy any more. */
-  rested(): void {
-    if (--this.busy === 0 && this.phase === "leaving") this.look();
+  recordDeactivation(): void {
+    this.#options.deactivationTokens.set(this.partition, this.token);
   }
 
-  /** Something that it may wait for has happened. */
-  look(): void {
-    this.#look?.();
+  retain(): void {
+    this.#busy++;
+  }
+
+  release(): void {
+    if (--this.#busy === 0 && this.phase === "draining") this.recheck();
+  }
+
+  recheck(): void {
+    this.#recheck?.();
   }
 
   async #drain(): Promise<void> {
-    const { owner } = this;
-    const restMs = () => this.leftMs + DRAIN_MS - owner.clock.now();
+    const remainingMs = () => this.drainStartMs + DRAIN_TIMEOUT_MS - this.#services.clock.now();
     for (;;) {
-      // A handler that hangs leaves the other objects a second to stop.
-      const hasLive = this.lives.some(({ phase }) => phase === "live");
-      const limitMs = hasLive && restMs() > 1_000 ? restMs() - 1_000 : restMs();
-      await this.#until(() => this.busy === 0, limitMs);
-      if (restMs() <= 0 || !this.holds()) break;
-      const live = this.lives.filter(({ phase }) => phase === "live");
-      if (live.length === 0 && this.busy === 0) break;
-      for (const life of live) {
-        if (!life.isBusy && this.holds()) life.stop(owner.isClosing ? "closing" : "moving");
+      // Reserves the last second for stopping the other objects, in case a handler hangs.
+      const hasLive = this.activations.some(({ phase }) => phase === "live");
+      const limitMs = hasLive && remainingMs() > 1_000 ? remainingMs() - 1_000 : remainingMs();
+      await this.#until(() => this.#busy === 0, limitMs);
+      if (remainingMs() <= 0 || !this.checkLease()) break;
+      const live = this.activations.filter(({ phase }) => phase === "live");
+      if (live.length === 0 && this.#busy === 0) break;
+      for (const activation of live) {
+        if (!activation.isBusy && this.checkLease()) {
+          activation.stop(this.#options.isClosing() ? "closing" : "moving");
+        }
       }
     }
     for (const slot of this.#slots.values()) {
-      if (slot.life?.isBusy) slot.warn("an object is left behind, as it did not stop within 5 s");
-      for (const socket of slot.sockets ?? []) socket.keepChanges();
+      if (slot.activation?.isBusy) {
+        slot.warn("an object was abandoned, as it did not stop within 5 s");
+      }
+      for (const socket of slot.sockets ?? []) socket.syncData();
     }
   }
 
   #end(isClean: boolean): void {
-    this.phase = "over";
+    this.phase = "ended";
     this.alarms.stop();
-    for (const slot of [...this.#slots.values()]) {
+    for (const slot of this.slots) {
       slot.refuse("moving", () => true);
-      slot.life?.end(isClean ? undefined : "ownerLost");
-      for (const socket of slot.sockets ?? []) socket.forget();
+      slot.activation?.end(isClean ? undefined : "ownerLost");
+      for (const socket of slot.sockets ?? []) socket.detach();
     }
-    this.gates.tell("released", isClean);
-    this.look();
+    this.gateways.notify("released", isClean);
+    this.recheck();
   }
 
   #advance(): void {
-    for (const slot of [...this.#slots.values()]) slot.advance();
+    for (const slot of this.slots) slot.advance();
   }
 
   #until(isDone: () => boolean, limitMs = Infinity): Promise<void> {
@@ -174,11 +208,13 @@ export class OwnedPartition {
       if (isDone()) return resolve();
       const finish = () => {
         cancel?.();
-        this.#look = undefined;
+        this.#recheck = undefined;
         resolve();
       };
-      const cancel = limitMs < Infinity ? this.owner.clock.setTimer(limitMs, finish) : undefined;
-      this.#look = () => isDone() && finish();
+      const cancel = limitMs < Infinity
+        ? this.#services.clock.setTimer(limitMs, finish)
+        : undefined;
+      this.#recheck = () => isDone() && finish();
     });
   }
 }

@@ -1,104 +1,120 @@
 /**
- * What a gate asks of an object, as events: a method, a `fetch`, a new WebSocket.
+ * Turns a gateway's requests into events: method calls, `fetch` and new WebSockets.
  *
  * @module
  */
 import { detached } from "../../kit/context.ts";
 import { guardedAbortController } from "../../kit/guard.ts";
 import { type Failure, labelOf } from "../failures.ts";
-import { MOST_MESSAGE_BYTES, PATIENCE_MS } from "../limits.ts";
-import { assertFits, packed, unpacked } from "../values.ts";
-import { CREDIT_BYTES } from "../wire/bodies.ts";
+import { MAX_MESSAGE_BYTES, REQUEST_TIMEOUT_MS } from "../limits.ts";
+import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
+import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
 import { encodeError } from "../wire/errors.ts";
 import { headersOf, listOf, type Message, type RequestMessage } from "../wire/messages.ts";
-import { isPromise, type ObjectEvent } from "./event.ts";
-import type { GateEnd } from "./gateway_connection.ts";
-import type { Life } from "./activation.ts";
+import { type ActiveObject, isPromise, type ObjectEvent } from "./event.ts";
 import { headResponse, type RelayedResponse, relayedResponse } from "./response.ts";
-import { OwnedSocket } from "./socket.ts";
+import { OwnedSocket, type SocketGateway, type SocketSlot } from "./socket.ts";
+import type { OwnerServices } from "./services.ts";
 
 const HANDLERS = new Set(["fetch", "open", "message", "close", "alarm", "stop"]);
 
-/** The event for a request. */
-export function eventOf(gate: GateEnd, request: RequestMessage): ObjectEvent {
-  if (request.type === "call") return new CallEvent(gate, request);
-  return request.type === "fetch" ? new FetchEvent(gate, request) : new OpenEvent(gate, request);
+/** The connection on which a request arrived. */
+export interface RequestOrigin extends Channel, Pick<SocketGateway, "sockets"> {
+  readonly services: OwnerServices;
+  /** For each `fetch` in progress, the function to call when its client disconnects. */
+  readonly activeFetches: Map<number, () => void>;
 }
 
-abstract class RequestEvent<Asked extends RequestMessage> {
+/** Creates the event for a request. `slotOf` is called only when the event runs. */
+export function eventOf(
+  gateway: RequestOrigin,
+  request: RequestMessage,
+  slotOf: () => SocketSlot,
+): ObjectEvent {
+  if (request.type === "call") return new CallEvent(gateway, request);
+  return request.type === "fetch"
+    ? new FetchEvent(gateway, request)
+    : new OpenEvent(gateway, request, slotOf);
+}
+
+abstract class RequestEvent<Incoming extends RequestMessage> {
   readonly isRequest = true;
   readonly isNested: boolean;
-  readonly beganMs: number | undefined;
-  protected readonly gate: GateEnd;
-  protected readonly asked: Asked;
+  readonly chainStartMs: number | undefined;
+  protected readonly gateway: RequestOrigin;
+  protected readonly services: OwnerServices;
+  protected readonly request: Incoming;
 
-  constructor(gate: GateEnd, asked: Asked) {
-    this.gate = gate;
-    this.asked = asked;
-    this.isNested = asked.ageMs > 0;
-    this.beganMs = this.isNested ? gate.owner.clock.now() - asked.ageMs : undefined;
+  constructor(gateway: RequestOrigin, request: Incoming) {
+    this.gateway = gateway;
+    this.services = gateway.services;
+    this.request = request;
+    this.isNested = request.ageMs > 0;
+    this.chainStartMs = this.isNested ? this.services.clock.now() - request.ageMs : undefined;
   }
 
   threw(error: unknown): void {
-    this.fail({ type: "threw", id: this.asked.id, ...encodeError(error) });
+    this.fail({ type: "threw", id: this.request.id, ...encodeError(error) });
   }
 
   refuse(reason: Failure | "moving"): void {
-    const { id } = this.asked;
+    const { id } = this.request;
     if (reason === "moving") this.fail({ type: "again", id });
     else this.fail({ type: "failed", id, reason, mayHaveRun: false });
   }
 
   lose(reason: Failure): void {
-    this.fail({ type: "failed", id: this.asked.id, reason, mayHaveRun: true });
+    this.fail({ type: "failed", id: this.request.id, reason, mayHaveRun: true });
   }
 
   protected warn(message: string, error: unknown): void {
-    const { kind, key } = this.asked;
-    this.gate.owner.warn(message, { kind, key, error });
+    const { kind, key } = this.request;
+    this.services.warn(message, { kind, key, error });
   }
 
   protected fail(message: Message): void {
-    this.gate.link.send(message);
+    this.gateway.link.send(message);
   }
 }
 
 class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
-  run({ handlers }: Life): unknown {
-    const { method, args } = this.asked;
+  run({ handlers }: ActiveObject): unknown {
+    const { method, args } = this.request;
     const isReserved = HANDLERS.has(method) || method in Object.prototype;
     const code = isReserved ? undefined : (handlers as Record<string, unknown>)[method];
-    if (typeof code === "function") return code.apply(handlers, args.map(unpacked));
+    if (typeof code === "function") return code.apply(handlers, args.map(decodeOptional));
     const cause = isReserved ? "that name cannot be called from outside" : "it has no such method";
-    throw new TypeError(`Cannot call '${method}' of the object ${labelOf(this.asked)} as ${cause}`);
+    throw new TypeError(
+      `Cannot call '${method}' of the object ${labelOf(this.request)} as ${cause}`,
+    );
   }
 
   returned(value: unknown): string {
-    const text = packed(value);
-    assertFits("return a result", "it", text.length, MOST_MESSAGE_BYTES);
+    const text = encodeOptional(value);
+    assertFits("return a result", "it", text.length, MAX_MESSAGE_BYTES);
     return text;
   }
 
-  answer(value: string): void {
-    this.gate.link.send({ type: "result", id: this.asked.id, value });
+  complete(value: string): void {
+    this.gateway.link.send({ type: "result", id: this.request.id, value });
   }
 }
 
 class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
-  readonly #hangUp = guardedAbortController((error) =>
+  readonly #abort = guardedAbortController((error) =>
     this.warn("a listener of request.signal failed", error)
   );
-  /** Kept, as Node aborts its signal only while it is not collected. */
-  #request: Request | undefined;
+  /** Retained, as Node propagates aborts only while the Request is not garbage collected. */
+  #userRequest: Request | undefined;
 
-  constructor(gate: GateEnd, asked: Message<"fetch">) {
-    super(gate, asked);
-    gate.hangUps.set(asked.id, () => this.#finish(false));
+  constructor(gateway: RequestOrigin, request: Message<"fetch">) {
+    super(gateway, request);
+    gateway.activeFetches.set(request.id, () => this.#finish(false));
   }
 
-  run({ handlers }: Life): unknown {
-    const { method, url, headers, address } = this.asked;
-    const { signal } = this.#hangUp;
+  run({ handlers }: ActiveObject): unknown {
+    const { method, url, headers, address } = this.request;
+    const { signal } = this.#abort;
     signal.throwIfAborted();
     if (handlers.fetch === undefined) {
       return relayedResponse(new Response("The object has no handler 'fetch'", { status: 501 }));
@@ -111,25 +127,31 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
       duplex: "half",
     };
     // A Request derives a signal of its own, whose listeners would be unguarded.
-    this.#request = Object.defineProperty(new Request(url, init), "signal", { value: signal });
-    const result = handlers.fetch(this.#request, { address });
-    const { defer } = this.gate.owner.context;
+    this.#userRequest = Object.defineProperty(new Request(url, init), "signal", { value: signal });
+    const result = handlers.fetch(this.#userRequest, { address });
+    const { defer } = this.services;
     const relay = (value: unknown) =>
       method === "HEAD" ? headResponse(relayedResponse(value), defer) : relayedResponse(value);
     return isPromise(result) ? Promise.resolve(result).then(relay) : relay(result);
   }
 
-  /** The body is read from now on, so that a short one waits for the same change as its head, and leaves with it. */
-  returned({ status, statusText, headers, body }: RelayedResponse, life: Life): Message<"head"> {
-    const { id, method } = this.asked;
-    const hasBody = body !== null && method !== "HEAD" && !this.#hangUp.signal.aborted;
-    if (hasBody) this.#stream(body, life);
+  /**
+   * Starts reading the body now, so that a short one waits for the same commit as its head and is
+   * sent with it.
+   */
+  returned(
+    { status, statusText, headers, body }: RelayedResponse,
+    activation: ActiveObject,
+  ): Message<"head"> {
+    const { id, method } = this.request;
+    const hasBody = body !== null && method !== "HEAD" && !this.#abort.signal.aborted;
+    if (hasBody) this.#stream(body, activation);
     else body?.cancel().catch(() => {});
     return { type: "head", id, status, statusText, headers: listOf(headers), hasBody };
   }
 
-  answer(head: Message<"head">): void {
-    this.gate.link.send(head);
+  complete(head: Message<"head">): void {
+    this.gateway.link.send(head);
     if (!head.hasBody) this.#finish(true);
   }
 
@@ -139,48 +161,48 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
   }
 
   #body(): BodyInit | null {
-    const { id, body } = this.asked;
+    const { id, body } = this.request;
     if (typeof body !== "string") return body as Uint8Array<ArrayBuffer>;
     if (body !== "stream") return null;
-    this.gate.link.send({ type: "credit", id, bytes: CREDIT_BYTES });
-    return this.gate.bodies.expect(id).body();
+    this.gateway.link.send({ type: "credit", id, bytes: CREDIT_BYTES });
+    return this.gateway.bodies.expect(id).body();
   }
 
-  #stream(body: ReadableStream<Uint8Array>, life: Life): void {
-    const { link, bodies, owner } = this.gate;
-    const { id } = this.asked;
-    let isBroken = false;
-    const breakOff = () => {
-      if (isBroken) return;
-      isBroken = true;
+  #stream(body: ReadableStream<Uint8Array>, activation: ActiveObject): void {
+    const { link, bodies } = this.gateway;
+    const { id } = this.request;
+    let isAborted = false;
+    const abort = () => {
+      if (isAborted) return;
+      isAborted = true;
       link.send({ type: "end", id, isWhole: false });
       this.#finish(false);
     };
-    let ended = life.stream((isPlanned) => {
-      if (isPlanned) ended = owner.clock.setTimer(PATIENCE_MS, breakOff);
-      else breakOff();
+    let ended = activation.stream((isPlanned) => {
+      if (isPlanned) ended = this.services.clock.setTimer(REQUEST_TIMEOUT_MS, abort);
+      else abort();
     });
     const emit = (message: Message<"chunk" | "end">) => {
-      const output = (isSaved: boolean) => {
-        if (!isSaved) breakOff();
-        if (!isBroken) link.send(message);
+      const output = (isCommitted: boolean) => {
+        if (!isCommitted) abort();
+        if (!isAborted) link.send(message);
         if (message.type !== "end") return;
         ended();
         this.#finish(message.isWhole);
       };
-      if (life.isGone) output(true);
-      else life.output(output);
+      if (activation.isGone) output(true);
+      else activation.output(output);
     };
     bodies.send({ id, body, emit }).credit(CREDIT_BYTES);
   }
 
   #finish(isWhole: boolean): void {
-    if (!this.gate.hangUps.delete(this.asked.id)) return;
-    if (!isWhole) detached(() => this.#hangUp.abort());
-    const { id, body } = this.asked;
-    this.gate.bodies.breakOff(id);
-    if (body === "stream" && this.#request === undefined) {
-      this.gate.link.send({ type: "cancel", id });
+    if (!this.gateway.activeFetches.delete(this.request.id)) return;
+    if (!isWhole) detached(() => this.#abort.abort());
+    const { id, body } = this.request;
+    this.gateway.bodies.abort(id);
+    if (body === "stream" && this.#userRequest === undefined) {
+      this.gateway.link.send({ type: "cancel", id });
     }
   }
 }
@@ -196,42 +218,48 @@ function isRefusal(error: unknown): boolean {
 }
 
 class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
+  readonly #slotOf: () => SocketSlot;
   #socket: OwnedSocket | undefined;
 
-  run(life: Life): unknown {
-    const { handlers, slot } = life;
-    if (!handlers.open && !handlers.message || this.gate.link.isOver) return;
-    const { url, headers } = this.asked;
-    this.#socket = new OwnedSocket(slot, this.gate, { ...this.asked, data: "" });
-    const seen = this.#socket.seenBy(life);
-    return handlers.open?.(seen, new Request(url, { headers: headersOf(headers) }));
+  constructor(gateway: RequestOrigin, request: Message<"open">, slotOf: () => SocketSlot) {
+    super(gateway, request);
+    this.#slotOf = slotOf;
+  }
+
+  run(activation: ActiveObject): unknown {
+    const { handlers } = activation;
+    if (!handlers.open && !handlers.message || this.gateway.link.isOver) return;
+    const { url, headers } = this.request;
+    this.#socket = new OwnedSocket(this.#slotOf(), this.gateway, { ...this.request, data: "" });
+    const handle = this.#socket.handleFor(activation);
+    return handlers.open?.(handle, new Request(url, { headers: headersOf(headers) }));
   }
 
   returned(): void {
-    this.#socket?.keepChanges();
+    this.#socket?.syncData();
   }
 
-  answer(): void {
+  complete(): void {
     if (this.#socket === undefined) this.#decline(501);
-    else this.gate.link.send({ type: "result", id: this.asked.id, value: "" });
+    else this.gateway.link.send({ type: "result", id: this.request.id, value: "" });
   }
 
   override threw(error: unknown): void {
     if (this.#socket === undefined) return super.threw(error);
-    const { kind, key } = this.asked;
+    const { kind, key } = this.request;
     if (isRefusal(error)) {
-      this.gate.owner.context.logger.debug("an object refused a socket", { kind, key, error });
+      this.services.logger.debug("an object refused a socket", { kind, key, error });
     } else this.warn("the 'open' handler of an object failed; the client gets 403", error);
     this.#decline(403);
   }
 
   protected override fail(message: Message): void {
-    this.#socket?.forget();
+    this.#socket?.detach();
     super.fail(message);
   }
 
   #decline(status: number): void {
-    const { id } = this.asked;
+    const { id } = this.request;
     this.fail({ type: "head", id, status, statusText: "", headers: [], hasBody: false });
   }
 }

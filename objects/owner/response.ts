@@ -5,7 +5,7 @@
  */
 import { misuse } from "../../kit/pure/options.ts";
 import { assertSendable, relayedHeaders } from "../../transport/_headers.ts";
-import { MOST_MESSAGE_BYTES } from "../limits.ts";
+import { MAX_MESSAGE_BYTES } from "../limits.ts";
 
 /** Bounds the measuring of a stream that produces small chunks without ever waiting. */
 const MAX_MEASURED_CHUNKS = 1_024;
@@ -40,7 +40,7 @@ export async function headResponse(
   const reader = body.getReader();
   const nextTurn = new Promise<undefined>((resolve) => defer(() => resolve(undefined)));
   let bytes = 0;
-  for (let chunks = 0; chunks < MAX_MEASURED_CHUNKS && bytes <= MOST_MESSAGE_BYTES; chunks++) {
+  for (let chunks = 0; chunks < MAX_MEASURED_CHUNKS && bytes <= MAX_MESSAGE_BYTES; chunks++) {
     const read = await Promise.race([reader.read(), nextTurn]).catch(() => undefined);
     if (read?.done) headers.set("content-length", String(bytes));
     if (!(read?.value instanceof Uint8Array)) break;

@@ -1,156 +1,183 @@
 import type { LogFields } from "../../kit/logger.ts";
 import type { Failure } from "../failures.ts";
-import { DRAIN_MS, MOST_REQUESTS, PATIENCE_MS } from "../limits.ts";
+import { DRAIN_TIMEOUT_MS, MAX_REQUESTS, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import type { ObjectEvent } from "./event.ts";
-import { Life } from "./activation.ts";
-import type { OwnedPartition } from "./owned_partition.ts";
-import type { Address } from "./slot_id.ts";
-import type { OwnedSocket } from "./socket.ts";
+import { Activation, type ActivationSlot } from "./activation.ts";
+import type { ObjectId } from "./slot_id.ts";
+import type { OwnedSocket, SocketSlot } from "./socket.ts";
+import type { ActivationPools } from "./activation_pool.ts";
+import type { AlarmTarget } from "./alarms.ts";
+import type { PartitionScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
 
-/** After `make` threw it is not called again for so long. */
-const RESTART_MS = 1_000;
-/** A `make` that takes longer is given up when somebody waits, or it would block its key for ever. */
-const LONGEST_START_MS = 60_000;
+/** Delay before `make` is called again after it threw. */
+const RESTART_DELAY_MS = 1_000;
+/** A slower `make` is abandoned once an event waits, or it would block its key forever. */
+const START_TIMEOUT_MS = 60_000;
 
-interface Waiting {
+interface QueuedEvent {
   readonly event: ObjectEvent;
   readonly sinceMs: number;
 }
 
-/** The place of one object during a reign: what waits for it, and what outlasts its sleep. */
-export class Slot implements Address {
-  readonly reign: OwnedPartition;
+/** The state of one object that outlives its activations: queued events and sockets. */
+export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
+  readonly services: OwnerServices;
+  readonly partition: PartitionScope;
   readonly kind: string;
   readonly key: string;
-  life: Life | undefined;
+  activation: Activation | undefined;
   sockets: Set<OwnedSocket> | undefined;
-  /** Changes that are not confirmed. The next life must not start before, as it would not see them. */
-  unsaved: number = 0;
-  #waiting: Waiting[] = [];
+  uncommittedWrites: number = 0;
+  readonly #pools: ActivationPools;
+  #queue: QueuedEvent[] = [];
   #failure: { readonly error: unknown; readonly untilMs: number } | undefined;
-  /** Set while it stops for being idle. */
-  #sleepsByMs: number | undefined;
+  /** Set while an idle activation stops. */
+  #stopDeadlineMs: number | undefined;
   #isPaused = false;
 
-  constructor(reign: OwnedPartition, { kind, key }: Address) {
-    this.reign = reign;
+  constructor(
+    services: OwnerServices,
+    pools: ActivationPools,
+    partition: PartitionScope,
+    { kind, key }: ObjectId,
+  ) {
+    this.services = services;
+    this.#pools = pools;
+    this.partition = partition;
     this.kind = kind;
     this.key = key;
   }
 
   dispatch(event: ObjectEvent): void {
-    if (!this.reign.holds()) return event.refuse("moving");
-    if (event.isRequest && this.#waiting.length + (this.life?.unanswered ?? 0) >= MOST_REQUESTS) {
+    if (!this.partition.checkLease()) return event.refuse("moving");
+    if (
+      event.isRequest && this.#queue.length + (this.activation?.pendingEvents ?? 0) >= MAX_REQUESTS
+    ) {
       return event.refuse("overloaded");
     }
-    if (this.#takesEvents && this.#waiting.length === 0 && !this.#isPaused) {
-      return this.life!.run(event);
+    if (this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused) {
+      return this.activation!.run(event);
     }
-    this.#waiting.push({ event, sinceMs: this.reign.owner.clock.now() });
+    this.#queue.push({ event, sinceMs: this.services.clock.now() });
     this.advance();
   }
 
-  /** Has an event that was lost run in the next life, before all others. */
   retry(event: ObjectEvent): void {
-    this.#waiting.unshift({ event, sinceMs: this.reign.owner.clock.now() });
+    this.#queue.unshift({ event, sinceMs: this.services.clock.now() });
   }
 
-  /** Does something during which nothing starts. */
-  pausing(act: () => void): void {
+  hasUnflushedAlarm(name: string): boolean {
+    return this.activation?.hasUnflushedAlarm(name) === true;
+  }
+
+  vacate(cleanUp: () => void): void {
+    this.activation = undefined;
+    this.#whilePaused(cleanUp);
+  }
+
+  /** Runs an action during which no activation or event starts. */
+  #whilePaused(action: () => void): void {
     const wasPaused = this.#isPaused;
     this.#isPaused = true;
-    act();
+    action();
     this.#isPaused = wasPaused;
     this.advance();
   }
 
-  /** Does what can be done by now: ends a life, starts the next, runs what waits. */
   advance(): void {
     if (this.#isPaused) return;
     this.#isPaused = true;
-    if (this.#sleepsByMs !== undefined && !this.life?.isBusy) {
-      this.#sleepsByMs = undefined;
-      this.life?.end();
+    if (this.#stopDeadlineMs !== undefined && !this.activation?.isBusy) {
+      this.#stopDeadlineMs = undefined;
+      this.activation?.end();
     }
-    if (this.life === undefined && this.#waiting.length > 0) this.#start();
-    while (this.#takesEvents && this.#waiting.length > 0) {
-      for (const { event } of this.#waiting.splice(0)) {
-        if (this.reign.holds()) this.life!.run(event);
+    if (this.activation === undefined && this.#queue.length > 0) this.#start();
+    while (this.#acceptsEvents && this.#queue.length > 0) {
+      for (const { event } of this.#queue.splice(0)) {
+        if (this.partition.checkLease()) this.activation!.run(event);
         else event.refuse("moving");
       }
     }
     this.#isPaused = false;
-    const { ticking } = this.reign.owner;
-    if (this.#waiting.length > 0 || this.#failure || this.#sleepsByMs) {
+    const { ticking } = this.services;
+    if (this.#queue.length > 0 || this.#failure || this.#stopDeadlineMs) {
       return void ticking.add(this);
     }
     ticking.delete(this);
-    if (!this.life && !this.sockets?.size && this.unsaved === 0) this.reign.forget(this);
+    if (!this.activation && !this.sockets?.size && this.uncommittedWrites === 0) {
+      this.partition.removeSlot(this);
+    }
   }
 
-  /** Stops the object, which is idle. */
-  sleep(): void {
-    if (!this.reign.holds()) return;
-    this.#sleepsByMs = this.reign.owner.clock.now() + DRAIN_MS;
-    this.pausing(() => this.life!.stop("idle"));
+  deactivate(): void {
+    if (!this.partition.checkLease()) return;
+    this.#stopDeadlineMs = this.services.clock.now() + DRAIN_TIMEOUT_MS;
+    this.#whilePaused(() => this.activation!.stop("idle"));
   }
 
   startFailed(error: unknown): void {
     this.warn("an object did not start, as 'make' threw", { error });
-    this.#failure = { error, untilMs: this.reign.owner.clock.now() + RESTART_MS };
-    this.pausing(() => {
-      this.life!.end("notStarted");
-      for (const { event } of this.#waiting.splice(0)) event.threw(error);
+    this.#failure = { error, untilMs: this.services.clock.now() + RESTART_DELAY_MS };
+    this.#whilePaused(() => {
+      this.activation!.end("notStarted");
+      for (const { event } of this.#queue.splice(0)) event.threw(error);
     });
   }
 
-  /** Refuses some of what waits. */
-  refuse(reason: Failure | "moving", which: (waiting: Waiting) => boolean): void {
-    const refused = this.#waiting.filter(which);
-    this.#waiting = this.#waiting.filter((waiting) => !which(waiting));
+  /** Refuses the matching queued events. */
+  refuse(reason: Failure | "moving", predicate: (waiting: QueuedEvent) => boolean): void {
+    const refused = this.#queue.filter(predicate);
+    this.#queue = this.#queue.filter((waiting) => !predicate(waiting));
     for (const { event } of refused) event.refuse(reason);
   }
 
   tick(nowMs: number): void {
     if (nowMs >= (this.#failure?.untilMs ?? Infinity)) this.#failure = undefined;
-    if (nowMs >= (this.#sleepsByMs ?? Infinity)) {
-      this.warn("an object is left behind, as it did not stop within 5 s");
-      this.life?.end();
+    if (nowMs >= (this.#stopDeadlineMs ?? Infinity)) {
+      this.warn("an object was abandoned, as it did not stop within 5 s");
+      this.activation?.end();
     }
-    if (this.life?.phase === "starting" && nowMs - this.life.idleSinceMs >= LONGEST_START_MS) {
-      this.warn("an object starts anew, as its 'make' did not end within 60 s");
-      this.life.end("notStarted");
+    if (this.activation?.isStarting && nowMs - this.activation.idleSinceMs >= START_TIMEOUT_MS) {
+      this.warn("an object is restarted, as its 'make' did not finish within 60 s");
+      this.activation.end("notStarted");
     }
-    const reason = this.reign.owner.populations.has(this.kind) ? "notStarted" : "unknownKind";
-    this.refuse(reason, ({ event, sinceMs }) => event.isRequest && nowMs - sinceMs >= PATIENCE_MS);
+    const reason = this.#pools.get(this.kind) ? "notStarted" : "unknownKind";
+    this.refuse(
+      reason,
+      ({ event, sinceMs }) => event.isRequest && nowMs - sinceMs >= REQUEST_TIMEOUT_MS,
+    );
     this.advance();
   }
 
   warn(message: string, fields: LogFields = {}): void {
-    this.reign.owner.warn(message, { kind: this.kind, key: this.key, ...fields });
+    this.services.warn(message, { kind: this.kind, key: this.key, ...fields });
   }
 
-  /** During a move also one that has stopped answers: the `stop` of another may call it. */
-  get #takesEvents(): boolean {
-    return this.life !== undefined && this.life.phase !== "starting" &&
-      this.#sleepsByMs === undefined;
+  /**
+   * During a handoff a stopped activation still accepts events: another object's `stop` may call
+   * it.
+   */
+  get #acceptsEvents(): boolean {
+    return this.activation !== undefined && !this.activation.isStarting &&
+      this.#stopDeadlineMs === undefined;
   }
 
   #start(): void {
-    const { reign } = this;
+    const { partition } = this;
     const failure = this.#failure;
     if (failure !== undefined) {
-      for (const { event } of this.#waiting.splice(0)) event.threw(failure.error);
+      for (const { event } of this.#queue.splice(0)) event.threw(failure.error);
       return;
     }
-    if (this.unsaved > 0) return this.refuse("notSaved", ({ event }) => event.isRequest);
-    const population = reign.owner.populations.get(this.kind);
-    if (population === undefined || reign.phase === "beginning") return;
-    if (population.kind.storage && reign.data === undefined) return reign.openData();
-    if (!reign.owner.makeRoom()) return this.refuse("overloaded", ({ event }) => event.isRequest);
-    if (!reign.holds()) return;
-    this.life = new Life(this, population);
-    if (reign.phase === "leaving") this.life.abort();
-    this.life.start(this.#waiting[0]!.event.beganMs);
+    if (this.uncommittedWrites > 0) return this.refuse("notSaved", ({ event }) => event.isRequest);
+    const pool = this.#pools.get(this.kind);
+    if (pool === undefined || partition.phase === "starting") return;
+    if (pool.kind.storage && partition.data === undefined) return partition.openData();
+    if (!this.#pools.makeRoom()) return this.refuse("overloaded", ({ event }) => event.isRequest);
+    if (!partition.checkLease()) return;
+    this.activation = new Activation(this, pool);
+    if (partition.phase === "draining") this.activation.abort();
+    this.activation.start(this.#queue[0]!.event.chainStartMs);
   }
 }

@@ -1,10 +1,10 @@
-/** Names an object. */
-export interface Address {
+/** Identifies an object. */
+export interface ObjectId {
   readonly kind: string;
   readonly key: string;
 }
 
-/** The same as one text. */
-export function idOf({ kind, key }: Address): string {
+/** An unambiguous map key for an object. */
+export function idOf({ kind, key }: ObjectId): string {
   return `${kind.length} ${kind}${key}`;
 }

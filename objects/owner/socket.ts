@@ -1,112 +1,144 @@
 /**
- * A client's WebSocket as its object's owner has it. The gate has the real one.
+ * The owner's proxy for a client's WebSocket. The connection itself is at the gateway.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import { misuse } from "../../kit/pure/options.ts";
-import { MOST_MESSAGE_BYTES } from "../limits.ts";
+import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import type { ObjectSocket } from "../types.ts";
-import { assertFits, packed, sizeOf, unpacked } from "../values.ts";
+import { assertFits, decodeOptional, encodeOptional, sizeOf } from "../values.ts";
 import type { Message } from "../wire/messages.ts";
-import type { GateEnd } from "./gateway_connection.ts";
-import type { Life } from "./activation.ts";
-import type { Slot } from "./slot.ts";
+import type { Link } from "../wire/link.ts";
+import type { ActiveObject, ObjectEvent } from "./event.ts";
+import type { ObjectScope, PartitionScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
 
-const MOST_DATA_BYTES = 16 * 1024;
+const MAX_DATA_BYTES = 16 * 1024;
 
-/** One socket during a reign. */
+/** What a socket needs of the connection to its gateway. */
+export interface SocketGateway {
+  readonly link: Pick<Link, "send" | "deliver">;
+  readonly sockets: Map<number, OwnedSocket>;
+}
+
+/** What a socket needs of its object's slot. */
+export interface SocketSlot extends ObjectScope {
+  readonly activation:
+    | (ActiveObject & { socketHandles: Set<ObjectSocket> | undefined })
+    | undefined;
+  sockets: Set<OwnedSocket> | undefined;
+  /** Queues a lost event for the next activation, ahead of all others. */
+  retry(event: ObjectEvent): void;
+}
+
+/** One socket, for as long as this member owns its partition. */
 export class OwnedSocket {
-  readonly slot: Slot;
+  readonly #slot: SocketSlot;
+  readonly #services: OwnerServices;
+  readonly #partition: PartitionScope;
   readonly id: number;
   readonly resends: boolean;
-  /** Another one when the gate comes back on a new link. */
-  gate: GateEnd;
+  /** Replaced when the gateway reconnects. */
+  gateway: SocketGateway;
   /** Whether the object may send to it. */
   isOpen: boolean = true;
-  /** Whether the object was told of its end, or is never to be. */
-  #isTold = false;
+  /** Whether the `close` handler has been called, or must not be. */
+  #isCloseHandled = false;
   #data: unknown;
-  /** The data as the gate has it. */
-  #keptText: string;
-  #seen: SeenSocket | undefined;
+  /** The encoded data that the gateway holds. */
+  #syncedData: string;
+  #userHandle: SocketHandle | undefined;
 
   constructor(
-    slot: Slot,
-    gate: GateEnd,
-    told: Pick<Message<"socket">, "socket" | "resends" | "data">,
+    slot: SocketSlot,
+    gateway: SocketGateway,
+    announced: Pick<Message<"socket">, "socket" | "resends" | "data">,
   ) {
-    this.slot = slot;
-    this.gate = gate;
-    this.id = told.socket;
-    this.resends = told.resends;
-    this.#keptText = told.data;
-    this.#data = told.data === "" ? undefined : structuredClone(unpacked(told.data)); // not frozen
-    gate.sockets.set(this.id, this);
+    this.#slot = slot;
+    this.#services = slot.services;
+    this.#partition = slot.partition;
+    this.gateway = gateway;
+    this.id = announced.socket;
+    this.resends = announced.resends;
+    this.#syncedData = announced.data;
+    this.#data = announced.data === ""
+      ? undefined
+      : structuredClone(decodeOptional(announced.data)); // not frozen
+    gateway.sockets.set(this.id, this);
     (slot.sockets ??= new Set()).add(this);
-    slot.life?.shownSockets?.add(this.seenBy(slot.life));
+    slot.activation?.socketHandles?.add(this.handleFor(slot.activation));
   }
 
   get data(): unknown {
     return this.#data;
   }
 
-  /** What one life of the object has of it; useless to a timer that outlasts that life. */
-  seenBy(life: Life): ObjectSocket {
-    return this.#seen ??= new SeenSocket(this, life);
+  /** The handle for one activation. It throws in a timer that outlives that activation. */
+  handleFor(activation: ActiveObject): ObjectSocket {
+    return this.#userHandle ??= new SocketHandle(this, activation);
   }
 
-  forgetLife(): void {
-    this.#seen = undefined;
+  dropHandle(): void {
+    this.#userHandle = undefined;
   }
 
-  /** Sets the data, and has the gate keep it. @throws {TypeError | ClusterError} When it cannot be kept. */
-  keep(data: unknown): void {
-    const text = packed(data);
-    const isNew = text !== this.#keptText;
-    if (isNew) assertFits("keep a socket's data", "it", sizeOf(text), MOST_DATA_BYTES);
+  /**
+   * Sets the data and sends it to the gateway. @throws {TypeError | ClusterError} When it is not
+   * plain data, or too large.
+   */
+  setData(data: unknown): void {
+    const text = encodeOptional(data);
+    const isNew = text !== this.#syncedData;
+    if (isNew) assertFits("set a socket's data", "it", sizeOf(text), MAX_DATA_BYTES);
     this.#data = data;
     if (!isNew) return;
-    this.#keptText = text;
+    this.#syncedData = text;
     this.#send({ type: "keep", socket: this.id, data: text });
   }
 
-  /** Has the gate keep what was changed inside the data. */
-  keepChanges(): void {
+  /** Sends in-place changes of the data to the gateway. */
+  syncData(): void {
     try {
-      if (typeof this.#data === "object") this.keep(this.#data);
+      if (typeof this.#data === "object") this.setData(this.#data);
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  deliver(life: Life, data: string | Uint8Array): void {
+  deliver(activation: ActiveObject, data: string | Uint8Array): void {
     if (!this.isOpen) return;
-    life.output((isSaved) => isSaved ? this.gate.link.deliver(this.id, data) : this.#missed());
+    const copy = typeof data === "string" ? data : this.#services.copyOf(data);
+    activation.output((isCommitted) =>
+      isCommitted ? this.gateway.link.deliver(this.id, copy) : this.#missed()
+    );
   }
 
-  /** Has the gate close it, which then tells of that as of any other end. */
+  /** Asks the gateway to close the socket, which reports that like any other close. */
   close(code: number, reason: string): void {
     if (!this.isOpen) return;
-    this.#hide();
+    this.#markClosed();
     this.#send({ type: "close", socket: this.id, code, reason });
   }
 
-  /** Gives the object what the client did. The gate hears when that is done and saved. */
+  /**
+   * Dispatches a client's message, and acknowledges it once it is handled and its writes are
+   * committed.
+   */
   receive(message: Message<"message" | "closed">): void {
-    const { slot } = this;
-    if (slot.reign.phase !== "serving") return; // the gate keeps it for the next owner
+    const slot = this.#slot;
+    if (this.#partition.phase !== "serving") return; // the gateway keeps it for the next owner
     const acknowledge = () => {
-      this.gate.link.send({ type: "ack", socket: this.id, sequence: message.sequence });
-      if (message.type === "closed") this.forget();
+      this.gateway.link.send({ type: "ack", socket: this.id, sequence: message.sequence });
+      if (message.type === "closed") this.detach();
     };
     const event = {
-      beganMs: undefined,
+      chainStartMs: undefined,
       isRequest: false,
-      run: (life: Life) => this.#handle(life, message),
+      run: (activation: ActiveObject) => this.#handle(activation, message),
       // After a crash only a socket that stays open needs its data.
-      returned: () => this.resends && this.keepChanges(),
-      answer: acknowledge,
+      returned: () => this.resends && this.syncData(),
+      complete: acknowledge,
       threw: (error: unknown) => {
         this.#fail(error);
         acknowledge();
@@ -115,45 +147,46 @@ export class OwnedSocket {
       lose: () => {
         if (message.type === "closed") acknowledge();
         else if (!this.resends) this.lose();
-        else if (slot.reign.phase === "serving") slot.retry(event);
+        else if (this.#partition.phase === "serving") slot.retry(event);
       },
     };
     slot.dispatch(event);
   }
 
-  /** Ends it without a word of its gate. */
+  /** Closes the socket without waiting for its gateway. */
   lose(code = 1012): void {
-    if (this.gate.sockets.get(this.id) !== this) return;
-    this.gate.sockets.delete(this.id);
-    this.#hide();
-    this.gate.link.send({ type: "lose", socket: this.id });
-    if (this.slot.reign.phase === "beginning") return this.forget();
+    if (this.gateway.sockets.get(this.id) !== this) return;
+    this.gateway.sockets.delete(this.id);
+    this.#markClosed();
+    this.gateway.link.send({ type: "lose", socket: this.id });
+    if (this.#partition.phase === "starting") return this.detach();
     this.receive({ type: "closed", socket: this.id, sequence: 0, code, reason: "" });
   }
 
-  /** Takes it away, and tells nobody. */
-  forget(): void {
-    this.#hide();
-    this.#isTold = true;
-    if (this.gate.sockets.get(this.id) === this) this.gate.sockets.delete(this.id);
-    if (this.slot.sockets!.delete(this)) this.slot.advance();
+  /** Removes the socket without notifying the object or the gateway. */
+  detach(): void {
+    this.#markClosed();
+    this.#isCloseHandled = true;
+    if (this.gateway.sockets.get(this.id) === this) this.gateway.sockets.delete(this.id);
+    if (this.#slot.sockets!.delete(this)) this.#slot.advance();
   }
 
-  #handle(life: Life, message: Message<"message" | "closed">): unknown {
-    const { handlers } = life;
+  #handle(activation: ActiveObject, message: Message<"message" | "closed">): unknown {
+    const { handlers } = activation;
     if (message.type === "message") {
-      return this.isOpen && handlers.message?.(this.seenBy(life), message.data);
+      return this.isOpen && handlers.message?.(this.handleFor(activation), message.data);
     }
-    if (this.#isTold) return;
-    this.#isTold = true;
-    this.#hide();
-    return handlers.close?.(this.seenBy(life), message.code, message.reason);
+    if (this.#isCloseHandled) return;
+    this.#isCloseHandled = true;
+    this.#markClosed();
+    return handlers.close?.(this.handleFor(activation), message.code, message.reason);
   }
 
   #send(message: Message<"keep" | "close">): void {
-    const output = (isSaved: boolean) => isSaved ? this.gate.link.send(message) : this.#missed();
-    if (this.slot.life === undefined) output(true);
-    else this.slot.life.output(output);
+    const output = (isCommitted: boolean) =>
+      isCommitted ? this.gateway.link.send(message) : this.#missed();
+    if (this.#slot.activation === undefined) output(true);
+    else this.#slot.activation.output(output);
   }
 
   /** Something for the client was dropped. */
@@ -162,23 +195,25 @@ export class OwnedSocket {
   }
 
   #fail(error: unknown): void {
-    this.slot.warn("a socket is closed with 1011, as its object failed on it", { error });
+    this.#slot.warn("a socket is closed with 1011, as its object's handler failed", { error });
     this.close(1011, "");
   }
 
-  #hide(): void {
+  #markClosed(): void {
     this.isOpen = false;
-    if (this.#seen !== undefined) this.slot.life?.shownSockets?.delete(this.#seen);
+    if (this.#userHandle !== undefined) {
+      this.#slot.activation?.socketHandles?.delete(this.#userHandle);
+    }
   }
 }
 
-class SeenSocket implements ObjectSocket {
+class SocketHandle implements ObjectSocket {
   readonly #socket: OwnedSocket;
-  readonly #life: Life;
+  readonly #activation: ActiveObject;
 
-  constructor(socket: OwnedSocket, life: Life) {
+  constructor(socket: OwnedSocket, activation: ActiveObject) {
     this.#socket = socket;
-    this.#life = life;
+    this.#activation = activation;
   }
 
   get data(): unknown {
@@ -186,27 +221,24 @@ class SeenSocket implements ObjectSocket {
   }
 
   set data(data: unknown) {
-    this.#life.assertLives("keep a socket's data");
-    this.#socket.keep(data);
+    this.#activation.assertActive("set a socket's data");
+    this.#socket.setData(data);
   }
 
   send(data: string | Uint8Array): void {
     const action = "send a message";
-    const life = this.#life;
-    life.assertLives(action);
+    const activation = this.#activation;
+    activation.assertActive(action);
     if (typeof data !== "string" && !(data instanceof Uint8Array)) {
       throw new TypeError(misuse(action, "it must be a string or a Uint8Array", data));
     }
-    assertFits(action, "it", data.length, MOST_MESSAGE_BYTES);
-    this.#socket.deliver(
-      life,
-      typeof data === "string" ? data : life.slot.reign.owner.copyOf(data),
-    );
+    assertFits(action, "it", data.length, MAX_MESSAGE_BYTES);
+    this.#socket.deliver(activation, data);
   }
 
   close(code = 1000, reason = ""): void {
     const action = "close a socket";
-    this.#life.assertLives(action);
+    this.#activation.assertActive(action);
     const isIn = (from: number, to: number) => Number.isInteger(code) && code >= from && code <= to;
     if (!isIn(1000, 1003) && !isIn(1007, 1014) && !isIn(3000, 4999)) {
       throw new RangeError(

@@ -5,46 +5,46 @@
  */
 import type { MemberContext } from "../../coordination/member_context.ts";
 
-/** The question is a list of partitions; the answer lists those of which a gate has sockets. */
-export const CENSUS_TOPIC = "objects-census";
+/** The request lists partitions; the response lists those for which the gateway has sockets. */
+export const SOCKET_QUERY_TOPIC = "objects-census";
 
-interface Count {
+interface Query {
   readonly partition: number;
   readonly awaited: Set<string>;
   readonly changed: () => void;
 }
 
-/** Asks each member once for all reigns that begin together. */
-export class Census {
+/** Sends one request to each member for all partitions that start in the same turn. */
+export class SocketQuery {
   readonly #context: MemberContext;
-  readonly #counts: Count[] = [];
+  readonly #queries: Query[] = [];
 
   constructor(context: MemberContext) {
     this.#context = context;
   }
 
-  /** The names of the members that may have sockets. The set shrinks as they answer. */
-  take(partition: number, changed: () => void): ReadonlySet<string> {
+  /** The names of the members that may have sockets. The set shrinks as they respond. */
+  start(partition: number, changed: () => void): ReadonlySet<string> {
     const { view, defer } = this.#context;
     const awaited = new Set(view.members.filter(({ live }) => live).map(({ name }) => name));
-    if (this.#counts.push({ partition, awaited, changed }) === 1) {
-      defer(() => this.#ask(this.#counts.splice(0)));
+    if (this.#queries.push({ partition, awaited, changed }) === 1) {
+      defer(() => this.#send(this.#queries.splice(0)));
     }
     return awaited;
   }
 
-  #ask(counts: readonly Count[]): void {
+  #send(queries: readonly Query[]): void {
     const { view, rpc } = this.#context;
-    const question = counts.map(({ partition }) => partition);
+    const question = queries.map(({ partition }) => partition);
     for (const { name, addr, self } of view.members) {
-      if (!counts.some(({ awaited }) => awaited.has(name))) continue;
-      const asked = self
-        ? rpc.handle({ topic: CENSUS_TOPIC, question })
-        : rpc.request(addr, CENSUS_TOPIC, question);
-      // A member without objects has no answer.
-      void asked.catch(() => []).then((answer) => {
-        const withSockets = new Set(Array.isArray(answer) ? answer : []);
-        for (const { partition, awaited, changed } of counts) {
+      if (!queries.some(({ awaited }) => awaited.has(name))) continue;
+      const request = self
+        ? rpc.handle({ topic: SOCKET_QUERY_TOPIC, question })
+        : rpc.request(addr, SOCKET_QUERY_TOPIC, question);
+      // A member without objects does not serve the topic.
+      void request.catch(() => []).then((response) => {
+        const withSockets = new Set(Array.isArray(response) ? response : []);
+        for (const { partition, awaited, changed } of queries) {
           if (!withSockets.has(partition) && awaited.delete(name)) changed();
         }
       });

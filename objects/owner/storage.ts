@@ -4,65 +4,75 @@ import { groupOf, type PartitionData } from "../../store/partition_data.ts";
 import { MIB } from "../limits.ts";
 import type { ObjectStorage } from "../types.ts";
 import { assertFits, assertName, sizeOf } from "../values.ts";
-import type { Life } from "./activation.ts";
+import type { ActiveObject } from "./event.ts";
+import type { ObjectScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
+import type { WriteBarrier } from "./write_barrier.ts";
 
-const MOST_VALUE_BYTES = MIB;
-const MOST_OBJECT_BYTES = 16 * MIB;
+const MAX_VALUE_BYTES = MIB;
+const MAX_OBJECT_BYTES = 16 * MIB;
 const APPENDED = /^#\d{15}$/;
 
-/** The data of one live object: what is stored, and its own writes on top. */
+/** What storage needs of its activation. */
+export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
+  readonly barrier: Pick<WriteBarrier, "write">;
+}
+
+/** The data of one activation: the stored entries, overlaid with its own writes. */
 export class Storage implements ObjectStorage {
-  readonly #life: Life;
+  readonly #activation: StorageHost;
+  readonly #counts: OwnerServices["counts"];
   readonly #data: PartitionData;
   readonly #group: string;
-  readonly #texts = new Map<string, string>();
+  readonly #encoded = new Map<string, string>();
   #bytes = 0;
   #lastAppended = 0;
 
-  constructor(life: Life, data: PartitionData) {
-    this.#life = life;
+  constructor({ kind, key, services }: ObjectScope, activation: StorageHost, data: PartitionData) {
+    this.#counts = services.counts;
+    this.#activation = activation;
     this.#data = data;
-    this.#group = groupOf("object", life.slot.kind, life.slot.key);
+    this.#group = groupOf("object", kind, key);
     for (const [name, text] of data.entries(this.#group)) {
       this.#put(name, text, name.length + sizeOf(text));
     }
   }
 
   get size(): number {
-    this.#life.assertLives("read");
-    return this.#texts.size;
+    this.#activation.assertActive("read");
+    return this.#encoded.size;
   }
 
   get<V>(name: string): V | undefined {
-    this.#life.assertLives("read");
-    const text = this.#texts.get(name);
+    this.#activation.assertActive("read");
+    const text = this.#encoded.get(name);
     return text === undefined ? undefined : decodeValue(text) as V;
   }
 
   entries<V>(prefix = ""): IterableIterator<[name: string, value: V]> {
-    this.#life.assertLives("read");
-    return [...this.#texts].filter(([name]) => name.startsWith(prefix))
+    this.#activation.assertActive("read");
+    return [...this.#encoded].filter(([name]) => name.startsWith(prefix))
       .sort(([a], [b]) => a < b ? -1 : 1).values()
       .map(([name, text]): [string, V] => [name, decodeValue(text) as V]);
   }
 
   set(name: string, value: unknown): void {
     const action = "store a value";
-    this.#life.assertLives(action);
+    this.#activation.assertActive(action);
     assertName(action, "name", name);
     const text = encodeValue(value);
     const bytes = sizeOf(text);
     const addedBytes = name.length + bytes - this.#bytesOf(name);
-    assertFits(action, "it", bytes, MOST_VALUE_BYTES);
-    assertFits(action, "its object", this.#bytes + addedBytes, MOST_OBJECT_BYTES);
+    assertFits(action, "it", bytes, MAX_VALUE_BYTES);
+    assertFits(action, "its object", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
     if (addedBytes > 0 && this.#data.isFull) {
-      this.#life.slot.reign.owner.counts.refusedWrites++;
+      this.#counts.failedWrites++;
       const message =
-        `Cannot ${action} as a member that holds it is full: delete data, or add members`;
+        `Cannot ${action} as a member with a replica of it is full: delete data, or add members`;
       throw new ClusterError("full", message);
     }
     this.#put(name, text, addedBytes);
-    this.#life.saving.write(this.#group + name, text);
+    this.#activation.barrier.write(this.#group + name, text);
   }
 
   append(value: unknown): void {
@@ -72,23 +82,23 @@ export class Storage implements ObjectStorage {
   }
 
   delete(name: string): void {
-    this.#life.assertLives("delete a value");
+    this.#activation.assertActive("delete a value");
     this.#bytes -= this.#bytesOf(name);
-    if (this.#texts.delete(name)) this.#life.saving.write(this.#group + name, null);
+    if (this.#encoded.delete(name)) this.#activation.barrier.write(this.#group + name, null);
   }
 
   clear(): void {
-    this.#life.assertLives("delete values");
-    for (const name of this.#texts.keys()) this.delete(name);
+    this.#activation.assertActive("delete values");
+    for (const name of this.#encoded.keys()) this.delete(name);
   }
 
   #bytesOf(name: string): number {
-    const text = this.#texts.get(name);
+    const text = this.#encoded.get(name);
     return text === undefined ? 0 : name.length + sizeOf(text);
   }
 
   #put(name: string, text: string, addedBytes: number): void {
-    this.#texts.set(name, text);
+    this.#encoded.set(name, text);
     this.#bytes += addedBytes;
     if (APPENDED.test(name)) this.#lastAppended = Math.max(this.#lastAppended, +name.slice(1));
   }

@@ -1,14 +1,22 @@
 /**
- * Sending waits for saving: the writes of one turn are one change, and what follows a write leaves once every holder has it.
+ * Holds back an object's outputs until its earlier writes are committed. The writes of one turn are
+ * one atomic change.
  *
  * @module
  */
-import { PATIENCE_MS } from "../limits.ts";
+import { REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { alarmKey } from "./alarms.ts";
-import type { Life } from "./activation.ts";
+import type { Output } from "./event.ts";
+import type { ObjectScope, PartitionScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
 
-/** Something that is to leave an object. Told once whether it may. */
-export type Output = (isSaved: boolean) => void;
+/** The activation that writes. It is retained until each change is committed. */
+export interface Writer {
+  readonly isGone: boolean;
+  retain(): void;
+  release(): void;
+  end(failure: "notSaved"): void;
+}
 
 interface Change {
   readonly sets: Map<string, string | null>;
@@ -16,18 +24,24 @@ interface Change {
   readonly sinceMs: number;
 }
 
-/** The changes of one live object that are not saved yet, and what waits for them. */
-export class Saving {
-  readonly #life: Life;
+/** The uncommitted changes of one activation, and the outputs that wait for them. */
+export class WriteBarrier {
+  readonly #slot: ObjectScope;
+  readonly #services: OwnerServices;
+  readonly #partition: PartitionScope;
+  readonly #activation: Writer;
   /** The oldest first. */
   readonly #changes: Change[] = [];
-  /** That of this turn. */
+  /** The change of the current turn. */
   #open: Change | undefined;
-  /** The alarms that were set in this turn; `undefined`: taken back. */
+  /** The alarms that were set in this turn; `undefined`: cancelled. */
   alarms: Map<string, number | undefined> | undefined;
 
-  constructor(life: Life) {
-    this.#life = life;
+  constructor(slot: ObjectScope, activation: Writer) {
+    this.#slot = slot;
+    this.#services = slot.services;
+    this.#partition = slot.partition;
+    this.#activation = activation;
   }
 
   get isDone(): boolean {
@@ -37,73 +51,77 @@ export class Saving {
   /** `null` deletes. */
   write(key: string, text: string | null): void {
     if (this.#open === undefined) {
-      const { owner } = this.#life.slot.reign;
-      this.#open = { sets: new Map(), outputs: [], sinceMs: owner.clock.now() };
+      this.#open = { sets: new Map(), outputs: [], sinceMs: this.#services.clock.now() };
       this.#changes.push(this.#open);
-      this.#life.retain();
-      owner.ticking.add(this);
-      void Promise.resolve().then(() => this.#commit());
+      this.#activation.retain();
+      this.#services.ticking.add(this);
+      void Promise.resolve().then(() => this.#flush());
     }
     this.#open.sets.set(key, text);
   }
 
   alarm(name: string, dueMs: number | undefined): void {
     (this.alarms ??= new Map()).set(name, dueMs);
-    this.write(alarmKey(this.#life.slot, name), dueMs === undefined ? null : String(dueMs));
+    this.write(alarmKey(this.#slot, name), dueMs === undefined ? null : String(dueMs));
   }
 
-  /** Has an output wait for all that was written so far. Not while {@link isDone}. */
+  /**
+   * Holds an output until all writes so far are committed. Requires that {@link isDone} is false.
+   */
   hold(output: Output): void {
     this.#changes.at(-1)!.outputs.push(output);
   }
 
   tick(nowMs: number): void {
-    if (nowMs - this.#changes[0]!.sinceMs >= PATIENCE_MS) this.#refused("not saved within 10 s");
+    if (nowMs - this.#changes[0]!.sinceMs >= REQUEST_TIMEOUT_MS) {
+      this.#failed("not committed within 10 s");
+    }
   }
 
-  /** Nothing that waits will leave. */
+  /** Discards all held outputs. */
   abandon(): void {
     this.#open = undefined;
-    const { owner } = this.#life.slot.reign;
-    owner.ticking.delete(this);
-    owner.counts.refusedWrites += this.#changes.length;
+    this.#services.ticking.delete(this);
+    this.#services.counts.failedWrites += this.#changes.length;
     for (const { outputs } of this.#changes.splice(0)) for (const output of outputs) output(false);
   }
 
-  #commit(): void {
+  #flush(): void {
     const change = this.#open;
     if (change === undefined) return;
     this.#open = undefined;
-    const { slot } = this.#life;
-    const saved = slot.reign.data!.append([...change.sets]);
-    if (typeof saved === "string") return this.#refused(saved);
-    for (const [name, dueMs] of this.alarms ?? []) slot.reign.alarms.set(slot, name, dueMs);
+    const slot = this.#slot;
+    const committed = this.#partition.data!.append([...change.sets]);
+    if (typeof committed === "string") return this.#failed(committed);
+    for (const [name, dueMs] of this.alarms ?? []) this.#partition.alarms.set(slot, name, dueMs);
     this.alarms = undefined;
-    slot.unsaved++;
-    void saved.then((isSaved) => {
-      slot.unsaved--;
-      if (!isSaved) this.#refused("elsewhere");
-      else if (this.#life.isGone) slot.advance();
-      else if (slot.reign.holds()) this.#saved();
+    slot.uncommittedWrites++;
+    void committed.then((isCommitted) => {
+      slot.uncommittedWrites--;
+      if (!isCommitted) this.#failed("elsewhere");
+      else if (this.#activation.isGone) slot.advance();
+      else if (this.#partition.checkLease()) this.#committed();
     });
   }
 
-  #saved(): void {
-    // It stays in the list meanwhile: what an output sends must not overtake the next output.
+  #committed(): void {
+    // The change stays queued meanwhile, so that what one output sends cannot overtake the next output.
     const { outputs } = this.#changes[0]!;
-    while (outputs.length > 0) for (const output of outputs.splice(0)) output(!this.#life.isGone);
+    while (outputs.length > 0) {
+      for (const output of outputs.splice(0)) output(!this.#activation.isGone);
+    }
     this.#changes.shift();
-    if (this.isDone) this.#life.slot.reign.owner.ticking.delete(this);
-    this.#life.release();
+    if (this.isDone) this.#services.ticking.delete(this);
+    this.#activation.release();
   }
 
-  /** The object's memory may be ahead of what is stored. */
-  #refused(why: string): void {
-    const { slot } = this.#life;
-    if (why === "elsewhere") return slot.reign.drop();
-    slot.warn("an object is dropped, as its change is not saved; it starts anew from its storage", {
-      why,
+  /** Ends the activation, as its memory may be ahead of the stored data. */
+  #failed(reason: string): void {
+    const slot = this.#slot;
+    if (reason === "elsewhere") return this.#partition.drop();
+    slot.warn("an object's write was not committed, so it restarts from its storage", {
+      reason,
     });
-    this.#life.end("notSaved");
+    this.#activation.end("notSaved");
   }
 }

@@ -8,30 +8,30 @@ import { objects } from "../objects.ts";
 import { objectsPart } from "../part.ts";
 import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "../types.ts";
 
-/** One member of a {@link Team}, without its objects. */
-export interface Site {
+/** One member of a {@link TestCluster}, without its objects. */
+export interface TestMember {
   readonly name: string;
   readonly cluster: Cluster;
   readonly runtime: MemberRuntime;
-  /** On its clock, without making time pass. */
+  /** Sleeps on this member's clock, without advancing virtual time. */
   sleep(ms: number): Promise<void>;
 }
 
-/** One member of a {@link Team}. */
-export interface Member<T> extends Site, Objects<T> {
+/** One member of a {@link TestCluster}. */
+export interface Member<T> extends TestMember, Objects<T> {
   readonly host: Host;
 }
 
-type Make<T> = (self: Self, site: Site) => (T & Handlers) | Promise<T & Handlers>;
+type Make<T> = (self: Self, base: TestMember) => (T & Handlers) | Promise<T & Handlers>;
 
 /** Members with one kind of objects, in virtual time. Most tests are about the key `k`. */
-export class Team<T extends object> {
+export class TestCluster<T extends object> {
   readonly world: ReturnType<typeof memory> = memory();
   readonly members: Member<T>[] = [];
   readonly warnings: string[] = [];
-  /** Who owned `k` at the start, and two others. */
+  /** The initial owner of `k`, and two other members. */
   owner!: Member<T>;
-  gate!: Member<T>;
+  gateway!: Member<T>;
   third!: Member<T>;
   readonly #make: Make<T>;
   readonly #options: ObjectsOptions;
@@ -41,13 +41,13 @@ export class Team<T extends object> {
     this.#options = options;
   }
 
-  /** `k`, through the gate. */
+  /** `k`, through the gateway. */
   get k(): Remote<T> {
-    return this.gate.get("k");
+    return this.gateway.get("k");
   }
 
   get nowMs(): number {
-    return this.gate.runtime.wallMs();
+    return this.gateway.runtime.wallMs();
   }
 
   async start(count = 3): Promise<this> {
@@ -56,9 +56,9 @@ export class Team<T extends object> {
     await cluster.rebalance();
     await this.world.advance(3_000);
     await cluster.pauseRebalancing(86_400_000);
-    // Not the first, which decides: its loss is an election besides.
+    // Not the first member: it is the controller, so its loss would add an election.
     this.owner = this.members.at(-1)!;
-    this.gate = this.members[0]!;
+    this.gateway = this.members[0]!;
     this.third = this.members[1]!;
     await this.move(this.owner);
     await this.world.advance(100);
@@ -80,33 +80,33 @@ export class Team<T extends object> {
     const runtime = internals.running("test");
     const sleep = (ms: number) =>
       new Promise<void>((resolve) => void runtime.clock.setTimer(ms, resolve));
-    const site = { name, cluster, runtime, sleep };
-    const kind = objects<T>(cluster, "thing", (self) => this.#make(self, site), this.#options);
-    const member = { ...site, ...kind, host: internals.part("objects", objectsPart).host! };
+    const base = { name, cluster, runtime, sleep };
+    const kind = objects<T>(cluster, "thing", (self) => this.#make(self, base), this.#options);
+    const member = { ...base, ...kind, host: internals.part("objects", objectsPart).host! };
     this.members.push(member);
     return member;
   }
 
-  /** Has another member own `k`. */
-  move(to: Site): Promise<void> {
-    return this.gate.cluster.transferLeadership("k", to.name);
+  /** Hands `k` off to a member. */
+  move(to: TestMember): Promise<void> {
+    return this.gateway.cluster.transferLeadership("k", to.name);
   }
 
   /** Other keys of the partition of `k`. */
-  neighbours(count: number): readonly string[] {
-    const { cluster } = this.gate;
+  keysInSamePartition(count: number): readonly string[] {
+    const { cluster } = this.gateway;
     return range(count * 10 + 50).map((index) => `n${index}`)
       .filter((key) => cluster.partition(key) === cluster.partition("k")).slice(0, count);
   }
 
-  /** Lets time pass by so much, also while calls are under way. */
-  pass(ms: number): Promise<void> {
-    return internalsOf(this.gate.cluster, "test").waiting(this.gate.sleep(ms));
+  /** Advances virtual time, also while calls are in flight. */
+  advance(ms: number): Promise<void> {
+    return internalsOf(this.gateway.cluster, "test").waiting(this.gateway.sleep(ms));
   }
 
   /** Lets time pass until a promise settles. */
   during<R>(promise: Promise<R>): Promise<R> {
-    return internalsOf(this.gate.cluster, "test").waiting(promise);
+    return internalsOf(this.gateway.cluster, "test").waiting(promise);
   }
 }
 
@@ -120,7 +120,7 @@ export function never(): Promise<never> {
   return new Promise(() => {});
 }
 
-/** That a call rejects with a `ClusterError`. */
+/** Asserts that a call rejects with a `ClusterError`. */
 export async function assertFails(
   call: Promise<unknown>,
   reason: string,

@@ -8,7 +8,7 @@ import { type IncomingMessage, request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { brotliDecompressSync, gunzipSync, inflateSync } from "node:zlib";
 import { HANDSHAKE } from "../../sim/objects/client.ts";
-import { Line, rawRequest, readUntil } from "./_harness_servers.ts";
+import { rawRequest, readUntil, TestSocket } from "./_harness_servers.ts";
 
 interface Case {
   readonly name: string;
@@ -69,10 +69,10 @@ export const CASES: readonly Case[] = [
   {
     name: "a small message may follow one of 1.1 MB",
     async run(url) {
-      const line = new Line(`${url}&does=measure`);
-      await line.take(1);
-      for (const length of [1_100_000, 1]) line.socket.send(new Uint8Array(length));
-      return await line.take(2).finally(() => line.socket.close());
+      const client = new TestSocket(`${url}&does=measure`);
+      await client.take(1);
+      for (const length of [1_100_000, 1]) client.socket.send(new Uint8Array(length));
+      return await client.take(2).finally(() => client.socket.close());
     },
     expected: ["1100000", "1"],
   },

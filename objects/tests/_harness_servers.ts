@@ -51,7 +51,7 @@ export class Server extends MemberProcess {
     return await response.json();
   }
 
-  /** Waits until all three live and hold everything. */
+  /** Waits until all three members are live and all partitions fully replicated. */
   whole(): Promise<void> {
     return this.until("a whole cluster", ({ live, led }) => live.length === 3 && led === 3);
   }
@@ -64,10 +64,10 @@ export async function startServers(): Promise<readonly Server[]> {
 }
 
 /** A real WebSocket, whose messages and end can be waited for. */
-export class Line {
+export class TestSocket {
   readonly socket: WebSocket;
   readonly closed: Promise<readonly [code: number, reason: string]>;
-  readonly #heard: unknown[] = [];
+  readonly #received: unknown[] = [];
   #wake = () => {};
 
   constructor(url: string, protocols: string[] = []) {
@@ -75,7 +75,7 @@ export class Line {
     socket.binaryType = "arraybuffer";
     socket.onerror = () => {};
     socket.onmessage = ({ data }) => {
-      this.#heard.push(typeof data === "string" ? data : new Uint8Array(data));
+      this.#received.push(typeof data === "string" ? data : new Uint8Array(data));
       this.#wake();
     };
     this.closed = new Promise((resolve) => {
@@ -88,10 +88,10 @@ export class Line {
 
   /** The next messages; fewer if it closes. */
   async take(count: number): Promise<readonly unknown[]> {
-    while (this.#heard.length < count && this.socket.readyState !== WebSocket.CLOSED) {
+    while (this.#received.length < count && this.socket.readyState !== WebSocket.CLOSED) {
       await new Promise<void>((resolve) => this.#wake = resolve);
     }
-    return this.#heard.splice(0, count);
+    return this.#received.splice(0, count);
   }
 }
 
@@ -107,7 +107,7 @@ export function rawRequest(
   return socket;
 }
 
-/** Reads until a string has arrived, hangs up, and returns all that it read. @throws {Error} When it does not come. */
+/** Reads until a string has arrived, disconnects, and returns all that it read. @throws {Error} When it does not come. */
 export async function readUntil(socket: Socket, wanted: string): Promise<string> {
   let text = "";
   socket.setTimeout(30_000, () => socket.destroy(new Error(`no ${wanted} in ${text}`)));

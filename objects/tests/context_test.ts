@@ -2,14 +2,14 @@ import { assertEquals } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { it } from "node:test";
 import { Client } from "../../sim/objects/client.ts";
-import { Team } from "./_harness.ts";
+import { TestCluster } from "./_harness.ts";
 
 it("objects: no handler runs in the async context of a request", async () => {
   const user = new AsyncLocalStorage<string>();
   const seen = new Set<string>();
   const note = (where: string) => () => void seen.add(`${where} ${user.getStore()}`);
   await user.run("starter", async () => {
-    const team = await new Team((self) => {
+    const env = await new TestCluster((self) => {
       note("make")();
       self.signal.addEventListener("abort", note("abort"));
       self.alarm("now", new Date(0));
@@ -25,10 +25,10 @@ it("objects: no handler runs in the async context of a request", async () => {
         fetch: () => new Response(new ReadableStream({ pull }, { highWaterMark: 0 })),
       };
     }, { idleMs: 500 }).start(1);
-    await Promise.all(["ada", "bob"].map((name) => user.run(name, team.k.method)));
-    await new Client().connect(team.k);
-    await team.k.fetch(new Request("http://localhost/"));
-    await team.pass(2_000);
+    await Promise.all(["ada", "bob"].map((name) => user.run(name, env.k.method)));
+    await new Client().connect(env.k);
+    await env.k.fetch(new Request("http://localhost/"));
+    await env.advance(2_000);
   });
   assertEquals(
     [...seen].sort(),

@@ -6,7 +6,7 @@ import { describe, it } from "node:test";
 import { ClusterError } from "../../cluster/mod.ts";
 import { Decoder, Encoder } from "../wire/codec.ts";
 import { decodeError, encodeError } from "../wire/errors.ts";
-import { Team } from "./_harness.ts";
+import { TestCluster } from "./_harness.ts";
 
 const roundTrip = (error: unknown) => decodeError(encodeError(error));
 
@@ -18,8 +18,8 @@ function checkBalance(): void {
 
 describe("objects: errors of methods", () => {
   it("keep plain fields, cause and stack, on the owner and on other members", async () => {
-    const team = await new Team(() => ({ checkBalance })).start();
-    for (const member of [team.owner, team.gate]) {
+    const env = await new TestCluster(() => ({ checkBalance })).start();
+    for (const member of [env.owner, env.gateway]) {
       const error = await assertRejects(member.get("k").checkBalance, RangeError, "too little");
       assertEquals(Object.entries(error), [["code", "NO_FUNDS"], ["missing", { cents: 7 }]]);
       assertInstanceOf(error.cause, TypeError);
@@ -29,7 +29,7 @@ describe("objects: errors of methods", () => {
   });
 
   it("make Hono answer with the status or response of an HTTPException, and nothing else", async () => {
-    const team = await new Team(() => ({
+    const env = await new TestCluster(() => ({
       find(id: string) {
         const cause = new Error("private");
         if (id === "missing") throw new HTTPException(404, { message: "no such cart", cause });
@@ -37,7 +37,7 @@ describe("objects: errors of methods", () => {
         throw new HTTPException(401, { res });
       },
     })).start();
-    const app = new Hono().get("/:id", (c) => team.k.find(c.req.param("id")));
+    const app = new Hono().get("/:id", (c) => env.k.find(c.req.param("id")));
     const missing = await app.request("/missing");
     assertEquals([missing.status, await missing.text()], [404, "no such cart"]);
     const locked = await app.request("/locked");

@@ -26,7 +26,7 @@ function loggerTo(lines: string[]) {
 
 describe("objects on members with ports", needs("net", "read", "write", "env", "sys"), () => {
   it(
-    "O59 O32 O40 one member works, warns that it has no directory, and names an object that blocks",
+    "one member works, warns that it has no directory, and names an object that blocks",
     slow,
     async () => {
       const lines: string[] = [];
@@ -41,11 +41,11 @@ describe("objects on members with ports", needs("net", "read", "write", "env", "
       assert(hasRun, "a loop of local calls starves all timers");
 
       await k.block(1_300).catch(() => {}); // on a slow machine it costs the lease
-      assertMatch(lines.join("\n"), /stood still.*"kind":"thing","key":"k"/);
+      assertMatch(lines.join("\n"), /was blocked.*"kind":"thing","key":"k"/);
     },
   );
 
-  it("O32 with directories everything is there after a stop of all", slow, async () => {
+  it("with persistence all data survives a full restart", slow, async () => {
     const root = await mkdtemp(`${tmpdir()}/objects-`);
     const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const lines: string[] = [];

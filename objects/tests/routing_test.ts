@@ -10,123 +10,129 @@ import { describe, it } from "node:test";
 import { Cluster, ClusterError, gossip, memory } from "../../cluster/mod.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { objects } from "../mod.ts";
-import { assertFails, type Member, never, range, Team } from "./_harness.ts";
+import { assertFails, type Member, never, range, TestCluster } from "./_harness.ts";
 
 const request = (init?: RequestInit) => new Request("http://localhost/", init);
 
-/** Has a member's gate take another member for the owner of everything, until what is returned is called. */
-function mislead({ host: { gate } }: Member<object>, to: Member<object>): () => number {
-  const { ownerOf } = gate;
+/**
+ * Makes a gateway route everything to one member. Returns what undoes that and counts the attempts.
+ */
+function misroute({ host: { gateway } }: Member<object>, to: Member<object>): () => number {
+  const { ownerOf } = gateway;
   let tries = 0;
-  gate.ownerOf = (leader) => {
+  gateway.ownerOf = (leader) => {
     tries++;
-    return ownerOf.call(gate, { ...leader, member: to.runtime.strategy.member });
+    return ownerOf.call(gateway, { ...leader, member: to.runtime.strategy.member });
   };
   return () => {
-    gate.ownerOf = ownerOf;
+    gateway.ownerOf = ownerOf;
     return tries;
   };
 }
 
 describe("objects: routing", () => {
-  it("O1 each of 1,000 keys is answered by one member, whichever is asked", async () => {
+  it("each of 1,000 keys is served by one member, through any gateway", async () => {
     let made = 0;
-    const team = await new Team((_, { name }) => (made++, { where: () => name })).start();
+    const env = await new TestCluster((_, { name }) => (made++, { where: () => name })).start();
     const keys = range(1_000).map(String);
-    const leaders = keys.map((key) => team.gate.cluster.leader(key)!.name);
-    for (const member of team.members) {
+    const leaders = keys.map((key) => env.gateway.cluster.leader(key)!.name);
+    for (const member of env.members) {
       assertEquals(await Promise.all(keys.map((key) => member.get(key).where())), leaders);
     }
     assertEquals(made, 1_000);
     assert(new Set(leaders).size > 1);
   });
 
-  it("O6 a gate with an old table reaches the owner, and the method runs once", async () => {
+  it("a gateway with a stale partition table reaches the owner, and the method runs once", async () => {
     const ran: string[] = [];
-    const team = await new Team((_, { name }) => ({ run: () => ran.push(name) })).start();
-    const mend = mislead(team.gate, team.third);
-    const call = team.k.run();
-    await team.pass(500);
-    assert(mend() > 1);
+    const env = await new TestCluster((_, { name }) => ({ run: () => ran.push(name) })).start();
+    const restore = misroute(env.gateway, env.third);
+    const call = env.k.run();
+    await env.advance(500);
+    assert(restore() > 1);
     await call;
-    assertEquals(ran, [team.owner.name]);
+    assertEquals(ran, [env.owner.name]);
   });
 
-  it("O7 two members that take each other for the owner answer 503 after 10 s and few tries", async () => {
-    const team = await new Team(() => ({})).start();
-    const { gate, third, nowMs } = team;
-    const mends = [mislead(gate, third), mislead(third, gate)];
+  it("two members that route to each other return 503 after 10 s and few tries", async () => {
+    const env = await new TestCluster(() => ({})).start();
+    const { gateway, third, nowMs } = env;
+    const restores = [misroute(gateway, third), misroute(third, gateway)];
     for (
-      const response of await Promise.all([gate, third].map((one) => one.get("k").fetch(request())))
+      const response of await Promise.all(
+        [gateway, third].map((one) => one.get("k").fetch(request())),
+      )
     ) {
       assertEquals([response.status, await response.json()], [503, {
         reason: "noOwner",
         outcome: "not-done",
       }]);
     }
-    assertEquals(Math.floor((team.nowMs - nowMs) / 1_000), 10);
-    for (const mend of mends) assertLessOrEqual(mend(), 40);
+    assertEquals(Math.floor((env.nowMs - nowMs) / 1_000), 10);
+    for (const restore of restores) assertLessOrEqual(restore(), 40);
   });
 
-  it("O8 100 objects move under 1,000 calls a second: none fails, waits long or overtakes", async () => {
-    const team = await new Team(({ storage }) => ({ add: () => (storage.append(0), storage.size) }))
+  it("100 objects move under 1,000 calls a second: none fails, waits long or overtakes", async () => {
+    const env = await new TestCluster(({ storage }) => ({
+      add: () => (storage.append(0), storage.size),
+    }))
       .start();
-    const keys = team.neighbours(100);
+    const keys = env.keysInSamePartition(100);
     const calls: Promise<unknown>[] = [];
     for (const index of range(400)) {
-      if (index === 200) calls.push(team.move(team.third));
-      const { nowMs } = team;
+      if (index === 200) calls.push(env.move(env.third));
+      const { nowMs } = env;
       calls.push(
-        team.gate.get(keys[index % 100]!).add().then((count) => {
+        env.gateway.get(keys[index % 100]!).add().then((count) => {
           assertEquals(count, Math.floor(index / 100) + 1);
-          assertLessOrEqual(team.nowMs - nowMs, 150);
+          assertLessOrEqual(env.nowMs - nowMs, 150);
         }),
       );
-      await team.pass(1);
+      await env.advance(1);
     }
     await Promise.all(calls);
-    assertEquals(team.third.host.owner.populations.get("thing")!.live, 100);
+    assertEquals(env.third.host.owner.pools.get("thing")!.live, 100);
   });
 
-  it("O9 the 1,001st request that waits for a partition is refused at once, and so is the 17th MiB", async () => {
-    const team = await new Team(() => ({ take(_: string) {} })).start();
-    team.world.crash(team.owner.name);
-    const { nowMs } = team;
-    const calls = range(999).map(() => team.k.take("x".repeat(16_000)));
-    await assertFails(team.k.take("x".repeat(1 << 20)), "overloaded", "not-done");
-    calls.push(team.k.take(""));
-    const { status, headers } = await team.k.fetch(request());
-    assertEquals([status, headers.get("retry-after"), team.nowMs], [503, "1", nowMs]);
+  it("the 1,001st request that waits for a partition is refused at once, and so is the 17th MiB", async () => {
+    const env = await new TestCluster(() => ({ take(_: string) {} })).start();
+    env.world.crash(env.owner.name);
+    const { nowMs } = env;
+    const calls = range(999).map(() => env.k.take("x".repeat(16_000)));
+    await assertFails(env.k.take("x".repeat(1 << 20)), "overloaded", "not-done");
+    calls.push(env.k.take(""));
+    const { status, headers } = await env.k.fetch(request());
+    assertEquals([status, headers.get("retry-after"), env.nowMs], [503, "1", nowMs]);
     await Promise.all(calls);
   });
 
-  it("O10 O46 O60 after a crash a GET is repeated within 5 s; a POST and a call say unknown", async () => {
-    const team = await new Team((_, { name, sleep }) => ({
+  it("after a crash a GET is repeated within 5 s; a POST and a call say unknown", async () => {
+    const env = await new TestCluster((_, { name, sleep }) => ({
       fetch: () => sleep(100).then(() => new Response(name)),
       hang: never,
     })).start();
-    const [get, post] = [team.k.fetch(request()), team.k.fetch(request({ method: "POST" }))];
-    const call = assertFails(team.k.hang(), "ownerLost", "unknown");
-    await team.pass(50);
-    const { nowMs } = team;
-    team.world.crash(team.owner.name);
+    const [get, post] = [env.k.fetch(request()), env.k.fetch(request({ method: "POST" }))];
+    const call = assertFails(env.k.hang(), "ownerLost", "unknown");
+    await env.advance(50);
+    const { nowMs } = env;
+    env.world.crash(env.owner.name);
     await call;
     assertEquals(await (await post).json(), { reason: "ownerLost", outcome: "unknown" });
-    assertNotEquals(await team.during((await get).text()), team.owner.name);
+    assertNotEquals(await env.during((await get).text()), env.owner.name);
     assertEquals((await get).status, 200);
-    assertLessOrEqual(team.nowMs - nowMs, 5_000);
+    assertLessOrEqual(env.nowMs - nowMs, 5_000);
   });
 
-  it("holds calls back from an owner that has fallen silent, so that they do not fail", async () => {
-    const team = await new Team(() => ({ run() {} })).start();
-    await team.k.run();
-    team.world.pause(team.owner.name, 30_000);
-    const first = assertFails(team.k.run(), "ownerLost", "unknown");
-    await team.pass(1_100);
-    await Promise.all([first, team.k.run()]);
+  it("holds calls back from an unreachable owner, so that they do not fail", async () => {
+    const env = await new TestCluster(() => ({ run() {} })).start();
+    await env.k.run();
+    env.world.pause(env.owner.name, 30_000);
+    const first = assertFails(env.k.run(), "ownerLost", "unknown");
+    await env.advance(1_100);
+    await Promise.all([first, env.k.run()]);
   });
 
-  it("O12 errors arrive with name and message; what cannot travel or be called is refused", async () => {
+  it("errors arrive with name and message; what cannot be encoded or called is refused", async () => {
     class Thing {
       echo = (...args: unknown[]) => args.map((one) => one ?? "none");
       fail(name: string) {
@@ -136,8 +142,8 @@ describe("objects: routing", () => {
       stop() {}
       secret = 1;
     }
-    const team = await new Team(() => new Thing()).start();
-    for (const thing of [team.k, await team.owner.get("k")]) {
+    const env = await new TestCluster(() => new Thing()).start();
+    for (const thing of [env.k, await env.owner.get("k")]) {
       const value = { bytes: new Uint8Array([0, 255]), text: "\ud800☃" };
       assertEquals(await thing.echo(undefined, value), ["none", value]);
       assertEquals((await assertRejects(() => thing.fail("Mine"), Error, "no ☃")).name, "Mine");
@@ -172,70 +178,70 @@ describe("objects: routing", () => {
   });
 
   it("a move does not wait for a handler that calls its own partition, also by way of another", async () => {
-    const team: Team<{ relay(keys: string[]): Promise<string> }> = await new Team((
+    const env: TestCluster<{ relay(keys: string[]): Promise<string> }> = await new TestCluster((
       _,
       { name, sleep },
     ) => ({
       async relay([next, ...rest]: string[]): Promise<string> {
         await sleep(200);
         return next
-          ? await team.members.find((one) => one.name === name)!.get(next).relay(rest)
+          ? await env.members.find((one) => one.name === name)!.get(next).relay(rest)
           : name;
       },
     })).start();
-    const far = range(50).map(String).find((key) => !team.owner.cluster.isLeader(key))!;
-    const call = team.k.relay([far, ...team.neighbours(2)]);
-    await team.pass(50);
-    const { nowMs } = team;
-    await team.move(team.third);
-    assertEquals(await call, team.owner.name);
-    assertLessOrEqual(team.nowMs - nowMs, 1_000);
+    const far = range(50).map(String).find((key) => !env.owner.cluster.isLeader(key))!;
+    const call = env.k.relay([far, ...env.keysInSamePartition(2)]);
+    await env.advance(50);
+    const { nowMs } = env;
+    await env.move(env.third);
+    assertEquals(await call, env.owner.name);
+    assertLessOrEqual(env.nowMs - nowMs, 1_000);
   });
 
-  it("O4 a reader that stops, stops the writer; after a move a body flows for 10 s", async () => {
+  it("a stalled reader blocks the writer; after a handoff a body streams for 10 s", async () => {
     let written = 0;
-    const team = await new Team(() => ({
+    const env = await new TestCluster(() => ({
       fetch: () =>
         new Response(
           new ReadableStream({ pull: (body) => (written++, body.enqueue(new Uint8Array(65_536))) }),
         ),
     }), { idleMs: 100 }).start();
-    const reader = (await team.k.fetch(request())).body!.getReader();
+    const reader = (await env.k.fetch(request())).body!.getReader();
     const read = async () => {
       for (const _ of range(20)) await reader.read();
     };
-    await team.pass(11_000);
+    await env.advance(11_000);
     assertLessOrEqual(written, 7);
-    await team.move(team.third);
-    await team.pass(9_000);
-    await team.during(read());
-    await team.pass(1_100);
-    await assertFails(team.during(read()), "brokenOff", "unknown");
+    await env.move(env.third);
+    await env.advance(9_000);
+    await env.during(read());
+    await env.advance(1_100);
+    await assertFails(env.during(read()), "brokenOff", "unknown");
   });
 
   it("an upload that meets a move goes to the next owner, whole", async () => {
-    const team = await new Team(async (_, { name }) => {
+    const env = await new TestCluster(async (_, { name }) => {
       if (name === "m2") await never();
       return {
         fetch: async (request: Request) => Response.json((await request.arrayBuffer()).byteLength),
       };
     }).start();
-    const upload = team.k.fetch(request({ method: "PUT", body: new Uint8Array(1_000_000) }));
-    await team.pass(100);
-    await team.move(team.third);
-    assertEquals(await team.during((await upload).json()), 1_000_000);
-    assertEquals(team.gate.host.gate.isBusy, false);
+    const upload = env.k.fetch(request({ method: "PUT", body: new Uint8Array(1_000_000) }));
+    await env.advance(100);
+    await env.move(env.third);
+    assertEquals(await env.during((await upload).json()), 1_000_000);
+    assertEquals(env.gateway.host.gateway.isBusy, false);
   });
 
   it("a kind that the owner lacks waits for it, and fails after 10 s", async () => {
-    const team = await new Team(() => ({})).start();
+    const env = await new TestCluster(() => ({})).start();
     const declare = ({ cluster }: Member<object>) =>
       objects(cluster, "new", () => ({ one: () => 1 }));
-    const k = declare(team.gate).get("k");
+    const k = declare(env.gateway).get("k");
     await assertFails(k.one(), "unknownKind", "not-done");
     const call = k.one();
-    await team.pass(1_000);
-    declare(team.owner);
+    await env.advance(1_000);
+    declare(env.owner);
     assertEquals(await call, 1);
   });
 

@@ -5,7 +5,13 @@ import { after, before, describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { range } from "./_harness.ts";
 import { CASES } from "./_harness_cases.ts";
-import { Line, rawRequest, readUntil, type Server, startServers } from "./_harness_servers.ts";
+import {
+  rawRequest,
+  readUntil,
+  type Server,
+  startServers,
+  TestSocket,
+} from "./_harness_servers.ts";
 
 const slow = { timeout: 120_000 };
 
@@ -24,15 +30,15 @@ describe(
     const noted = (id: number, what: string) => servers[0]!.json(`/call/k/noted/${id}-${what}`);
 
     /** Through every server of every member at once. */
-    async function eachGate(
+    async function eachGateway(
       test: (url: string, id: number, kind: string) => Promise<unknown>,
     ): Promise<void> {
       const failures: string[] = [];
       await Promise.all(
-        servers.flatMap((gate) =>
-          Object.entries(gate.ports).map(([kind, port]) =>
+        servers.flatMap((gateway) =>
+          Object.entries(gateway.ports).map(([kind, port]) =>
             test(`http://127.0.0.1:${port}/things/k?id=${++lastId}`, lastId, kind)
-              .catch((error) => failures.push(`${kind} on ${gate.runtime}: ${error}`))
+              .catch((error) => failures.push(`${kind} on ${gateway.runtime}: ${error}`))
           )
         ),
       );
@@ -45,7 +51,7 @@ describe(
     async function eachPair(test: (url: string, id: number, owner: string) => Promise<unknown>) {
       for (const owner of servers) {
         await owner.json("/take/k");
-        await eachGate((url, id) => test(url, id, String(owner.port)));
+        await eachGateway((url, id) => test(url, id, String(owner.port)));
       }
     }
 
@@ -78,7 +84,7 @@ describe(
       for (const owner of servers) {
         await owner.json("/take/k");
         for (const { name, run, expected, except } of CASES) {
-          await eachGate(async (url, _, kind) => {
+          await eachGateway(async (url, _, kind) => {
             const actual = await run(url);
             if (kind === except) return assertNotEquals(actual, expected, "remove `except`");
             assertEquals(actual, expected, JSON.stringify(actual));
@@ -100,7 +106,7 @@ describe(
     });
 
     it(
-      "an event arrives while its stream is open, and hanging up aborts request.signal",
+      "an event arrives while its stream is open, and disconnecting aborts request.signal",
       slow,
       () =>
         eachPair(async (url, id) => {
@@ -109,19 +115,23 @@ describe(
         }),
     );
 
-    it("hanging up before the answer does, too", slow, () =>
-      eachPair(async (url, id, owner) => {
-        const socket = rawRequest(`${url}&does=hang&on=${owner}`, {});
-        await noted(id, "began").finally(() => socket.destroy());
-        await noted(id, "aborted");
-      }));
+    it(
+      "disconnecting before the response aborts request.signal",
+      slow,
+      () =>
+        eachPair(async (url, id, owner) => {
+          const socket = rawRequest(`${url}&does=hang&on=${owner}`, {});
+          await noted(id, "began").finally(() => socket.destroy());
+          await noted(id, "aborted");
+        }),
+    );
 
     it(
       "text, bytes, order, close code and reason arrive both ways",
       slow,
       () =>
         eachPair(async (url, id, owner) => {
-          const [first, second] = [new Line(url, ["one", "two"]), new Line(`${url}b`)];
+          const [first, second] = [new TestSocket(url, ["one", "two"]), new TestSocket(`${url}b`)];
           assertEquals([await first.take(1), await second.take(1)], [[owner], [owner]]);
           assertEquals(first.socket.protocol, "one");
           const sent = [
@@ -145,21 +155,21 @@ describe(
       "sockets and writes go on while their key moves through all members",
       slow,
       async () => {
-        const lines: Line[] = [];
-        await eachGate((url) => lines[lines.push(new Line(url)) - 1]!.take(1));
+        const clients: TestSocket[] = [];
+        await eachGateway((url) => clients[clients.push(new TestSocket(url)) - 1]!.take(1));
         let count = 0;
         for (const next of servers) {
           let isMoved = false;
           const move = next.json("/take/k").finally(() => isMoved = true);
           while (!isMoved) {
-            for (const { socket } of lines) socket.send(String(count));
+            for (const { socket } of clients) socket.send(String(count));
             assertEquals(await servers[count % 3]!.json("/call/k/add/-"), ++count);
           }
           await move;
         }
-        for (const line of lines) {
-          line.socket.send("bye");
-          assertEquals(await line.take(Infinity), range(count).map(String));
+        for (const client of clients) {
+          client.socket.send("bye");
+          assertEquals(await client.take(Infinity), range(count).map(String));
         }
       },
     );
@@ -168,7 +178,7 @@ describe(
       "a client that reads nothing is closed with 1013",
       slow,
       () =>
-        eachGate(async (url, id) => {
+        eachGateway(async (url, id) => {
           const socket = rawRequest(`${url}&does=flood`);
           assertEquals(await noted(id, "closed").finally(() => socket.destroy()), [
             1013,
@@ -178,13 +188,13 @@ describe(
     );
 
     it(
-      "on Bun the own sockets work beside ours, and a copied Request says what to pass",
+      "on Bun the application's sockets work beside ours, and a copied Request says what to pass",
       slow,
       async (t) => {
         const bun = servers.find(({ runtime }) => runtime === "bun");
         if (bun === undefined) return t.skip("Bun is not installed");
         const url = `http://127.0.0.1:${bun.ports["Bun.serve"]}`;
-        const own = new Line(`${url}/own`);
+        const own = new TestSocket(`${url}/own`);
         await once(own.socket, "open");
         own.socket.send("word");
         assertEquals(await own.take(1), ["own word"]);
@@ -206,20 +216,20 @@ describe(
       "after SIGKILL a GET is repeated, a POST says unknown, a socket closes, writes are there",
       slow,
       async () => {
-        const [gate, owner] = [servers[0]!, servers[2]!];
+        const [gateway, owner] = [servers[0]!, servers[2]!];
         await owner.json("/take/k");
-        const count = await gate.json("/call/k/add/-") as number;
-        const line = new Line(`${gate.url}/things/k`);
+        const count = await gateway.json("/call/k/add/-") as number;
+        const client = new TestSocket(`${gateway.url}/things/k`);
         const [get, post] = ["GET", "POST"].map((method) =>
-          fetch(`${gate.url}/things/k?does=hang&on=${owner.port}&id=${++lastId}`, { method })
+          fetch(`${gateway.url}/things/k?does=hang&on=${owner.port}&id=${++lastId}`, { method })
         );
-        await Promise.all([line.take(1), noted(lastId - 1, "began"), noted(lastId, "began")]);
+        await Promise.all([client.take(1), noted(lastId - 1, "began"), noted(lastId, "began")]);
         await owner.end("SIGKILL");
         assertEquals(await (await post!).json(), { reason: "ownerLost", outcome: "unknown" });
-        assertEquals(await line.closed, [1012, ""]);
+        assertEquals(await client.closed, [1012, ""]);
         assertEquals((await get!).status, 201);
         assertNotEquals((await (await get!).json()).name, String(owner.port));
-        assertEquals(await gate.json("/call/k/add/-"), count + 1);
+        assertEquals(await gateway.json("/call/k/add/-"), count + 1);
       },
     );
   },

@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertLessOrEqual, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import type { ObjectsOptions } from "../mod.ts";
-import { never, range, Team } from "./_harness.ts";
+import { never, range, TestCluster } from "./_harness.ts";
 import { Client } from "../../sim/objects/client.ts";
 
-/** A room that echoes, with clients at the gate. */
+/** A room that echoes, with clients at the gateway. */
 async function room(count: number, options: ObjectsOptions = {}) {
   const seen = { made: 0, opened: 0, closed: [] as unknown[] };
-  const team = await new Team(({ sockets, storage }, { name }) => {
+  const env = await new TestCluster(({ sockets, storage }, { name }) => {
     seen.made++;
     return {
       open(socket, { url }) {
@@ -42,108 +42,110 @@ async function room(count: number, options: ObjectsOptions = {}) {
       },
     };
   }, options).start();
-  const clients = await Promise.all(range(count).map(() => new Client().connect(team.k)));
-  return { team, seen, clients, client: clients[0]! };
+  const clients = await Promise.all(range(count).map(() => new Client().connect(env.k)));
+  return { env, seen, clients, client: clients[0]! };
 }
 
 describe("objects: sockets", () => {
-  it("O14 O15 1,000 sockets move twice under load: none closes, each message comes once and in order, data stays", async () => {
-    const { team, seen, clients } = await room(1_000);
+  it("1,000 sockets move twice under load: none closes, each message comes once and in order, data stays", async () => {
+    const { env, seen, clients } = await room(1_000);
     const moves = [];
     for (const step of range(300)) {
-      if (step === 50) moves.push(team.move(team.gate));
-      if (step === 170) moves.push(team.move(team.third));
+      if (step === 50) moves.push(env.move(env.gateway));
+      if (step === 170) moves.push(env.move(env.third));
       for (const one of clients.slice(step % 100 * 10).slice(0, 10)) {
         one.send(`${Math.floor(step / 100)}`);
       }
-      await team.pass(1);
+      await env.advance(1);
     }
     await Promise.all(moves);
-    assertEquals(await team.k.stored(), 3_000);
-    for (const { heard, isOpen } of clients) assertEquals([isOpen, heard], [true, ["0", "1", "2"]]);
-    assertEquals(await team.k.data(), range(1_000).map((number) => ({ number, messages: 3 })));
+    assertEquals(await env.k.stored(), 3_000);
+    for (const { received, isOpen } of clients) {
+      assertEquals([isOpen, received], [true, ["0", "1", "2"]]);
+    }
+    assertEquals(await env.k.data(), range(1_000).map((number) => ({ number, messages: 3 })));
     assertEquals(seen, { made: 3, opened: 1_000, closed: [] });
   });
 
-  it("O16 when the owner dies its sockets close with 1012, evenly over 5 s, and pass nothing on", async () => {
-    const { team, clients } = await room(100);
-    team.world.crash(team.owner.name);
+  it("when the owner dies its sockets close with 1012, evenly over 5 s, and forward nothing", async () => {
+    const { env, clients } = await room(100);
+    env.world.crash(env.owner.name);
     for (const second of range(5)) {
-      await team.pass(1_001);
+      await env.advance(1_001);
       for (const client of clients) client.send("late");
       const closed = clients.filter(({ closedWith }) => closedWith?.[0] === 1012);
       assertLessOrEqual(Math.abs(closed.length - 20 * (second + 1)), second === 4 ? 0 : 2);
     }
-    assertEquals(await team.k.stored(), 0);
+    assertEquals(await env.k.stored(), 0);
   });
 
-  it("O16 with resend they stay, and what was not finished comes again", async () => {
-    const { team, client } = await room(1, { sockets: "resend" });
-    const texts = ["first", `hang on ${team.owner.name}`, "meanwhile"];
+  it("with resend sockets stay open, and unacknowledged messages are redelivered", async () => {
+    const { env, client } = await room(1, { sockets: "resend" });
+    const texts = ["first", `hang on ${env.owner.name}`, "meanwhile"];
     for (const text of texts.slice(0, 2)) client.send(text);
-    await team.pass(100);
-    team.world.crash(team.owner.name);
+    await env.advance(100);
+    env.world.crash(env.owner.name);
     client.send(texts[2]!);
-    await team.pass(6_000);
-    assertEquals([client.isOpen, client.heard], [true, texts]);
-    assertEquals(await team.k.data(), [{ number: 0, messages: 3 }]);
+    await env.advance(6_000);
+    assertEquals([client.isOpen, client.received], [true, texts]);
+    assertEquals(await env.k.data(), [{ number: 0, messages: 3 }]);
   });
 
   it("with resend a link that breaks between living members closes nothing", async () => {
-    const { team, client, seen } = await room(1, { sockets: "resend" });
-    for (const { link } of team.owner.host.owner.gates) link.end();
+    const { env, client, seen } = await room(1, { sockets: "resend" });
+    for (const { link } of env.owner.host.owner.gateways) link.end();
     client.send("a");
-    await team.pass(5_000);
-    assertEquals([client.heard, seen.closed, (await team.k.data()).length], [["a"], [], 1]);
+    await env.advance(5_000);
+    assertEquals([client.received, seen.closed, (await env.k.data()).length], [["a"], [], 1]);
   });
 
   for (
     const [fault, sockets] of [["crash", "close"], ["pause", "close"], ["pause", "resend"]] as const
   ) {
-    it(`O17 after the ${fault} of a gate, close is called once with 1006 within 5 s (${sockets})`, async () => {
-      const { team, seen } = await room(1, { sockets });
-      for (const _ of range(3)) await new Client().connect(team.third.get("k"));
-      team.world[fault](team.third.name, 60_000);
-      await team.pass(5_000);
+    it(`after the ${fault} of a gateway, close is called once with 1006 within 5 s (${sockets})`, async () => {
+      const { env, seen } = await room(1, { sockets });
+      for (const _ of range(3)) await new Client().connect(env.third.get("k"));
+      env.world[fault](env.third.name, 60_000);
+      await env.advance(5_000);
       assertEquals(seen.closed, [1006, 1006, 1006]);
-      assertEquals((await team.k.data()).length, 1);
+      assertEquals((await env.k.data()).length, 1);
     });
   }
 
-  it("a gate that is too late for a move closes the sockets that have missed something", async () => {
-    const { team } = await room(0);
-    const client = await new Client().connect(team.third.get("k"));
-    const { gate } = team.third.host;
-    const route = gate.route(team.gate.cluster.partition("k"));
-    route.look = () => {};
-    await team.move(team.gate);
-    await team.k.flood(1);
-    Reflect.deleteProperty(route, "look");
-    route.look(true);
-    await team.pass(100);
-    assertEquals([client.heard, client.closedWith?.[0]], [[], 1012]);
+  it("a gateway that is too late for a move closes the sockets that have missed something", async () => {
+    const { env } = await room(0);
+    const client = await new Client().connect(env.third.get("k"));
+    const { gateway } = env.third.host;
+    const route = gateway.route(env.gateway.cluster.partition("k"));
+    route.update = () => {};
+    await env.move(env.gateway);
+    await env.k.flood(1);
+    Reflect.deleteProperty(route, "update");
+    route.update(true);
+    await env.advance(100);
+    assertEquals([client.received, client.closedWith?.[0]], [[], 1012]);
   });
 
-  it("a gate that closes sends its clients away with 1012, and their object hears of it", async () => {
-    const { team, seen } = await room(0);
-    const client = await new Client().connect(team.third.get("k"));
-    await team.third.cluster.close();
+  it("a gateway that closes disconnects its clients with 1012, and notifies their object", async () => {
+    const { env, seen } = await room(0);
+    const client = await new Client().connect(env.third.get("k"));
+    await env.third.cluster.close();
     assertEquals([client.closedWith?.[0], seen.closed], [1012, [1012]]);
   });
 
-  it("O18 a client that is 1 MiB behind and reads nothing is closed with 1013; one that reads stays", async () => {
-    const { team, clients } = await room(2);
+  it("a client that is 1 MiB behind and reads nothing is closed with 1013; one that reads stays", async () => {
+    const { env, clients } = await room(2);
     for (const client of clients) client.onMessage = ({ length }) => client.unreadBytes += length;
-    for (const _ of range(4)) await team.k.flood(600_000);
+    for (const _ of range(4)) await env.k.flood(600_000);
     clients[1]!.unreadBytes -= 100_000;
-    await team.pass(800);
+    await env.advance(800);
     assertEquals(clients.map(({ closedWith }) => closedWith?.[0]), [1013, undefined]);
   });
 
   it("a client that is 17 MiB ahead is closed with 1013, and what it sent before arrives", async () => {
-    const { team, client } = await room(1);
+    const { env, client } = await room(1);
     for (const _ of range(5)) client.send(new Uint8Array(6_000_000));
-    assertEquals([client.closedWith?.[0], await team.k.stored()], [1013, 2]);
+    assertEquals([client.closedWith?.[0], await env.k.stored()], [1013, 2]);
   });
 
   it("a client that is 65,536 messages ahead is closed with 1013", async () => {
@@ -154,46 +156,46 @@ describe("objects: sockets", () => {
     assertEquals(client.closedWith, [1013, "sends too fast"]);
   });
 
-  it("O19 O15 an idle object with 1,000 sockets leaves memory, and a message wakes it", async () => {
-    const { team, seen, client } = await room(1_000, { idleMs: 1_000 });
-    const data = await team.k.data();
-    await team.pass(1_300);
-    assertEquals(team.owner.host.owner.populations.get("thing")!.live, 0);
+  it("an idle object with 1,000 sockets leaves memory, and a message wakes it", async () => {
+    const { env, seen, client } = await room(1_000, { idleMs: 1_000 });
+    const data = await env.k.data();
+    await env.advance(1_300);
+    assertEquals(env.owner.host.owner.pools.get("thing")!.live, 0);
     client.send("wake");
-    await team.pass(20);
-    assertEquals([client.heard, seen], [["wake"], { made: 2, opened: 1_000, closed: [] }]);
-    assertEquals((await team.k.data()).slice(1), data.slice(1));
+    await env.advance(20);
+    assertEquals([client.received, seen], [["wake"], { made: 2, opened: 1_000, closed: [] }]);
+    assertEquals((await env.k.data()).slice(1), data.slice(1));
   });
 
-  it("O21 of 10,000 clients at once 1,000 are let in, the others are told different times", async () => {
-    const { team, seen, clients } = await room(10_000);
+  it("of 10,000 clients at once 1,000 are admitted, and the others get a jittered retry-after", async () => {
+    const { env, seen, clients } = await room(10_000);
     const refused = clients.filter(({ response }) => response.status === 503);
     assertEquals([refused.length, seen.opened, seen.made], [9_000, 1_000, 1]);
     assertEquals(
       new Set(refused.map(({ response }) => response.headers.get("retry-after"))).size,
       5,
     );
-    await team.pass(1_000);
-    assert((await new Client().connect(team.k)).isOpen);
+    await env.advance(1_000);
+    assert((await new Client().connect(env.k)).isOpen);
   });
 
-  it("a broadcast travels once to a gate, and bytes are sent as they were at the time", async () => {
-    const { team, clients } = await room(3);
-    await team.k.flood(100);
-    assertEquals(new Set(clients.map(({ heard }) => heard.pop())).size, 1);
-    await team.k.number();
-    assertEquals(clients.map(({ heard }) => heard[0]![0]), [1, 2, 3]);
+  it("a broadcast is sent once to a gateway, and bytes are sent as they were at the time", async () => {
+    const { env, clients } = await room(3);
+    await env.k.flood(100);
+    assertEquals(new Set(clients.map(({ received }) => received.pop())).size, 1);
+    await env.k.number();
+    assertEquals(clients.map(({ received }) => received[0]![0]), [1, 2, 3]);
   });
 
-  it("what handlers throw or misuse concerns one socket", async () => {
-    const { team, seen, client } = await room(2);
-    assertEquals((await new Client().connect(team.k, "no")).response.status, 403);
+  it("an error in a handler affects only one socket", async () => {
+    const { env, seen, client } = await room(2);
+    assertEquals((await new Client().connect(env.k, "no")).response.status, 403);
     const half = new Request("http://localhost/", { headers: { upgrade: "websocket" } });
-    assertEquals((await team.k.fetch(half)).status, 400);
-    await team.k.misuse();
+    assertEquals((await env.k.fetch(half)).status, 400);
+    await env.k.misuse();
     client.send("fail");
-    await team.pass(50);
+    await env.advance(50);
     assertEquals([client.closedWith, seen.closed], [[1011, ""], [1011]]);
-    assertEquals([(await team.k.data()).length, team.gate.host.gate.sockets.size], [1, 1]);
+    assertEquals([(await env.k.data()).length, env.gateway.host.gateway.sockets.size], [1, 1]);
   });
 });

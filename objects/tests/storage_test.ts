@@ -2,10 +2,10 @@ import { assert, assertEquals, assertLessOrEqual, assertRejects } from "@std/ass
 import { describe, it } from "node:test";
 import { ClusterError } from "../../cluster/mod.ts";
 import { objects, type Self } from "../mod.ts";
-import { assertFails, never, range, type Site, Team } from "./_harness.ts";
+import { assertFails, never, range, TestCluster, type TestMember } from "./_harness.ts";
 import { Client } from "../../sim/objects/client.ts";
 
-function keeper({ storage, sockets }: Self, { sleep }: Site) {
+function storageObject({ storage, sockets }: Self, { sleep }: TestMember) {
   return {
     open() {},
     fetch: () => Response.json(storage.size),
@@ -26,51 +26,51 @@ function keeper({ storage, sockets }: Self, { sleep }: Site) {
 
 describe("objects: storage", () => {
   it("keeps the order of names and of appending over a move, each object for itself", async () => {
-    const team = await new Team(keeper).start();
-    for (const name of ["b2", "a", "b1", "c"]) await team.k.set(name, name);
-    await team.k.delete("c");
+    const env = await new TestCluster(storageObject).start();
+    for (const name of ["b2", "a", "b1", "c"]) await env.k.set(name, name);
+    await env.k.delete("c");
     for (const index of range(12)) {
-      if (index === 6) await team.move(team.third);
-      await team.k.append(index);
+      if (index === 6) await env.move(env.third);
+      await env.k.append(index);
     }
-    await team.gate.get(team.neighbours(1)[0]!).clear();
-    assertEquals(await team.k.values(), [...range(12), "a", "b1", "b2"]);
-    assertEquals(await team.k.values("b"), ["b1", "b2"]);
-    await team.k.clear();
-    await team.move(team.gate);
-    assertEquals(await team.k.values(), []);
+    await env.gateway.get(env.keysInSamePartition(1)[0]!).clear();
+    assertEquals(await env.k.values(), [...range(12), "a", "b1", "b2"]);
+    assertEquals(await env.k.values("b"), ["b1", "b2"]);
+    await env.k.clear();
+    await env.move(env.gateway);
+    assertEquals(await env.k.values(), []);
   });
 
-  it("O24 no result, response or message leaves before all holders have the write", async () => {
-    const team = await new Team(keeper).start();
-    const client = await new Client().connect(team.k);
-    team.world.pause(team.third.name, 700);
+  it("no result, response or message is sent before all replicas have the write", async () => {
+    const env = await new TestCluster(storageObject).start();
+    const client = await new Client().connect(env.k);
+    env.world.pause(env.third.name, 700);
     const calls = [
-      team.k.set("a", 1),
-      team.k.values(),
-      team.k.fetch(new Request("http://localhost/")),
+      env.k.set("a", 1),
+      env.k.values(),
+      env.k.fetch(new Request("http://localhost/")),
     ];
-    assertEquals(await Promise.race([...calls, team.pass(690).then(() => "none")]), "none");
-    assertEquals(client.heard, []);
+    assertEquals(await Promise.race([...calls, env.advance(690).then(() => "none")]), "none");
+    assertEquals(client.received, []);
     await Promise.all(calls);
-    assertEquals(client.heard, ["a"]);
+    assertEquals(client.received, ["a"]);
   });
 
   it("a result waits for its own write, not only for an earlier one", async () => {
-    const team = await new Team(keeper).start();
-    await team.k.values();
-    team.world.pause(team.third.name, 100);
-    const first = team.k.set("a", 1);
-    await team.pass(50);
-    team.owner.runtime.data.leading(team.owner.cluster.partition("k"))!.append = never;
-    await Promise.all([first, assertFails(team.k.set("b", 1), "notSaved", "unknown")]);
+    const env = await new TestCluster(storageObject).start();
+    await env.k.values();
+    env.world.pause(env.third.name, 100);
+    const first = env.k.set("a", 1);
+    await env.advance(50);
+    env.owner.runtime.data.leading(env.owner.cluster.partition("k"))!.append = never;
+    await Promise.all([first, assertFails(env.k.set("b", 1), "notSaved", "unknown")]);
   });
 
   it("two kinds with the same key share neither data nor alarms", async () => {
-    const team = await new Team(keeper).start();
+    const env = await new TestCluster(storageObject).start();
     const kinds = ["cart", "wishlist"];
     const remotes = kinds.map((kind) =>
-      team.members.map(({ cluster }) =>
+      env.members.map(({ cluster }) =>
         objects(cluster, kind, ({ storage, alarm, alarms }) => ({
           write: () => (storage.set("name", kind), alarm("a", new Date(1e13 + kind.length))),
           read: () => [storage.get("name"), Number(alarms().get("a")) - 1e13],
@@ -78,106 +78,106 @@ describe("objects: storage", () => {
       )[0]!
     );
     for (const remote of remotes) await remote.write();
-    await team.move(team.third);
+    await env.move(env.third);
     assertEquals(await Promise.all(remotes.map(({ read }) => read())), [["cart", 4], [
       "wishlist",
       8,
     ]]);
   });
 
-  it("a short body leaves with its head, and waits for no later write", async () => {
-    const team = await new Team(keeper).start();
-    await team.k.values();
-    team.world.pause(team.third.name, 100);
-    const first = team.k.set("a", 1);
-    const response = team.k.fetch(new Request("http://localhost/"));
-    await team.pass(50);
-    const data = team.owner.runtime.data.leading(team.owner.cluster.partition("k"))!;
+  it("a short body is sent with its head, and waits for no later write", async () => {
+    const env = await new TestCluster(storageObject).start();
+    await env.k.values();
+    env.world.pause(env.third.name, 100);
+    const first = env.k.set("a", 1);
+    const response = env.k.fetch(new Request("http://localhost/"));
+    await env.advance(50);
+    const data = env.owner.runtime.data.leading(env.owner.cluster.partition("k"))!;
     data.append = never;
-    await Promise.all([first, assertFails(team.k.set("b", 1), "notSaved", "unknown")]);
+    await Promise.all([first, assertFails(env.k.set("b", 1), "notSaved", "unknown")]);
     assertEquals(await (await response).json(), 1);
   });
 
-  it("O25 the writes of one turn are all there or none, wherever the crash falls", async () => {
+  it("the writes of one turn are atomic, whenever the owner crashes", async () => {
     const counts = new Set<number>();
     for (const afterMs of [0, 0.4, 0.7, 1, 3]) {
-      const team = await new Team(keeper).start();
-      await team.k.values();
-      const call = team.k.fill(["a", "b", "c"], 1).catch(() => {});
-      await team.pass(afterMs);
-      team.world.crash(team.owner.name);
-      await Promise.all([call, team.pass(10)]);
-      counts.add((await team.k.values()).length);
+      const env = await new TestCluster(storageObject).start();
+      await env.k.values();
+      const call = env.k.fill(["a", "b", "c"], 1).catch(() => {});
+      await env.advance(afterMs);
+      env.world.crash(env.owner.name);
+      await Promise.all([call, env.advance(10)]);
+      counts.add((await env.k.values()).length);
     }
     assertEquals(counts, new Set([0, 3]));
   });
 
-  it("O26 O60 what an owner writes when it wakes after its lease is refused", async () => {
-    const team = await new Team(keeper).start();
-    await team.k.values();
-    const late = assertFails(team.k.setLater("a", "old"), "ownerLost", "unknown");
-    await team.pass(50);
-    team.world.pause(team.owner.name, 10_000);
+  it("what an owner writes when it wakes after its lease is refused", async () => {
+    const env = await new TestCluster(storageObject).start();
+    await env.k.values();
+    const late = assertFails(env.k.setLater("a", "old"), "ownerLost", "unknown");
+    await env.advance(50);
+    env.world.pause(env.owner.name, 10_000);
     await late;
-    await team.k.set("a", "new");
-    await team.pass(12_000);
-    await team.move(team.owner);
-    assertEquals(await team.owner.get("k").values(), ["new"]);
+    await env.k.set("a", "new");
+    await env.advance(12_000);
+    await env.move(env.owner);
+    assertEquals(await env.owner.get("k").values(), ["new"]);
   });
 
-  it("an object that starts anew under the same token sees the writes that were under way", async () => {
-    const team = await new Team(keeper).start();
-    await team.k.values();
-    team.world.pause(team.third.name, 1_500);
-    const first = assertFails(team.k.append(1), "ownerLost", "unknown");
-    await team.pass(50);
-    team.owner.host.owner.reigns.get(team.owner.cluster.partition("k"))!.drop(); // as when a renewal is late
+  it("an object that restarts under the same token sees the writes that were in flight", async () => {
+    const env = await new TestCluster(storageObject).start();
+    await env.k.values();
+    env.world.pause(env.third.name, 1_500);
+    const first = assertFails(env.k.append(1), "ownerLost", "unknown");
+    await env.advance(50);
+    env.owner.host.owner.ownedPartitions.get(env.owner.cluster.partition("k"))!.drop(); // as when a renewal is late
     await first;
-    await team.k.append(2);
-    assertEquals(await team.k.values(), [1, 2]);
+    await env.k.append(2);
+    assertEquals(await env.k.values(), [1, 2]);
   });
 
-  it("O27 after a refused write callers hear unknown, and then see what is stored", async () => {
-    const team = await new Team(keeper).start();
-    await team.k.set("a", 1);
-    const client = await new Client().connect(team.k);
-    const data = team.owner.runtime.data.leading(team.owner.cluster.partition("k"))!;
+  it("after a refused write callers get an unknown outcome, and then see what is stored", async () => {
+    const env = await new TestCluster(storageObject).start();
+    await env.k.set("a", 1);
+    const client = await new Client().connect(env.k);
+    const data = env.owner.runtime.data.leading(env.owner.cluster.partition("k"))!;
     const append = data.append.bind(data);
     data.append = () => "overloaded";
-    await assertFails(team.k.set("a", 2), "notSaved", "unknown");
-    assertEquals(await team.k.values(), [1]);
-    assertEquals([client.heard, client.closedWith?.[0]], [[], 1012]);
+    await assertFails(env.k.set("a", 2), "notSaved", "unknown");
+    assertEquals(await env.k.values(), [1]);
+    assertEquals([client.received, client.closedWith?.[0]], [[], 1012]);
 
-    data.append = (sets) => team.owner.sleep(12_000).then(() => append(sets) as Promise<boolean>);
-    await assertFails(team.k.set("a", 3), "notSaved", "unknown");
-    await assertFails(team.k.values(), "notSaved", "not-done");
-    await team.pass(2_100);
-    assertEquals(await team.k.values(), [3]);
-    assertEquals(team.owner.host.owner.counts.refusedWrites, 2);
+    data.append = (sets) => env.owner.sleep(12_000).then(() => append(sets) as Promise<boolean>);
+    await assertFails(env.k.set("a", 3), "notSaved", "unknown");
+    await assertFails(env.k.values(), "notSaved", "not-done");
+    await env.advance(2_100);
+    assertEquals(await env.k.values(), [3]);
+    assertEquals(env.owner.host.owner.services.counts.failedWrites, 2);
   });
 
-  it("O29 without a majority writes go on until the lease ends, and are kept; then all is refused", async () => {
-    const team = new Team(keeper);
-    for (const name of ["a", "b"]) await team.join(name, { replicas: 2 });
-    for (const name of ["c", "d", "e"]) await team.join(name, { replicas: 2, weight: 0 });
-    team.gate = team.members[0]!;
-    await team.pass(15_000);
-    await team.k.append(0);
-    team.world.split(["a", "b"], ["c"], ["d"], ["e"]);
-    await team.pass(1_000);
-    await team.k.append(1);
-    await team.pass(2_500);
-    const { nowMs } = team;
-    await assertFails(team.k.append(2), "noMajority", "not-done");
-    assertLessOrEqual(team.nowMs - nowMs, 1_500);
-    team.world.split();
-    await team.pass(10_000);
-    assertEquals(await team.k.values(), [0, 1]);
+  it("without a majority writes go on until the lease ends, and are kept; then all is refused", async () => {
+    const env = new TestCluster(storageObject);
+    for (const name of ["a", "b"]) await env.join(name, { replicas: 2 });
+    for (const name of ["c", "d", "e"]) await env.join(name, { replicas: 2, weight: 0 });
+    env.gateway = env.members[0]!;
+    await env.advance(15_000);
+    await env.k.append(0);
+    env.world.split(["a", "b"], ["c"], ["d"], ["e"]);
+    await env.advance(1_000);
+    await env.k.append(1);
+    await env.advance(2_500);
+    const { nowMs } = env;
+    await assertFails(env.k.append(2), "noMajority", "not-done");
+    assertLessOrEqual(env.nowMs - nowMs, 1_500);
+    env.world.split();
+    await env.advance(10_000);
+    assertEquals(await env.k.values(), [0, 1]);
   });
 
-  it("O30 too large a value or object throws with size and limit; a full member still deletes", async () => {
-    const team = await new Team(keeper).start(1);
-    const { k } = team;
+  it("too large a value or object throws with size and limit; a full member still deletes", async () => {
+    const env = await new TestCluster(storageObject).start(1);
+    const { k } = env;
     await k.set("a", new Uint8Array(1 << 20));
     await assertRejects(
       () => k.set("a", new Uint8Array(1_048_577)),
@@ -191,37 +191,37 @@ describe("objects: storage", () => {
       ClusterError,
       "16777216 bytes: current value is 170",
     );
-    team.owner.runtime.data.mostBytes = 1_000_000;
-    await team.pass(1_000);
+    env.owner.runtime.data.mostBytes = 1_000_000;
+    await env.advance(1_000);
     await assertRejects(() => k.set("b", 1), ClusterError, "is full");
     await k.clear();
-    await team.pass(1_000);
+    await env.advance(1_000);
     await k.set("b", 1);
     assertEquals(await k.values(), [1]);
   });
 
-  it("O31 O44 all holders are replaced under load: no call fails, nothing is lost", async () => {
-    const team = await new Team(keeper).start();
-    await team.gate.cluster.pauseRebalancing(0);
-    const old = [...team.members];
-    team.gate = await team.join("gate", { weight: 0 });
+  it("all replicas are replaced under load: no call fails, nothing is lost", async () => {
+    const env = await new TestCluster(storageObject).start();
+    await env.gateway.cluster.pauseRebalancing(0);
+    const old = [...env.members];
+    env.gateway = await env.join("gateway", { weight: 0 });
     let count = 0, isDone = false;
     const load = async () => {
-      while (!isDone) await Promise.all([team.k.append(count++), team.pass(10)]);
+      while (!isDone) await Promise.all([env.k.append(count++), env.advance(10)]);
     };
     const replace = async () => {
       for (const { name, cluster } of old) {
-        await team.join(`next ${name}`);
+        await env.join(`next ${name}`);
         await cluster.close();
       }
     };
     await Promise.all([load(), replace().finally(() => isDone = true)]);
     assert(count > 5);
-    assertEquals(await team.k.values(), range(count));
+    assertEquals(await env.k.values(), range(count));
   });
 
   it("objects without storage have none, and leave their partition without data", async () => {
-    const { gate: { cluster, runtime } } = await new Team(keeper).start(1);
+    const { gateway: { cluster, runtime } } = await new TestCluster(storageObject).start(1);
     const k = objects(cluster, "light", (self) => ({
       read: () => self.storage.size,
       wake: () => self.alarm("a", new Date()),

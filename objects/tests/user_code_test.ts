@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { Client } from "../../sim/objects/client.ts";
-import { never, Team } from "./_harness.ts";
+import { never, TestCluster } from "./_harness.ts";
 
 describe("objects: faults in user code", () => {
   it("a bug in open is logged as a warning, and a refusal is not", async () => {
@@ -10,11 +10,13 @@ describe("objects: faults in user code", () => {
       new TypeError("title is undefined"),
       Object.assign(new Error("no database"), { code: "ECONNREFUSED" }),
     ];
-    const team = await new Team(() => ({ open: () => Promise.reject(errors.shift()) })).start(1);
+    const env = await new TestCluster(() => ({ open: () => Promise.reject(errors.shift()) })).start(
+      1,
+    );
     for (const expected of [0, 1, 2]) {
-      assertEquals((await new Client().connect(team.k)).response.status, 403);
-      assertEquals(team.warnings.filter((line) => line.includes("'open'")).length, expected);
-      await team.pass(11_000); // past the log throttle
+      assertEquals((await new Client().connect(env.k)).response.status, 403);
+      assertEquals(env.warnings.filter((line) => line.includes("'open'")).length, expected);
+      await env.advance(11_000); // past the log throttle
     }
   });
 
@@ -23,7 +25,7 @@ describe("objects: faults in user code", () => {
     const fail = () => {
       throw new Error(`listener ${++calls}`);
     };
-    const team = await new Team(() => ({
+    const env = await new TestCluster(() => ({
       fetch({ signal }) {
         signal.addEventListener("abort", fail);
         signal.onabort = () => Promise.resolve().then(fail);
@@ -32,11 +34,11 @@ describe("objects: faults in user code", () => {
     })).start(1);
     const client = new AbortController();
     const request = new Request("http://localhost/", { signal: client.signal });
-    const rejected = assertRejects(() => team.k.fetch(request));
-    await team.pass(100);
+    const rejected = assertRejects(() => env.k.fetch(request));
+    await env.advance(100);
     client.abort();
-    await Promise.all([rejected, team.pass(100)]);
-    assertEquals([calls, team.warnings.some((line) => line.includes("request.signal"))], [2, true]);
+    await Promise.all([rejected, env.advance(100)]);
+    assertEquals([calls, env.warnings.some((line) => line.includes("request.signal"))], [2, true]);
   });
 
   it("HEAD of a body that never stops producing is answered, and the body cancelled", async () => {
@@ -45,8 +47,8 @@ describe("objects: faults in user code", () => {
       pull: (controller) => controller.enqueue(new Uint8Array(0)),
       cancel: () => void (isCancelled = true),
     });
-    const team = await new Team(() => ({ fetch: () => new Response(body) })).start(1);
-    const { headers } = await team.k.fetch(new Request("http://localhost/", { method: "HEAD" }));
+    const env = await new TestCluster(() => ({ fetch: () => new Response(body) })).start(1);
+    const { headers } = await env.k.fetch(new Request("http://localhost/", { method: "HEAD" }));
     assertEquals([headers.get("content-length"), isCancelled], [null, true]);
   });
 });

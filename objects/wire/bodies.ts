@@ -1,5 +1,6 @@
 /**
- * Bodies of requests and responses on a link. Each has credit of its own, so a slow reader stops its writer and nobody else.
+ * Streams request and response bodies over a link. Each has its own flow-control credit, so a slow
+ * reader blocks only its own writer.
  *
  * @module
  */
@@ -8,23 +9,29 @@ import { joined } from "../../transport/_joined.ts";
 import type { Link } from "./link.ts";
 import type { Message } from "./messages.ts";
 
-/** So much of a body may be under way. */
+/** The flow-control window of one body. */
 export const CREDIT_BYTES: number = 256 * 1024;
 
-/** A body that arrives. */
-export class Inflow {
+/** A link and the bodies that stream on it. */
+export interface Channel {
+  readonly link: Link;
+  readonly bodies: Bodies;
+}
+
+/** The receiving end of a body. */
+export class IncomingBody {
   readonly #link: Link;
   readonly #id: number;
-  readonly #forget: () => void;
+  readonly #unregister: () => void;
   #chunks: Uint8Array[] = [];
   #isWhole: boolean | undefined;
-  #takenBytes = 0;
+  #consumedBytes = 0;
   #wake: (() => void) | undefined;
 
-  constructor(link: Link, id: number, forget: () => void) {
+  constructor(link: Link, id: number, unregister: () => void) {
     this.#link = link;
     this.#id = id;
-    this.#forget = forget;
+    this.#unregister = unregister;
   }
 
   push(bytes: Uint8Array): void {
@@ -34,17 +41,20 @@ export class Inflow {
 
   end(isWhole: boolean): void {
     this.#isWhole ??= isWhole;
-    this.#forget();
+    this.#unregister();
     this.#wake?.();
   }
 
-  /** Wants no more of it. */
+  /** Tells the sender to stop. */
   cancel(): void {
     if (this.#isWhole === undefined) this.#link.send({ type: "cancel", id: this.#id });
     this.end(false);
   }
 
-  /** For a `Request` or a `Response`: the bytes if all are here, which costs far less than a stream. Once. */
+  /**
+   * The bytes if all have arrived, which is far cheaper than a stream; otherwise a stream. Call
+   * once.
+   */
   body(): BodyInit {
     if (this.#isWhole) return joined(this.#chunks) as Uint8Array<ArrayBuffer>;
     return new ReadableStream<Uint8Array>({
@@ -59,39 +69,42 @@ export class Inflow {
     }
     if (this.#chunks.length === 0) {
       if (this.#isWhole) return controller.close();
-      const message = "Cannot read the body as it was broken off";
+      const message = "Cannot read the body as its transfer was aborted";
       return controller.error(new ClusterError("brokenOff", message, { outcome: "unknown" }));
     }
     for (const chunk of this.#chunks.splice(0)) {
-      this.#takenBytes += chunk.length;
+      this.#consumedBytes += chunk.length;
       controller.enqueue(chunk);
     }
-    if (this.#takenBytes < CREDIT_BYTES / 4) return;
-    this.#link.send({ type: "credit", id: this.#id, bytes: this.#takenBytes });
-    this.#takenBytes = 0;
+    if (this.#consumedBytes < CREDIT_BYTES / 4) return;
+    this.#link.send({ type: "credit", id: this.#id, bytes: this.#consumedBytes });
+    this.#consumedBytes = 0;
   }
 }
 
 /** Options of {@link Bodies.send}. */
-export interface OutflowOptions {
+export interface OutgoingBodyOptions {
   readonly id: number;
   readonly body: ReadableStream<Uint8Array>;
-  /** Sends a piece or the end, now or later, in order. */
+  /** Sends a chunk or the end, now or later, in order. */
   readonly emit: (message: Message<"chunk" | "end">) => void;
 }
 
-/** A body that leaves. It is not touched before it has credit, so that until then it can be sent elsewhere. */
-export class Outflow {
-  readonly #options: OutflowOptions;
-  readonly #forget: () => void;
+/**
+ * The sending end of a body. It is not read before it has credit, so until then it can be sent to
+ * another owner.
+ */
+export class OutgoingBody {
+  readonly #options: OutgoingBodyOptions;
+  readonly #unregister: () => void;
   #reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
   #creditBytes = 0;
-  #isOver = false;
+  #isClosed = false;
   #wake: (() => void) | undefined;
 
-  constructor(options: OutflowOptions, forget: () => void) {
+  constructor(options: OutgoingBodyOptions, unregister: () => void) {
     this.#options = options;
-    this.#forget = forget;
+    this.#unregister = unregister;
   }
 
   credit(bytes: number): void {
@@ -102,9 +115,9 @@ export class Outflow {
 
   /** Idempotent. */
   end(isWhole: boolean): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#forget();
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#unregister();
     this.#wake?.();
     if (!isWhole) this.#reader?.cancel().catch(() => {});
     this.#options.emit({ type: "end", id: this.#options.id, isWhole });
@@ -114,14 +127,14 @@ export class Outflow {
     const { id, body, emit } = this.#options;
     const reader = this.#reader = body.getReader();
     for (let read = await reader.read(); !read.done; read = await reader.read()) {
-      // Bun takes texts in a body.
+      // Bun allows strings in a body.
       const all = typeof read.value === "string"
         ? new TextEncoder().encode(read.value)
         : read.value;
       if (!(all instanceof Uint8Array)) throw new TypeError("A body must consist of bytes");
       for (let at = 0; at < all.length;) {
         if (this.#creditBytes === 0) await new Promise<void>((resolve) => this.#wake = resolve);
-        if (this.#isOver) return;
+        if (this.#isClosed) return;
         const bytes = new Uint8Array(all.subarray(at, at + this.#creditBytes));
         at += bytes.length;
         this.#creditBytes -= bytes.length;
@@ -131,54 +144,54 @@ export class Outflow {
   }
 }
 
-/** The bodies under way at one end of a link, by the number of their request. */
+/** The bodies in transit at one end of a link, by request id. */
 export class Bodies {
   readonly #link: Link;
-  readonly #inflows = new Map<number, Inflow>();
-  readonly #outflows = new Map<number, Outflow>();
+  readonly #incoming = new Map<number, IncomingBody>();
+  readonly #outgoing = new Map<number, OutgoingBody>();
 
   constructor(link: Link) {
     this.#link = link;
   }
 
   get size(): number {
-    return this.#inflows.size + this.#outflows.size;
+    return this.#incoming.size + this.#outgoing.size;
   }
 
-  expect(id: number): Inflow {
-    const inflow = new Inflow(this.#link, id, () => this.#inflows.delete(id));
-    this.#inflows.set(id, inflow);
-    return inflow;
+  expect(id: number): IncomingBody {
+    const incoming = new IncomingBody(this.#link, id, () => this.#incoming.delete(id));
+    this.#incoming.set(id, incoming);
+    return incoming;
   }
 
-  send(options: OutflowOptions): Outflow {
-    const outflow = new Outflow(options, () => this.#outflows.delete(options.id));
-    this.#outflows.set(options.id, outflow);
-    return outflow;
+  send(options: OutgoingBodyOptions): OutgoingBody {
+    const outgoing = new OutgoingBody(options, () => this.#outgoing.delete(options.id));
+    this.#outgoing.set(options.id, outgoing);
+    return outgoing;
   }
 
-  /** Takes a message, if it is about a body. */
+  /** Handles body messages and ignores others. */
   receive(message: Message): void {
     switch (message.type) {
       case "chunk":
-        return this.#inflows.get(message.id)?.push(message.bytes as Uint8Array);
+        return this.#incoming.get(message.id)?.push(message.bytes as Uint8Array);
       case "end":
-        return this.#inflows.get(message.id)?.end(message.isWhole);
+        return this.#incoming.get(message.id)?.end(message.isWhole);
       case "credit":
-        return this.#outflows.get(message.id)?.credit(message.bytes);
+        return this.#outgoing.get(message.id)?.credit(message.bytes);
       case "cancel":
-        return this.#outflows.get(message.id)?.end(false);
+        return this.#outgoing.get(message.id)?.end(false);
     }
   }
 
-  /** Breaks off both bodies of a request. */
-  breakOff(id: number): void {
-    this.#inflows.get(id)?.cancel();
-    this.#outflows.get(id)?.end(false);
+  /** Aborts both bodies of a request. */
+  abort(id: number): void {
+    this.#incoming.get(id)?.cancel();
+    this.#outgoing.get(id)?.end(false);
   }
 
-  /** Breaks off all. */
+  /** Aborts all bodies. */
   close(): void {
-    for (const id of [...this.#inflows.keys(), ...this.#outflows.keys()]) this.breakOff(id);
+    for (const id of [...this.#incoming.keys(), ...this.#outgoing.keys()]) this.abort(id);
   }
 }

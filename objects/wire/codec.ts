@@ -1,5 +1,5 @@
 /**
- * Messages as bytes: four of length, one of the type, then the fields. Numbers have seven bits in a byte.
+ * Frames messages: a 4-byte length, a type byte, then the fields. Numbers are LEB128 varints.
  *
  * @module
  */
@@ -8,11 +8,11 @@ import { ByteReader } from "../../kit/pure/byte_reader.ts";
 import { ByteWriter } from "../../kit/pure/byte_writer.ts";
 import { readU32, writeU32 } from "../../kit/pure/little_endian.ts";
 import { joined } from "../../transport/_joined.ts";
-import { MOST_MESSAGE_BYTES } from "../limits.ts";
+import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import { type Fields, type Message, MESSAGES } from "./messages.ts";
 
 /** Limits count characters, of which one takes up to three bytes. */
-const MOST_FRAME_BYTES = 4 * MOST_MESSAGE_BYTES;
+const MAX_FRAME_BYTES = 4 * MAX_MESSAGE_BYTES;
 
 const LAYOUTS = Object.entries(MESSAGES).map(([type, fields], code) => ({
   type,
@@ -22,9 +22,8 @@ const LAYOUTS = Object.entries(MESSAGES).map(([type, fields], code) => ({
 const LAYOUT_OF = new Map(LAYOUTS.map((layout) => [layout.type, layout]));
 const utf8 = new TextEncoder();
 
-/** Writes the messages of one stream, into memory that it uses again. */
+/** Encodes the messages of one stream into a reused buffer. */
 export class Encoder extends ByteWriter {
-  /** The bytes of some messages. */
   encode(messages: readonly Message[]): Uint8Array {
     this.at = 0;
     for (const message of messages) {
@@ -56,7 +55,7 @@ export class Encoder extends ByteWriter {
     this.memory[this.at++] = value;
   }
 
-  /** Twice the length, and 1 for bytes. */
+  /** The prefix is twice the length, plus 1 for binary data. */
   #data(data: Fields["data"]): void {
     if (typeof data !== "string") {
       this.#number(2 * data.length + 1);
@@ -69,7 +68,7 @@ export class Encoder extends ByteWriter {
     utf8.encodeInto(data, this.memory.subarray(this.at, this.at += length));
   }
 
-  /** For short texts a loop beats the native encoder's call. */
+  /** For short strings a loop beats the native encoder's call. */
   #ascii(text: string): boolean {
     this.reserve(text.length + 1);
     let { at } = this;
@@ -111,7 +110,9 @@ class FrameReader extends ByteReader {
     this.need(length);
     if (number % 2 === 0) return this.text(length);
     // A copy: users must not find the messages of others in its `buffer`.
-    return kind === "data" ? new Uint8Array(this.raw(length)) : this.fail("a text is bytes");
+    return kind === "data"
+      ? new Uint8Array(this.raw(length))
+      : this.fail("a string field holds binary data");
   }
 
   #number(): number {
@@ -120,16 +121,16 @@ class FrameReader extends ByteReader {
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
     }
-    return this.fail("a number has no end");
+    return this.fail("a varint is too long");
   }
 }
 
-/** Puts messages together from the chunks of one stream. */
+/** Reassembles messages from the chunks of one stream. */
 export class Decoder {
   #chunks: Uint8Array[] = [];
   #missingBytes = 4;
 
-  /** The messages that are whole with these bytes. @throws {RangeError} When they are none. */
+  /** Returns the messages that this chunk completes. @throws {RangeError} On malformed input. */
   decode(chunk: Uint8Array): readonly Message[] {
     this.#chunks.push(chunk);
     if ((this.#missingBytes -= chunk.length) > 0) return [];
@@ -137,7 +138,7 @@ export class Decoder {
     const messages: Message[] = [];
     for (let at = 0;;) {
       const length = at + 4 > bytes.length ? 0 : readU32(bytes, at);
-      if (length > MOST_FRAME_BYTES) {
+      if (length > MAX_FRAME_BYTES) {
         throw new RangeError(`Cannot read a message as it has ${length} bytes`);
       }
       const end = at + 4 + length;

@@ -29,8 +29,8 @@ const messages = fc.array(
   { minLength: 1 },
 );
 
-describe("objects: messages as bytes", () => {
-  it("are read as they were written, however they are cut", () => {
+describe("objects: message codec", () => {
+  it("round-trips messages, however the stream is chunked", () => {
     const [encoder, decoder] = [new Encoder(), new Decoder()];
     fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 99 }), (sent, step) => {
@@ -45,7 +45,7 @@ describe("objects: messages as bytes", () => {
     );
   });
 
-  it("damaged ones are read, or refused with a RangeError", () => {
+  it("decodes corrupt input or throws a RangeError", () => {
     assertThrows(() => new Decoder().decode(new Uint8Array(4).fill(255)), RangeError);
     fc.assert(
       fc.property(messages, fc.nat(), fc.nat(255), (sent, at, byte) => {

@@ -6,7 +6,7 @@
 import type { Environment } from "../../coordination/strategy.ts";
 import { detached } from "../../kit/context.ts";
 import type { Conn } from "../../transport/transport.ts";
-import { MIB, PATIENCE_MS, TICK_MS } from "../limits.ts";
+import { MIB, REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
 import { Decoder, Encoder } from "./codec.ts";
 import type { Message } from "./messages.ts";
 
@@ -123,7 +123,9 @@ export class StreamLink extends Link {
   override tick(isInUse: boolean): void {
     if (!isInUse && this.#silentTicks < 2) return;
     if (++this.#silentTicks === 2) this.send({ type: "ping" });
-    if (this.#silentTicks * TICK_MS > PATIENCE_MS) this.end(new Error("The member is silent"));
+    if (this.#silentTicks * TICK_MS > REQUEST_TIMEOUT_MS) {
+      this.end(new Error("The member is silent"));
+    }
   }
 
   protected flushSoon(): void {

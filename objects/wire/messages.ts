@@ -1,10 +1,11 @@
 /**
- * What a gate and an owner say to each other. The place of a message in the table is its code on the wire: add new ones at the end.
+ * The protocol between gateways and owners. A message's position in the table is its wire code: add
+ * new ones at the end.
  *
  * @module
  */
 
-/** What a field can be. */
+/** The field types. */
 export interface Fields {
   /** A whole number from 0 to 2^53 − 1. */
   number: number;
@@ -18,7 +19,7 @@ export interface Fields {
   texts: readonly string[];
 }
 
-/** `ageMs`: of the request whose handler asks, at least 1; 0: no handler asks. */
+/** `ageMs`: the age of the call chain, at least 1; 0 if the caller is not a handler. */
 const REQUEST = {
   id: "number",
   partition: "number",
@@ -27,28 +28,28 @@ const REQUEST = {
   key: "text",
 } as const;
 
-/** `attempt` names one `attach` of a gate, so that a late word about an earlier one does nothing. */
+/** `attempt` identifies one `attach`, so that late messages about an earlier one are ignored. */
 const ROUTE = { partition: "number", attempt: "number" } as const;
 
 /** The fields of each message, in the order in which they are written. */
 export const MESSAGES = {
   ping: {},
   pong: {},
-  /** The first word of a gate. `process` is drawn at its start. */
+  /** A gateway's first message. `process` is a random id of its incarnation. */
   hello: { member: "text", process: "number" },
 
-  // A gate and one reign over a partition.
+  // Attaching a gateway to a partition.
   /** One for each open socket of the partition, before `attach`. */
   socket: { socket: "number", kind: "text", key: "text", resends: "flag", data: "text" },
   attach: { ...ROUTE, token: "number" },
   notMine: ROUTE,
   ready: ROUTE,
   leaving: ROUTE,
-  /** The last word of a reign. `isClean`: messages that were not acknowledged were not begun. */
+  /** An owner's last message for a partition. `isClean`: no unacknowledged message was started. */
   released: { ...ROUTE, isClean: "flag" },
   confirm: ROUTE,
 
-  // Requests. Headers are names and values in turn.
+  // Requests. Headers alternate names and values.
   call: { ...REQUEST, method: "text", args: "texts" },
   /** `body`: all of it, or `"none"`, or `"stream"`. */
   fetch: {
@@ -60,14 +61,14 @@ export const MESSAGES = {
     body: "data",
   },
   open: { ...REQUEST, socket: "number", resends: "flag", url: "text", headers: "texts" },
-  /** The client has hung up. */
+  /** The client has disconnected. */
   abort: { id: "number" },
 
-  // Answers.
+  // Responses.
   result: { id: "number", value: "text" },
   threw: { id: "number", error: "texts", details: "trailingText" },
   head: { id: "number", status: "number", statusText: "text", headers: "texts", hasBody: "flag" },
-  /** It did not run: ask the next owner. */
+  /** The request did not run: send it to the next owner. */
   again: { id: "number" },
   failed: { id: "number", reason: "text", mayHaveRun: "flag" },
 
@@ -77,7 +78,7 @@ export const MESSAGES = {
   credit: { id: "number", bytes: "number" },
   cancel: { id: "number" },
 
-  // From a client; kept by its gate until `ack`.
+  // From a client; kept by its gateway until `ack`.
   message: { socket: "number", sequence: "number", data: "data" },
   closed: { socket: "number", sequence: "number", code: "number", reason: "text" },
   ack: { socket: "number", sequence: "number" },
@@ -86,7 +87,7 @@ export const MESSAGES = {
   deliver: { sockets: "numbers", data: "data" },
   keep: { socket: "number", data: "text" },
   close: { socket: "number", code: "number", reason: "text" },
-  /** The owner has forgotten the socket, and something of it may be lost. */
+  /** The owner has dropped the socket, and messages may be lost. */
   lose: { socket: "number" },
 } as const satisfies Record<string, Record<string, keyof Fields>>;
 
@@ -99,10 +100,10 @@ export type Message<Type extends keyof Table = keyof Table> = {
     & { readonly [F in keyof Table[T]]: Fields[Table[T][F] & keyof Fields] };
 }[Type];
 
-/** What a gate asks of an object. */
+/** A request from a gateway to an object. */
 export type RequestMessage = Message<"call" | "fetch" | "open">;
 
-/** Headers as they travel. */
+/** Flattens headers for the wire. */
 export function listOf(headers: Headers): readonly string[] {
   const list: string[] = [];
   for (const [name, value] of headers) list.push(name, value);

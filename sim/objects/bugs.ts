@@ -10,34 +10,34 @@ function bug(
 
 /** Bugs that the scenario `objects` must find. */
 export const objectBugs: readonly ClusterBug[] = [
-  bug("answer-before-saved", "Answers and messages do not wait for saving.", [
+  bug("answer-before-saved", "Responses and messages do not wait for the commit.", [
     "objects/owner/activation.ts",
-    "this.#saving?.isDone === false",
+    "this.#barrier?.isDone === false",
     "false",
   ]),
-  bug("lease-not-looked-at", "An owner runs events without looking at its lease.", [
+  bug("lease-not-looked-at", "An owner runs events without checking its lease.", [
     "objects/owner/owned_partition.ts",
-    "this.owner.runtime.leaderships.tokenOf(this.partition) === this.token",
+    "this.#options.leaderships.tokenOf(this.partition) === this.token",
     "true",
   ]),
-  bug("unknown-counts-as-saved", "A change whose reign ended counts as saved.", [
+  bug("unknown-counts-as-saved", "A change whose leader epoch ended counts as committed.", [
     "objects/owner/write_barrier.ts",
-    'if (!isSaved) this.#refused("elsewhere");',
-    "if (!isSaved && !this.#life.isGone) this.#saved();",
+    'if (!isCommitted) this.#failed("elsewhere");',
+    "if (!isCommitted && !this.#activation.isGone) this.#committed();",
   ]),
   bug("turn-in-pieces", "Each write of a turn is a change of its own.", [
     "objects/owner/write_barrier.ts",
-    "slot.reign.data!.append([...change.sets])",
-    "[...change.sets].map((one) => slot.reign.data!.append([one])).pop()!",
+    "this.#partition.data!.append([...change.sets])",
+    "[...change.sets].map((one) => this.#partition.data!.append([one])).pop()!",
   ]),
   bug(
     "start-before-confirmed",
-    "An object starts anew while a change of its last life is under way.",
-    ["objects/owner/slot.ts", "if (this.unsaved > 0)", "if (false)"],
+    "An object restarts while a write of its last activation is in flight.",
+    ["objects/owner/slot.ts", "if (this.uncommittedWrites > 0)", "if (false)"],
   ),
-  bug("repeat-every-request", "A gate repeats a call whose owner was lost.", [
+  bug("repeat-every-request", "A gateway repeats a call whose owner was lost.", [
     "objects/gateway/route.ts",
-    " && pending.isRepeatable",
+    " && pending.isIdempotent",
     "",
   ]),
   bug("unknown-as-not-done", "A call whose owner was lost says not-done.", [
@@ -50,19 +50,19 @@ export const objectBugs: readonly ClusterBug[] = [
     "socket.resend(from.link)",
     "void socket",
   ]),
-  bug("sockets-outlive-crash", "Sockets stay open though nobody knows what arrived.", [
+  bug("sockets-outlive-crash", "Sockets stay open though messages may be lost.", [
     "objects/gateway/route.ts",
     "if (!isClean) this.#loseSockets();",
     "",
   ]),
-  bug("socket-data-not-kept", "A gate forgets the data of a socket.", [
+  bug("socket-data-not-kept", "A gateway forgets the data of a socket.", [
     "objects/gateway/owner_connection.ts",
     "socket.data = message.data;",
     "",
   ]),
   bug("late-gate-keeps-sockets", "An owner keeps sockets that have missed what it sent.", [
     "objects/owner/attached_gateways.ts",
-    "if (hasMissed && !told.resends) socket.lose();",
+    "if (hasMissed && !announced.resends) socket.lose();",
     "",
   ]),
   bug("alarms-not-loaded", "A new owner does not read the alarms.", [

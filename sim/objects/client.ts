@@ -9,12 +9,12 @@ export const HANDSHAKE: Readonly<Record<string, string>> = {
   "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==",
 };
 
-/** A WebSocket client in virtual time: it stands where a server's socket would. */
+/** A WebSocket client in virtual time, which replaces a server's socket. */
 export class Client {
-  readonly heard: (string | Uint8Array)[] = [];
+  readonly received: (string | Uint8Array)[] = [];
   closedWith: readonly [code: number, reason: string] | undefined;
   response!: Response;
-  onMessage: (data: string | Uint8Array) => void = (data) => this.heard.push(data);
+  onMessage: (data: string | Uint8Array) => void = (data) => this.received.push(data);
   /** What it was sent and has not read. */
   unreadBytes: number = 0;
   #listener: SocketListener | undefined;

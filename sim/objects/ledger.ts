@@ -1,10 +1,10 @@
 import type { Handlers, Self } from "../../objects/types.ts";
-import type { Account } from "./account.ts";
+import type { Audit } from "./audit.ts";
 
 /** A text, and the token of the owner that wrote it. */
 export type Entry = readonly [text: string, token: number];
 
-/** The object that is simulated: a list that only grows. It tells each new entry to all its sockets. */
+/** The simulated object: an append-only list that broadcasts each new entry to its sockets. */
 export interface Ledger extends Handlers {
   /** Returns the position of the text. */
   add(text: string, afterMs: number): number | Promise<number>;
@@ -15,19 +15,19 @@ export interface Ledger extends Handlers {
   read(): { readonly entries: readonly Entry[]; readonly clients: readonly unknown[] };
 }
 
-/** What a ledger has of its process. */
-export interface Site {
+/** What a ledger needs of its process. */
+export interface LedgerHost {
   sleep(ms: number): Promise<void>;
   wallMs(): number;
   add(to: number, text: string): Promise<number>;
 }
 
-/** Starts a ledger, and reports each of its events to the account. */
-export function ledgerOf(self: Self, account: Account, site: Site): Ledger {
+/** Starts a ledger, and reports each of its events to the audit. */
+export function ledgerOf(self: Self, audit: Audit, host: LedgerHost): Ledger {
   const { storage, sockets, token } = self;
   const entries = [...storage.entries<Entry>("#")].map(([, entry]) => entry);
-  const enter = account.starts(token, entries);
-  if ((storage.get("count") ?? 0) !== entries.length) account.wrong("half a turn was stored");
+  const enter = audit.activated(token, entries);
+  if ((storage.get("count") ?? 0) !== entries.length) audit.fail("half a turn was stored");
   const add = (text: string) => {
     storage.append([text, token]);
     const position = entries.push([text, token]) - 1;
@@ -36,9 +36,9 @@ export function ledgerOf(self: Self, account: Account, site: Site): Ledger {
     return position;
   };
   const handlers: Ledger = {
-    add: (text, afterMs) => afterMs === 0 ? add(text) : site.sleep(afterMs).then(() => add(text)),
-    relay: (to, text) => site.sleep(50).then(() => site.add(to, text)),
-    plan: (text, afterMs) => self.alarm(text, new Date(site.wallMs() + afterMs)),
+    add: (text, afterMs) => afterMs === 0 ? add(text) : host.sleep(afterMs).then(() => add(text)),
+    relay: (to, text) => host.sleep(50).then(() => host.add(to, text)),
+    plan: (text, afterMs) => self.alarm(text, new Date(host.wallMs() + afterMs)),
     read: () => ({ entries, clients: [...sockets].map(({ data }) => data) }),
     fetch: ({ url }) =>
       new Response(null, { headers: { position: `${add(url.split("/").pop()!)}` } }),

@@ -9,7 +9,7 @@ import { objectBugs } from "./bugs.ts";
 
 describe("simulated objects", () => {
   it(
-    "O35 O26 have one owner at a time, and lose or double nothing",
+    "have one owner at a time, and lose or double nothing",
     { timeout: 300_000 },
     async () => {
       let audits = 0;

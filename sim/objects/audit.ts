@@ -3,21 +3,21 @@ import type { Client } from "./client.ts";
 import type { Entry, Ledger } from "./ledger.ts";
 
 /** A WebSocket client of a ledger. */
-export interface Visitor {
+export interface Subscriber {
   readonly name: string;
   readonly client: Client;
   readonly sent: string[];
-  /** The last position that it heard of. */
+  /** The last position that it received. */
   position?: number;
 }
 
-/** All that the clients of one ledger were told, and whether the ledger bears it out. */
-export class Account {
+/** Records every response to the clients of one ledger, and checks them against its final state. */
+export class Audit {
   readonly key: string;
   /** The kind of the ledger, and its option `sockets`. */
   readonly kind: "close" | "resend";
-  readonly visitors: Visitor[] = [];
-  /** Texts of which somebody heard `not-done`. */
+  readonly subscribers: Subscriber[] = [];
+  /** Entries whose calls failed with `not-done`. */
   readonly notDone: string[] = [];
   /** Texts that an alarm has to add. */
   readonly planned: string[] = [];
@@ -32,62 +32,62 @@ export class Account {
   readonly #world: ClusterWorld;
   /** The memory of the latest activation. */
   #entries: readonly Entry[] = [];
-  #wrong: string | undefined;
-  #lives = 0;
+  #violation: string | undefined;
+  #activations = 0;
 
-  constructor(key: string, kind: Account["kind"], world: ClusterWorld) {
+  constructor(key: string, kind: Audit["kind"], world: ClusterWorld) {
     this.key = key;
     this.kind = kind;
     this.#world = world;
   }
 
-  /** An object of this key starts. Returns what it calls at each event. */
-  starts(token: number, entries: readonly Entry[]): () => void {
+  /** Records an activation. Returns the check that it calls for each event. */
+  activated(token: number, entries: readonly Entry[]): () => void {
     this.#entries = entries;
-    const life = ++this.#lives;
+    const activation = ++this.#activations;
     return () => {
-      if (life === this.#lives && token >= this.token) return;
-      this.overlap ??= this.#said("a former owner ran an event");
+      if (activation === this.#activations && token >= this.token) return;
+      this.overlap ??= this.#describe("a former owner ran an event");
     };
   }
 
-  wrong(what: string): void {
-    this.#wrong ??= this.#said(what);
+  fail(what: string): void {
+    this.#violation ??= this.#describe(what);
   }
 
   acknowledge(position: number, text: string): void {
     const known = this.#acknowledged.get(position) ?? text;
-    if (known !== text) this.wrong(`${known} and ${text} were both acknowledged at ${position}`);
+    if (known !== text) this.fail(`${known} and ${text} were both acknowledged at ${position}`);
     this.#acknowledged.set(position, text);
     if (!this.#texts.has(text)) this.#world.count("operations");
     this.#texts.add(text);
   }
 
-  heard(visitor: Visitor, [position, text]: readonly [number, string?]): void {
+  received(subscriber: Subscriber, [position, text]: readonly [number, string?]): void {
     if (text !== undefined) this.acknowledge(position, text);
-    const next = (visitor.position ?? position - 1) + 1;
+    const next = (subscriber.position ?? position - 1) + 1;
     if (this.kind === "close" ? position !== next : position < next) {
-      this.wrong(`${visitor.name} heard ${position} after ${visitor.position}`);
+      this.fail(`${subscriber.name} received ${position} after ${subscriber.position}`);
     }
-    visitor.position = position;
+    subscriber.position = position;
   }
 
-  /** What is still to come in a healthy cluster. */
+  /** Describes what has yet to happen in a healthy cluster. */
   missing({ entries, clients }: ReturnType<Ledger["read"]>): string | undefined {
     const texts = new Set(entries.map(([text]) => text));
-    const open = this.visitors.filter(({ client }) => client.isOpen);
+    const open = this.subscribers.filter(({ client }) => client.isOpen);
     const text = [...this.planned, ...open.flatMap(({ sent }) => sent)].find((one) =>
       !texts.has(one)
     );
-    if (text !== undefined) return this.#said(`${text} never arrived`);
+    if (text !== undefined) return this.#describe(`${text} never arrived`);
     const [has, are] = [clients, open.map(({ name }) => name)].map((names) =>
       `${names.toSorted()}`
     );
-    if (has !== are) return this.#said(`it has the sockets [${has}], and open are [${are}]`);
-    const deaf = open.find(({ position }) =>
+    if (has !== are) return this.#describe(`it has the sockets [${has}], and open are [${are}]`);
+    const lagging = open.find(({ position }) =>
       this.kind === "close" && position !== entries.length - 1
     );
-    return deaf && this.#said(`${deaf.name} heard nothing after ${deaf.position}`);
+    return lagging && this.#describe(`${lagging.name} received nothing after ${lagging.position}`);
   }
 
   /** Its partition was lost. @returns What the last activation before the loss cannot explain. */
@@ -96,33 +96,35 @@ export class Account {
     return this.violation({ entries: this.#entries, clients: [] });
   }
 
-  /** What cannot be explained by the ledger as it is in the end. */
+  /** The first observation that contradicts the final ledger. */
   violation({ entries }: ReturnType<Ledger["read"]>): string | undefined {
     const texts = entries.map(([text]) => text);
     const mayRepeat = new Set(
-      this.kind === "resend" ? this.visitors.flatMap(({ sent }) => sent) : [],
+      this.kind === "resend" ? this.subscribers.flatMap(({ sent }) => sent) : [],
     );
     for (const [position, text] of this.#acknowledged) {
       if (texts[position] !== text) {
-        this.wrong(`${text} was acknowledged at ${position}, and is lost`);
+        this.fail(`${text} was acknowledged at ${position}, and is lost`);
       }
     }
     for (const text of this.notDone) {
-      if (texts.includes(text)) this.wrong(`${text} was not-done, and ran`);
+      if (texts.includes(text)) this.fail(`${text} was not-done, and ran`);
     }
     entries.forEach(([text, token], at) => {
-      if (texts.indexOf(text) < at && !mayRepeat.has(text)) this.wrong(`${text} is doubled`);
-      if (token < (entries[at - 1]?.[1] ?? 0)) this.wrong(`a former owner wrote ${text}`);
+      if (texts.indexOf(text) < at && !mayRepeat.has(text)) this.fail(`${text} is duplicated`);
+      if (token < (entries[at - 1]?.[1] ?? 0)) this.fail(`a former owner wrote ${text}`);
     });
-    for (const { sent } of this.visitors) {
+    for (const { sent } of this.subscribers) {
       const arrived = [...new Set(texts)].filter((text) => sent.includes(text));
-      if (arrived.some((text, at) => text !== sent[at])) this.wrong(`of ${sent} came ${arrived}`);
+      if (arrived.some((text, at) => text !== sent[at])) {
+        this.fail(`sent ${sent}, but stored ${arrived}`);
+      }
     }
     if (!this.#world.excused) this.#world.count("checked", this.#texts.size);
-    return this.#wrong;
+    return this.#violation;
   }
 
-  #said(what: string): string {
+  #describe(what: string): string {
     return `${this.kind} ${this.key} at ${Math.round(this.#world.time.nowMs)} ms: ${what}`;
   }
 }

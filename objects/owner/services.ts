@@ -1,0 +1,62 @@
+import { Buffer } from "node:buffer";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Clock } from "../../kit/clock.ts";
+import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
+import { TICK_MS } from "../limits.ts";
+import type { ObjectId } from "./slot_id.ts";
+
+/** Blocking the event loop for this long is logged. */
+const BLOCKED_MS = 1_000;
+
+/** Time, logging and counters, shared by all objects on a member. */
+export class OwnerServices {
+  readonly clock: Clock;
+  readonly wallMs: MemberContext["wallMs"];
+  readonly defer: MemberContext["defer"];
+  readonly logger: Logger;
+  /** Everything that has a deadline. */
+  readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
+  readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
+  readonly #throttle = new LogThrottle(10_000);
+  #lastCopy: Uint8Array | undefined;
+  #tickedMs: number;
+
+  constructor(context: Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger">) {
+    this.clock = context.clock;
+    this.wallMs = context.wallMs;
+    this.defer = context.defer;
+    this.logger = context.logger;
+    this.#tickedMs = this.clock.now();
+  }
+
+  /** A defensive copy. A broadcast gets the same copy for each socket, so that it is sent once. */
+  copyOf(bytes: Uint8Array): Uint8Array {
+    const last = this.#lastCopy;
+    if (last?.length === bytes.length && Buffer.compare(last, bytes) === 0) return last;
+    return this.#lastCopy = new Uint8Array(bytes);
+  }
+
+  /** Logs an object if timers were starved while its code ran. */
+  reportIfBlocked({ kind, key }: ObjectId, sinceMs: number): void {
+    const nowMs = this.clock.now();
+    const blockedMs = Math.round(nowMs - Math.max(sinceMs, this.#tickedMs + TICK_MS));
+    if (blockedMs < BLOCKED_MS) return;
+    this.#tickedMs = nowMs;
+    const message =
+      "the event loop was blocked while an object ran: split its work, or use a worker";
+    this.warn(message, { kind, key, blockedMs });
+  }
+
+  /** Logs a warning, throttled by kind and message. */
+  warn(message: string, fields: LogFields): void {
+    const suppressed = this.#throttle.pass(`${fields.kind} ${message}`, this.clock.now());
+    if (suppressed === undefined) return;
+    this.logger.warn(message, { ...fields, ...(suppressed > 0 && { more: suppressed }) });
+  }
+
+  tick(nowMs: number): void {
+    this.#tickedMs = nowMs;
+    this.#lastCopy = undefined;
+    for (const item of [...this.ticking]) if (this.ticking.has(item)) item.tick(nowMs);
+  }
+}
