@@ -35,11 +35,11 @@ for (const [partitions, replicas, count] of [[1_024, 3, 51], [4_096, 7, 1_000]] 
   const members = Array.from({ length: count + 1 }, (_, i) => ({ name: `node-${i}` }));
   const input = { partitions, replicas, members: members.slice(1) };
   const rows: (readonly [string, () => void])[] = [["all new", () => void plan(input)]];
-  const today = plan(input).replicas.map((replicas) => ({ replicas }));
+  const current = plan(input).replicas.map((replicas) => ({ replicas }));
   rows.push(
-    ["nothing to do", () => void plan({ ...input, today })],
-    ["one joins", () => void plan({ ...input, members, today })],
-    ["one leaves", () => void plan({ ...input, members: members.slice(2), today })],
+    ["nothing to do", () => void plan({ ...input, current })],
+    ["one joins", () => void plan({ ...input, members, current })],
+    ["one leaves", () => void plan({ ...input, members: members.slice(2), current })],
   );
   for (const [name, work] of rows) {
     const [first, best] = cpuMs(work).map((ms) => `${ms.toFixed(1)} ms`);

@@ -1,5 +1,5 @@
 /** `deno bench -A bench/partition_bench.ts`: where keys lie, and planning who holds them. */
-import { type Copies, electLeaders, partitioner, plan } from "../coordination/placement/mod.ts";
+import { electLeaders, partitioner, plan, type ReplicaSet } from "../coordination/placement/mod.ts";
 import { benchKeys, benchPeers } from "./peers/workload.ts";
 
 const keys = benchKeys();
@@ -22,7 +22,7 @@ for (
   const members = benchPeers(count + 1).map(({ name }) => ({ name }));
   const before = members.slice(0, count);
   const settings = { partitions, replicas };
-  const today: readonly Copies[] = plan({ ...settings, members: before }).replicas
+  const current: readonly ReplicaSet[] = plan({ ...settings, members: before }).replicas
     .map((replicas) => ({ replicas }));
   const down = before.map(({ name }, i) => ({ name, live: i > 0 }));
   const group = `${partitions} partitions × ${replicas} on ${count} members`;
@@ -30,13 +30,13 @@ for (
     plan({ ...settings, members: before });
   });
   Deno.bench(`${group}: nothing to do`, { group }, () => {
-    plan({ ...settings, members: before, today });
+    plan({ ...settings, members: before, current });
   });
-  Deno.bench(`${group}: one joins`, { group }, () => void plan({ ...settings, members, today }));
+  Deno.bench(`${group}: one joins`, { group }, () => void plan({ ...settings, members, current }));
   Deno.bench(`${group}: one leaves`, { group }, () => {
-    plan({ ...settings, members: before.slice(1), today });
+    plan({ ...settings, members: before.slice(1), current });
   });
   Deno.bench(`${group}: electLeaders() after a crash`, { group }, () => {
-    electLeaders({ members: down, today });
+    electLeaders({ members: down, current });
   });
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { PartitionId } from "../coordination/placement/mod.ts";
-import { Control, isMoving } from "../coordination/core/control.ts";
+import { isMoving, Rebalancer } from "../coordination/core/rebalancer.ts";
 import { canHostReplicas } from "../coordination/core/planning.ts";
 import { memberNamed, nameOf, type State } from "../coordination/core/state.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
@@ -105,7 +105,7 @@ export function plannedMoves({ seen }: MemberRuntime): readonly PartitionMove[] 
   const named = (id: string | undefined) =>
     id === undefined ? undefined : seen.view.members.find(({ name }) => name === nameOf(id));
   return Object.freeze(
-    new Control().planned(seen.state).map(({ partition, from, to }) =>
+    new Rebalancer().planned(seen.state).map(({ partition, from, to }) =>
       Object.freeze({ partition: partition as PartitionId, from: named(from), to: named(to)! })
     ),
   );
@@ -118,7 +118,7 @@ export async function rebalance(runtime: MemberRuntime, signal?: AbortSignal): P
   if (moves.length === 0 && !isMoving(runtime.state)) {
     return Object.freeze({ moves, durationMs: 0 });
   }
-  const control = new Control();
+  const control = new Rebalancer();
   await runtime.until(
     (state) => !isMoving(state) && control.planned(state).length === 0,
     "rebalance",

@@ -47,7 +47,7 @@ export interface SimulatedHost extends Environment {
 }
 
 /** The key under which a coordination stores its backend. */
-const INSIDE = Symbol.for("@ck/cluster/backend");
+const BACKEND = Symbol.for("@ck/cluster/backend");
 
 /** A coordination strategy, created by `raft()`, `etcd()`, `gossip()` or `memory()`. */
 export interface Coordination {
@@ -58,15 +58,15 @@ export interface Coordination {
 /** Wraps a backend in its public handle. */
 export function coordination<More extends object>(
   name: string,
-  inside: Backend,
+  backend: Backend,
   more: More = {} as More,
 ): Coordination & More {
-  return Object.freeze({ ...more, name, [INSIDE]: inside });
+  return Object.freeze({ ...more, name, [BACKEND]: backend });
 }
 
 /** The backend, or `undefined` if this package did not create the object. */
 export function backendOf(made: Coordination): Backend | undefined {
-  return (made as { readonly [INSIDE]?: Backend } | undefined)?.[INSIDE];
+  return (made as { readonly [BACKEND]?: Backend } | undefined)?.[BACKEND];
 }
 
 /**
@@ -128,12 +128,12 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
     dir,
     load: async () => {
       const { DiskStorage, MemoryStorage, RaftStrategy } = await import("./raft/mod.ts");
-      return (around) => {
-        const { name, clusterName } = around;
+      return (strategyOptions) => {
+        const { name, clusterName } = strategyOptions;
         const stores = dir === undefined
           ? new MemoryStorage()
           : new DiskStorage({ directory: dir, name, clusterName });
-        return new RaftStrategy({ ...around, leaseMs, stores, dir });
+        return new RaftStrategy({ ...strategyOptions, leaseMs, stores, dir });
       };
     },
   });

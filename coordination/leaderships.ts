@@ -40,7 +40,7 @@ interface Leadership {
   readonly held: Held;
   readonly abort: AbortController;
   /** Its running tasks. */
-  readonly works: Set<Promise<void>>;
+  readonly tasks: Set<Promise<void>>;
 }
 
 /** The leaderships of one member. */
@@ -48,7 +48,7 @@ export class Leaderships {
   readonly #options: LeadershipsOptions;
   readonly #led = new Map<number, Leadership>();
   /** Tokens that were given up and whose release is not committed yet. */
-  readonly #givenUp = new Map<number, { readonly token: number; asked: boolean }>();
+  readonly #givenUp = new Map<number, { readonly token: number; requested: boolean }>();
   /** Tasks that are still running after their leadership ended. */
   readonly #ending = new Map<number, Promise<unknown>>();
   readonly #work = new Set<LeaderWork>();
@@ -81,7 +81,7 @@ export class Leaderships {
   tokenOf(partition: number): number | undefined {
     const leader = this.#state?.partitions[partition]?.leader;
     if (leader === undefined || leader.session !== this.#options.session()) return undefined;
-    const isOwn = this.#led.has(partition) || this.#givenUp.get(partition)?.asked === false;
+    const isOwn = this.#led.has(partition) || this.#givenUp.get(partition)?.requested === false;
     return isOwn ? leader.token : undefined;
   }
 
@@ -106,10 +106,10 @@ export class Leaderships {
     const former = this.#state?.partitions;
     this.#state = state;
     const session = this.#options.session();
-    const isSameBelief = session === this.#session;
+    const isSameSession = session === this.#session;
     this.#session = session;
     state.partitions.forEach((record, partition) => {
-      if (isSameBelief && record === former?.[partition]) return;
+      if (isSameSession && record === former?.[partition]) return;
       const { leader, next } = record;
       if (leader !== undefined && leader.token !== former?.[partition]?.leader?.token) {
         this.#counts[partition] = this.countOf(partition) + 1;
@@ -135,29 +135,29 @@ export class Leaderships {
   #hold(partition: number, token: number): void {
     const abort = callbackAbortController(this.#options.logger, partition);
     const held = Object.freeze({ token, signal: abort.signal });
-    const leadership = { held, abort, works: new Set<Promise<void>>() };
+    const leadership = { held, abort, tasks: new Set<Promise<void>>() };
     this.#led.set(partition, leadership);
     for (const work of this.#work) this.#begin(partition, leadership, work);
   }
 
   /** Starts a task once the previous leadership's tasks have ended. */
-  #begin(partition: number, { held, works }: Leadership, work: LeaderWork): void {
+  #begin(partition: number, { held, tasks }: Leadership, work: LeaderWork): void {
     const run = async () => {
       await this.#ending.get(partition);
       if (!held.signal.aborted) await work(partition, held);
     };
     const running = detached(run).catch((error) => {
       this.#options.logger.error("leaderElected failed", { partition, error });
-    }).finally(() => works.delete(running));
-    works.add(running);
+    }).finally(() => tasks.delete(running));
+    tasks.add(running);
   }
 
-  #end(partition: number, { abort, works }: Leadership): void {
+  #end(partition: number, { abort, tasks }: Leadership): void {
     this.#led.delete(partition);
     abort.abort(new Error("Another member leads this partition, or will"));
-    if (works.size === 0) return;
+    if (tasks.size === 0) return;
     const before = this.#ending.get(partition);
-    const ending = Promise.all([before, ...works]).then(() => {
+    const ending = Promise.all([before, ...tasks]).then(() => {
       if (this.#ending.get(partition) === ending) this.#ending.delete(partition);
     });
     this.#ending.set(partition, ending);
@@ -165,7 +165,7 @@ export class Leaderships {
 
   /** Stops leading, waits for the tasks to drain, and releases the leadership. */
   #giveUp(partition: number, token: number): void {
-    this.#givenUp.set(partition, { token, asked: false });
+    this.#givenUp.set(partition, { token, requested: false });
     const leadership = this.#led.get(partition);
     if (leadership !== undefined) this.#end(partition, leadership);
     const ending = this.#ending.get(partition);
@@ -193,8 +193,8 @@ export class Leaderships {
       this.#releasing = false;
       const tokens: [number, number][] = [];
       for (const [partition, given] of this.#givenUp) {
-        if (given.asked || this.#ending.has(partition)) continue;
-        given.asked = true;
+        if (given.requested || this.#ending.has(partition)) continue;
+        given.requested = true;
         tokens.push([partition, given.token]);
       }
       if (tokens.length > 0) this.#options.release(tokens);

@@ -44,7 +44,7 @@ export interface StrategyOptions extends Environment {
   /** Called when the session or the validity of its lease changes. */
   readonly sessionChanged: () => void;
   /** Handles another member's {@link Strategy.request}. */
-  readonly handleRequest: (question: unknown) => Promise<unknown>;
+  readonly handleRequest: (request: unknown) => Promise<unknown>;
 }
 
 /** The controller and the progress of the log. */
@@ -85,7 +85,7 @@ export interface Strategy {
    *
    * @throws {Error} When it does not answer within two leases.
    */
-  request(addr: string, question: unknown): Promise<unknown>;
+  request(addr: string, request: unknown): Promise<unknown>;
   /** Authenticated streams to other members, by protocol name. */
   readonly protocols: Pick<Protocols, "transport">;
   /** How long a member may lead without a renewal. */

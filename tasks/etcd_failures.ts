@@ -51,7 +51,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
     await spreads(all);
     assertEquals(witness.downs, []);
     await first.close();
-    return await members.logged(/d: goes on with .*silent for/);
+    return await members.logged(/d: failed over to .*silent for/);
   },
   async "all of it is paused"(trial) {
     trial.etcd.signal("SIGSTOP");

@@ -82,7 +82,7 @@ describe("bad input", () => {
     machines.assertOneCluster("abc");
     assertEquals([
       a.cluster.version,
-      a.log.filter((line) => line.includes("malformed question")).length,
+      a.log.filter((line) => line.includes("malformed request")).length,
     ], [version, 1]);
   });
 

@@ -67,7 +67,7 @@ describe("founding", () => {
     const machines = new Machines({ ...byName(() => listed), minClusterSize: 3 });
     const a = machines.start("a");
     await machines.advance(3_000);
-    assertSays(a, /^nobody answers at app:1. In Kubernetes/);
+    assertSays(a, /^cannot resolve app:1. In Kubernetes/);
     listed = "ab";
     const b = machines.start("b");
     await machines.advance(3_000);
@@ -162,7 +162,7 @@ describe("founding", () => {
     await machines.advance(15_000);
     assertSays(
       a,
-      /no majority: start b \(10.0.0.2:1\) or c \(10.0.0.3:1\); if they are gone for good: recover\(\) .* state: a$/,
+      /no majority: start b \(10.0.0.2:1\) or c \(10.0.0.3:1\); if they are permanently lost: recover\(\) .* state: a$/,
     );
     await machines.time.during(a.cluster.recover());
     await machines.within(4_000, () => ledBy(a) === 12);

@@ -28,7 +28,7 @@ describe("a majority", () => {
     for (const name of "ab") {
       machines.kill(name);
       const info = (line: string, fields?: Record<string, unknown>) =>
-        line === "founded a cluster" && ids.push(fields!.cluster);
+        line === "bootstrapped a cluster" && ids.push(fields!.cluster);
       const one = machines.start(name, { logger: { debug() {}, info, warn() {}, error() {} } });
       await machines.advance(100);
       await Promise.all([one.strategy.recover(), machines.advance(1_000)]);

@@ -9,7 +9,7 @@ import { Cluster } from "../cluster.ts";
 import { addrOf, assertSays, Machines } from "./_harness.ts";
 
 const ORPHANED =
-  /^\.\/data belongs to cluster \w+\.1, which nobody answers for: start its members, or delete \.\/data to begin anew$/;
+  /^\.\/data belongs to cluster \w+\.1, whose members are unreachable: start its members, or delete \.\/data to start a new cluster$/;
 const emptied = () => ({ raft: { stores: new PersistentStorage() } });
 
 describe("a directory of a cluster that nobody answers for", () => {
@@ -30,7 +30,7 @@ describe("a directory of a cluster that nobody answers for", () => {
   it("is named by its member, which was taken out; the others say whose it is", async () => {
     const machines = new Machines({ disk: true });
     const stores = new PersistentStorage();
-    await stores.remember({ name: "c", clusterName: "default", life: 1, only: "7f3a.1" });
+    await stores.save({ name: "c", clusterName: "default", life: 1, only: "7f3a.1" });
     for (const name of "ab") machines.start(name);
     machines.start("c", { raft: { stores } });
     await machines.advance(3_000);

@@ -38,7 +38,7 @@ describe("after a lost majority", () => {
   it("a transfer waits while nobody may lead", async () => {
     let founder: string | undefined;
     const { coordination, members } = await afterLostMajority((name, line) => {
-      if (line === "founded a cluster") founder = name;
+      if (line === "bootstrapped a cluster") founder = name;
     });
     for (let i = 0; i < 200 && founder === undefined; i++) await coordination.advance(100);
     const member = members.get(founder!)!;

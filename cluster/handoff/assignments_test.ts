@@ -10,7 +10,7 @@ const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {
 
 /** One partition, which a has and b is to copy. What b reports is committed only when the test says so. */
 class Scene {
-  readonly log: Log = new Log().found(1);
+  readonly log: Log = new Log().bootstrap(1);
   /** The sources of each call of b's hook. */
   readonly calls: string[] = [];
   readonly reports: Copied[] = [];

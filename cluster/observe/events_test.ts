@@ -16,7 +16,7 @@ function feedOfA() {
 
 describe("EventFeed, when a snapshot skips states", () => {
   it("pairs each rebalanceComplete with one rebalanceStart", () => {
-    const log = new Log().found(8);
+    const log = new Log().bootstrap(8);
     log.join("a~1");
     const next = feedOfA();
     let { version } = log.state;
@@ -36,7 +36,7 @@ describe("EventFeed, when a snapshot skips states", () => {
   });
 
   it("reports a restart and an eviction that lay between two states", () => {
-    const log = new Log().found(8);
+    const log = new Log().bootstrap(8);
     log.join("a~1");
     const session = log.join("b~1");
     const next = feedOfA();

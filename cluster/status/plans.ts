@@ -7,7 +7,7 @@ import type { Context } from "hono";
 import type { MoveStatus, Planned } from "../../dashboard/status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { shown } from "../../kit/pure/words.ts";
-import { Control } from "../../coordination/core/control.ts";
+import { Rebalancer } from "../../coordination/core/rebalancer.ts";
 import {
   memberId,
   memberNamed,
@@ -90,7 +90,7 @@ function canHold({ session, weight, leaving }: MemberRecord): boolean {
 }
 
 function plannedMoves(state: State): readonly MoveStatus[] {
-  return new Control().planned(state)
+  return new Rebalancer().planned(state)
     .map(({ partition, from, to }) => ({ partition, from: from && nameOf(from), to: nameOf(to) }));
 }
 

@@ -7,18 +7,18 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { doubtful } from "../core/control.ts";
+import { partitionsInRecovery } from "../core/rebalancer.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
-import { isControllerQuestion } from "./request_validation.ts";
+import { isControllerRequest } from "./request_validation.ts";
 import type {
-  ByeQuestion,
-  ControllerAnswer,
-  ControllerQuestion,
-  JoinQuestion,
-  RenewQuestion,
+  ControllerRequest,
+  ControllerResponse,
+  DepartRequest,
+  JoinRequest,
+  RenewRequest,
 } from "./messages.ts";
-import { type AskMember, settleDoubt } from "./replica_recovery.ts";
+import { type QueryReplicas, recoverReplicas } from "./replica_recovery.ts";
 
 /** The consensus log that orders a controller's commands. */
 export interface CommandLog {
@@ -49,31 +49,31 @@ export interface ControllerOptions {
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs?: number | undefined;
   readonly logger: Logger;
-  readonly askMember: AskMember;
+  readonly queryReplicas: QueryReplicas;
 }
 
 interface Renewal {
-  readonly question: RenewQuestion;
-  readonly answer: (answer: ControllerAnswer) => void;
+  readonly request: RenewRequest;
+  readonly respond: (response: ControllerResponse) => void;
 }
 
 /** Caps the tick interval, so that a long lease does not delay other work. */
-const LONGEST_LOOK_MS = 250;
+const MAX_TICK_INTERVAL_MS = 250;
 
 /** Acts as the controller from `begin()` to `end()`. */
 export class Controller {
   readonly #options: ControllerOptions;
-  #reign: ControllerTerm | undefined;
+  #term: ControllerTerm | undefined;
   #renewals: Renewal[] = [];
-  #confirming = false;
-  #doubting = false;
-  #acting = false;
-  #again = false;
+  #verifying = false;
+  #recovering = false;
+  #reconciling = false;
+  #dirty = false;
   #closed = false;
   #malformed = 0;
   /** The last state in which no partition needed recovery. */
-  #certain: State | undefined;
-  #cancelLook: () => void = () => {};
+  #recoveredState: State | undefined;
+  #cancelTick: () => void = () => {};
 
   constructor(options: ControllerOptions) {
     this.#options = options;
@@ -81,12 +81,12 @@ export class Controller {
 
   /** Whether this member is the controller, as far as it knows. */
   get active(): boolean {
-    return this.#reign !== undefined;
+    return this.#term !== undefined;
   }
 
   /** Called after each state change. */
   changed(): void {
-    if (this.active) void this.#act();
+    if (this.active) void this.#reconcile();
   }
 
   /** Stops permanently. */
@@ -96,93 +96,96 @@ export class Controller {
   }
 
   /** Handles a request from any member, including this one. */
-  async answer(question: ControllerQuestion): Promise<ControllerAnswer> {
-    if (!isControllerQuestion(question)) {
+  async handle(request: ControllerRequest): Promise<ControllerResponse> {
+    if (!isControllerRequest(request)) {
       if (this.#malformed++ === 0) {
-        this.#options.logger.warn("refused a malformed question: do all members run this library?");
+        this.#options.logger.warn("refused a malformed request: do all members run this library?");
       }
-      return { type: "refused", reason: "malformed", detail: "the question is malformed" };
+      return { type: "refused", reason: "malformed", detail: "the request is malformed" };
     }
-    if (this.#reign === undefined) return this.#elsewhere();
-    if (question.type === "join") return await this.#join(question);
-    if (question.cluster !== this.#options.state().cluster) return { type: "gone" };
-    switch (question.type) {
+    if (this.#term === undefined) return this.#redirect();
+    if (request.type === "join") return await this.#join(request);
+    if (request.cluster !== this.#options.state().cluster) return { type: "gone" };
+    switch (request.type) {
       case "renew":
-        return await new Promise((answer) => {
-          this.#renewals.push({ question, answer });
+        return await new Promise((respond) => {
+          this.#renewals.push({ request, respond });
           // Other renewals wait for the next tick: one leadership check each is quadratic in
           // members.
-          if (question.urgent || question.profile.leaseMs !== this.#options.leaseMs) {
-            void this.#confirm();
+          if (request.urgent || request.profile.leaseMs !== this.#options.leaseMs) {
+            void this.#flushRenewals();
           }
         });
       case "command": {
-        const { command } = question;
+        const { command } = request;
         const outcome = await this.#propose(
           "atMs" in command ? { ...command, atMs: this.#options.wallMs() } : command,
         );
-        return outcome === undefined ? this.#elsewhere() : { type: "outcome", outcome };
+        return outcome === undefined ? this.#redirect() : { type: "outcome", outcome };
       }
       case "bye":
-        return await this.#bye(question);
+        return await this.#depart(request);
     }
   }
 
-  #elsewhere(): ControllerAnswer {
+  #redirect(): ControllerResponse {
     return { type: "notController", addr: this.#options.log.leaderAddr() };
   }
 
   /** Starts a term. The state must include all earlier commits. */
   begin(): void {
-    if (this.#closed || this.#reign !== undefined) return;
+    if (this.#closed || this.#term !== undefined) return;
     const { clock, state } = this.#options;
-    this.#reign = new ControllerTerm(state(), this.#options, clock.now());
-    this.#look();
+    this.#term = new ControllerTerm(state(), this.#options, clock.now());
+    this.#tick();
   }
 
   /** Ends the term. */
   end(): void {
-    this.#reign = undefined;
-    this.#cancelLook();
-    for (const { answer } of this.#renewals.splice(0)) answer(this.#elsewhere());
+    this.#term = undefined;
+    this.#cancelTick();
+    for (const { respond } of this.#renewals.splice(0)) respond(this.#redirect());
   }
 
-  #look(): void {
+  #tick(): void {
     const { clock, leaseMs } = this.#options;
-    this.#cancelLook = clock.setTimer(Math.min(leaseMs / 20, LONGEST_LOOK_MS), () => this.#look());
-    if (this.#renewals.length > 0) void this.#confirm();
-    void this.#act();
+    this.#cancelTick = clock.setTimer(
+      Math.min(leaseMs / 20, MAX_TICK_INTERVAL_MS),
+      () => this.#tick(),
+    );
+    if (this.#renewals.length > 0) void this.#flushRenewals();
+    void this.#reconcile();
   }
 
   /** Verifies leadership, then answers the renewals that arrived before the check started. */
-  async #confirm(): Promise<void> {
-    if (this.#confirming) return;
-    this.#confirming = true;
+  async #flushRenewals(): Promise<void> {
+    if (this.#verifying) return;
+    this.#verifying = true;
     const { state, clock } = this.#options;
     const renewals = this.#renewals.splice(0);
-    const reign = this.#reign;
-    const confirmed = reign !== undefined && await this.#leads(reign);
-    this.#confirming = false;
-    for (const { question, answer } of renewals) {
-      const known = confirmed ? reign.renewed(state(), question, clock.now()) : this.#elsewhere();
-      if (known !== undefined) answer(known);
-      else void this.#opened(question).then(answer);
+    const term = this.#term;
+    const confirmed = term !== undefined && await this.#verifyTerm(term);
+    this.#verifying = false;
+    for (const { request, respond } of renewals) {
+      const known = confirmed ? term.renewed(state(), request, clock.now()) : this.#redirect();
+      if (known !== undefined) respond(known);
+      else void this.#openSession(request).then(respond);
     }
-    if (this.#renewals.some(({ question }) => question.urgent)) void this.#confirm();
+    if (this.#renewals.some(({ request }) => request.urgent)) void this.#flushRenewals();
   }
 
-  async #leads(reign: ControllerTerm): Promise<boolean> {
-    return await this.#options.log.verifyLeader().catch(() => false) && this.#reign === reign;
+  async #verifyTerm(term: ControllerTerm): Promise<boolean> {
+    return await this.#options.log.verifyLeader().catch(() => false) && this.#term === term;
   }
 
-  async #opened({ member, start, profile }: RenewQuestion): Promise<ControllerAnswer> {
+  async #openSession({ member, start, profile }: RenewRequest): Promise<ControllerResponse> {
     const { state, clock, wallMs } = this.#options;
     const atMs = wallMs();
     const outcome = await this.#propose({ type: "open", member, start, profile, atMs });
-    if (outcome === undefined) return this.#elsewhere();
+    if (outcome === undefined) return this.#redirect();
     // An earlier request may have opened the session, and it may already be expiring.
     if (outcome.done) {
-      return this.#reign?.renewed(state(), { member, start }, clock.now()) ?? { type: "wait" };
+      return this.#term?.renewed(state(), { member, start }, clock.now()) ?? { type: "wait" };
     }
     return outcome.reason === "gone" ? { type: "gone" } : { type: "wait" };
   }
@@ -191,79 +194,81 @@ export class Controller {
    * Admits a member. If its name has a session, the join waits for that to expire, and is refused
    * if it is renewed.
    */
-  async #join(question: JoinQuestion): Promise<ControllerAnswer> {
+  async #join(request: JoinRequest): Promise<ControllerResponse> {
     const { state, clock } = this.#options;
     const { cluster, partitions, hash } = state();
-    const { member, profile } = question;
-    const objection = this.#reign!.objection(
+    const { member, profile } = request;
+    const verdict = this.#term!.checkJoin(
       state(),
-      { ...question, addr: profile.addr },
+      { ...request, addr: profile.addr },
       clock.now(),
     );
-    if (objection !== undefined) return objection;
+    if (verdict !== undefined) return verdict;
     const outcome = await this.#propose({ type: "join", member, profile });
-    if (outcome === undefined) return this.#elsewhere();
+    if (outcome === undefined) return this.#redirect();
     if (!outcome.done) return { type: "wait" };
     if (!await this.#options.log.admit(member, profile.addr)) return { type: "wait" };
     return { type: "joined", cluster, partitions: partitions.length, hash };
   }
 
   /** Ends a session on request, and removes the member unless it will return. */
-  async #bye({ member, session, returns }: ByeQuestion): Promise<ControllerAnswer> {
+  async #depart({ member, session, returns }: DepartRequest): Promise<ControllerResponse> {
     const { clock, wallMs, state } = this.#options;
     const ended = await this.#propose(
-      this.#reign!.end(state(), { member, session, atMs: wallMs() }, clock.now()),
+      this.#term!.end(state(), { member, session, atMs: wallMs() }, clock.now()),
     );
-    if (ended === undefined) return this.#elsewhere();
+    if (ended === undefined) return this.#redirect();
     if (returns) return { type: "outcome", outcome: ended };
     const outcome = await this.#propose({ type: "evict", member, reason: "left", atMs: wallMs() });
-    return outcome === undefined ? this.#elsewhere() : { type: "outcome", outcome };
+    return outcome === undefined ? this.#redirect() : { type: "outcome", outcome };
   }
 
   /** Proposes commands one at a time, each based on the result of the previous one. */
-  async #act(): Promise<void> {
-    this.#again = true;
-    if (this.#acting) return;
-    this.#acting = true;
+  async #reconcile(): Promise<void> {
+    this.#dirty = true;
+    if (this.#reconciling) return;
+    this.#reconciling = true;
     const { state, clock, wallMs, logger } = this.#options;
     try {
-      while (this.#again) {
-        this.#again = false;
-        const reign = this.#reign;
-        if (reign === undefined) return;
-        const command = reign.next(state(), clock.now(), wallMs());
+      while (this.#dirty) {
+        this.#dirty = false;
+        const term = this.#term;
+        if (term === undefined) return;
+        const command = term.next(state(), clock.now(), wallMs());
         if (command === undefined) break;
         const outcome = await this.#propose(command);
         if (!outcome?.done) continue;
-        this.#again = true;
+        this.#dirty = true;
         if (command.type === "end") {
-          logger.warn("a member is silent, and leads nothing now", { member: command.member });
+          logger.warn("a member's session expired, so it lost its leaderships", {
+            member: command.member,
+          });
         }
       }
-      if (this.#reign !== undefined) {
+      if (this.#term !== undefined) {
         this.#options.log.idle();
-        if (state() !== this.#certain) void this.#doubt();
+        if (state() !== this.#recoveredState) void this.#recoverReplicas();
       }
     } finally {
-      this.#acting = false;
+      this.#reconciling = false;
     }
   }
 
-  async #doubt(): Promise<void> {
-    if (this.#doubting) return;
-    this.#doubting = true;
-    const { state, askMember, wallMs, clock, leaseMs } = this.#options;
+  async #recoverReplicas(): Promise<void> {
+    if (this.#recovering) return;
+    this.#recovering = true;
+    const { state, queryReplicas, wallMs, clock, leaseMs } = this.#options;
     const before = state();
     try {
-      const changes = await settleDoubt(before, askMember);
+      const changes = await recoverReplicas(before, queryReplicas);
       if (changes.length > 0) await this.#propose({ type: "assign", changes, atMs: wallMs() });
     } catch {
       // A member did not respond. The next attempt queries all of them again.
     }
-    if (doubtful(before).length > 0) {
+    if (partitionsInRecovery(before).length > 0) {
       await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 10, resolve));
-    } else this.#certain = before;
-    this.#doubting = false;
+    } else this.#recoveredState = before;
+    this.#recovering = false;
   }
 
   /** Commits a command. Returns `undefined` after a timeout or a loss of leadership. */

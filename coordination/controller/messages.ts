@@ -9,7 +9,7 @@ import type { Verdict } from "../core/controller_term.ts";
 import type { MemberId, Profile } from "../core/state.ts";
 
 /** Sent by a new member or a new incarnation. */
-export interface JoinQuestion {
+export interface JoinRequest {
   readonly type: "join";
   readonly member: MemberId;
   readonly profile: Profile;
@@ -19,7 +19,7 @@ export interface JoinQuestion {
 }
 
 /** Renews a member's session, or opens one. */
-export interface RenewQuestion extends Pick<JoinQuestion, "partitions" | "hash"> {
+export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly type: "renew";
   readonly cluster: string;
   readonly member: MemberId;
@@ -30,14 +30,14 @@ export interface RenewQuestion extends Pick<JoinQuestion, "partitions" | "hash">
 }
 
 /** Asks the controller to commit a command. */
-export interface CommandQuestion {
+export interface CommandRequest {
   readonly type: "command";
   readonly cluster: string;
   readonly command: Command;
 }
 
 /** Sent by a member that shuts down, after its handoff. */
-export interface ByeQuestion {
+export interface DepartRequest {
   readonly type: "bye";
   readonly cluster: string;
   readonly member: MemberId;
@@ -47,19 +47,19 @@ export interface ByeQuestion {
 }
 
 /** Requests to the controller. */
-export type ControllerQuestion = JoinQuestion | RenewQuestion | CommandQuestion | ByeQuestion;
+export type ControllerRequest = JoinRequest | RenewRequest | CommandRequest | DepartRequest;
 
 /** All requests between members of `raft()`. */
-export type Question =
+export type PeerRequest =
   | { readonly type: "hello"; readonly hello: Hello }
   /** Returns the process id. */
   | { readonly type: "who" }
   /** A request for the layers above the strategy. */
   | { readonly type: "member"; readonly question: unknown }
-  | ControllerQuestion;
+  | ControllerRequest;
 
 /** Responses of the controller. */
-export type ControllerAnswer =
+export type ControllerResponse =
   /** Another member is the controller, possibly at this address. */
   | { readonly type: "notController"; readonly addr?: string | undefined }
   | {
@@ -72,4 +72,4 @@ export type ControllerAnswer =
   | { readonly type: "outcome"; readonly outcome: Outcome };
 
 /** All responses between members of `raft()`. */
-export type Answer = { readonly type: "hello"; readonly hello: Hello } | ControllerAnswer;
+export type PeerResponse = { readonly type: "hello"; readonly hello: Hello } | ControllerResponse;

@@ -4,12 +4,12 @@
  * @module
  */
 import type { PartitionChange } from "../core/commands.ts";
-import { doubtful } from "../core/control.ts";
+import { partitionsInRecovery } from "../core/rebalancer.ts";
 import type { MemberId, State } from "../core/state.ts";
 import type { ReplicaQuery, ReplicaReport } from "./replica_query.ts";
 
 /** Queries any member, including this one. */
-export type AskMember = (addr: string, question: ReplicaQuery) => Promise<unknown>;
+export type QueryReplicas = (addr: string, request: ReplicaQuery) => Promise<unknown>;
 
 /**
  * Queries all members for their replicas of the partitions in recovery.
@@ -17,23 +17,23 @@ export type AskMember = (addr: string, question: ReplicaQuery) => Promise<unknow
  * @returns The changes to commit. Empty while a member is down, since it may have the newest
  * replica: recovery continues when it returns or is evicted.
  */
-export async function settleDoubt(
+export async function recoverReplicas(
   state: State,
-  ask: AskMember,
+  ask: QueryReplicas,
 ): Promise<readonly PartitionChange[]> {
-  const partitions = doubtful(state);
+  const partitions = partitionsInRecovery(state);
   const { members, version, anew } = state;
   if (partitions.length === 0 || anew === true) return [];
   if (members.some(({ session }) => session === undefined)) return [];
-  const question: ReplicaQuery = { type: "copies", partitions, reign: version };
-  const answers = await Promise.all(
-    members.map(async ({ id, addr }) => ({ id, held: await ask(addr, question) })),
+  const request: ReplicaQuery = { type: "copies", partitions, reign: version };
+  const responses = await Promise.all(
+    members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly ReplicaReport[] }[];
   return partitions.flatMap((partition): PartitionChange | [] => {
     const { number: on, synced, behind } = state.partitions[partition]!;
     const isKnown = ({ copy }: ReplicaReport) =>
       synced.some(({ member, added }) => copy === `${member}#${added}`);
-    const copies = answers.flatMap(({ id, held }) =>
+    const copies = responses.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
     const [newest, ...others] = copies;

@@ -8,14 +8,14 @@ type Check = (value: unknown) => boolean;
 
 const isObject = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
-const isText: Check = (value) => typeof value === "string" && value.length <= 4_096;
+const isString: Check = (value) => typeof value === "string" && value.length <= 4_096;
 const isFlag: Check = (value) => typeof value === "boolean";
 const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
-const isMember: Check = (value) => isText(value) && /^.+~\d{1,16}$/s.test(value as string);
-const isTexts: Check = (value) =>
-  isObject(value) && Object.values(value).every(isText) && JSON.stringify(value).length <= 65_536;
-const within = (least: number, most: number): Check => (value) =>
-  typeof value === "number" && value >= least && value <= most;
+const isMember: Check = (value) => isString(value) && /^.+~\d{1,16}$/s.test(value as string);
+const isStringRecord: Check = (value) =>
+  isObject(value) && Object.values(value).every(isString) && JSON.stringify(value).length <= 65_536;
+const within = (min: number, max: number): Check => (value) =>
+  typeof value === "number" && value >= min && value <= max;
 const isReplicas: Check = (value) => isCount(value) && within(1, 7)(value);
 const optional = (check: Check): Check => (value) => value === undefined || check(value);
 const listOf = (check: Check): Check => (value) => Array.isArray(value) && value.every(check);
@@ -36,17 +36,17 @@ function byType(checks: Readonly<Record<string, Check>>): Check {
 
 /** Profile fields that a running member may update. */
 const CHANGEABLE: Readonly<Record<string, Check>> = {
-  zone: optional(isText),
+  zone: optional(isString),
   weight: within(0, 1_000),
-  services: isTexts,
-  metadata: isTexts,
+  services: isStringRecord,
+  metadata: isStringRecord,
   durable: isFlag,
-  disk: optional(isText),
+  disk: optional(isString),
 };
 
 const isProfile = shape({
   ...CHANGEABLE,
-  addr: isText,
+  addr: isString,
   replicas: isReplicas,
   minReplicas: isReplicas,
   copies: isFlag,
@@ -72,7 +72,7 @@ const isCommand = byType({
     moves: absent,
     calm: absent,
   }),
-  update: shape({ name: isText, profile: isChange }),
+  update: shape({ name: isString, profile: isChange }),
   leave: shape({ member: isMember, returns: isFlag }),
   evict: shape({
     member: isMember,
@@ -82,24 +82,24 @@ const isCommand = byType({
   pause: shape({ forMs: within(0, 86_400_000), atMs: isCount }),
   store: shape({ partition: isCount, token: isCount }),
   set: shape({
-    name: isText,
+    name: isString,
     text: (value) => value === null || (typeof value === "string" && value.length <= 2 ** 21),
     on: optional(isCount),
-    id: optional(pairOf(isText, isCount)),
+    id: optional(pairOf(isString, isCount)),
   }),
 });
 
-const ASKER = {
+const REQUESTER = {
   member: isMember,
   profile: isProfile,
   partitions: optional(isCount),
-  hash: optional(isText),
+  hash: optional(isString),
 };
 
 /** Whether a request has all fields of its type, within their limits. */
-export const isControllerQuestion: Check = byType({
-  join: shape(ASKER),
-  renew: shape({ ...ASKER, cluster: isText, start: isText }),
-  command: shape({ cluster: isText, command: isCommand }),
-  bye: shape({ cluster: isText, member: isMember, session: isCount, returns: isFlag }),
+export const isControllerRequest: Check = byType({
+  join: shape(REQUESTER),
+  renew: shape({ ...REQUESTER, cluster: isString, start: isString }),
+  command: shape({ cluster: isString, command: isCommand }),
+  bye: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),
 });

@@ -10,12 +10,12 @@ import { type Instant, Lease } from "../core/lease.ts";
 import type { MemberId, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
-import type { ControllerLine } from "../raft/controller_client.ts";
-import type { JoinQuestion } from "./messages.ts";
-import { refusal, sendCommand } from "./send_command.ts";
+import type { RaftControllerClient } from "../raft/controller_client.ts";
+import type { JoinRequest } from "./messages.ts";
+import { joinError, sendCommand } from "./send_command.ts";
 
 /** A member's identity and the cluster that it belongs to. */
-export interface Belongs {
+export interface Membership {
   readonly member: MemberId;
   readonly state: State;
   /** A new object after each admission; `undefined` while it is not a member. */
@@ -23,36 +23,36 @@ export interface Belongs {
   /** Called when a cluster has admitted the member. */
   enter(cluster: string): Promise<void>;
   /** Chooses an incarnation above the given one, which used the same name. */
-  outlive(life: number): void;
+  advanceIncarnation(life: number): void;
   /** Called when the member was evicted from that cluster. */
   forget(cluster: string): Promise<void>;
 }
 
 type SessionOptions = StrategyOptions & { readonly leaseMs: number };
-type Line = Pick<ControllerLine, "ask" | "askAt">;
+type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 
 /** The successive sessions of one process. */
 export class Session {
   readonly #options: SessionOptions;
-  readonly #belonging: Belongs;
-  readonly #controller: Line;
+  readonly #identity: Membership;
+  readonly #controller: ControllerClient;
   readonly #lease: Lease;
   readonly #started = Promise.withResolvers<void>();
   /** Random id of this process. */
   readonly start: string;
   /** Whether a membership transition is in progress. */
   #busy = false;
-  #heardMs = -Infinity;
+  #lastContactMs = -Infinity;
   /** Whether a caller may have observed an expired lease since the last renewal. */
   #lapsed = true;
   readonly #calls = new Calls();
-  #givenUp = false;
+  #abandoned = false;
   #closed = false;
   #cancelRenewal: () => void = () => {};
 
-  constructor(options: SessionOptions, belonging: Belongs, controller: Line) {
+  constructor(options: SessionOptions, identity: Membership, controller: ControllerClient) {
     this.#options = options;
-    this.#belonging = belonging;
+    this.#identity = identity;
     this.#controller = controller;
     this.start = Math.floor(options.random() * 2 ** 52).toString(36);
     this.#lease = new Lease(options.leaseMs);
@@ -65,7 +65,7 @@ export class Session {
   }
 
   /** Whether the lease is valid now. */
-  get holds(): boolean {
+  get holdsLease(): boolean {
     if (this.#lease.holds(this.#now())) return true;
     this.#lease.lapsed();
     this.#lapsed = true;
@@ -78,8 +78,8 @@ export class Session {
   }
 
   /** When the last renewal that a controller answered was sent. */
-  get heardMs(): number {
-    return this.#heardMs;
+  get lastContactMs(): number {
+    return this.#lastContactMs;
   }
 
   /** Runs `prepare`, and resolves when the first session is open. */
@@ -104,29 +104,35 @@ export class Session {
   /** Discards the session after a change of cluster. */
   forget(): void {
     this.#lease.forget();
-    this.#heardMs = -Infinity;
+    this.#lastContactMs = -Infinity;
     this.#options.sessionChanged();
   }
 
   /** Drops the lease and stops renewing. Must precede any message that lets another member lead. */
-  giveUp(): void {
-    this.#givenUp = true;
+  abandon(): void {
+    this.#abandoned = true;
     this.#cancelRenewal();
     this.#lease.ended();
   }
 
   /** Asks the controller to end the abandoned session. @returns Whether it has ended. */
-  async bye(returns: boolean): Promise<boolean> {
-    const { member, state: { cluster } } = this.#belonging;
+  async depart(returns: boolean): Promise<boolean> {
+    const { member, state: { cluster } } = this.#identity;
     const { session } = this.#lease;
     if (session === 0) return true;
-    const answer = await this.#controller.ask({ type: "bye", cluster, member, session, returns });
-    return answer?.type === "outcome";
+    const response = await this.#controller.request({
+      type: "bye",
+      cluster,
+      member,
+      session,
+      returns,
+    });
+    return response?.type === "outcome";
   }
 
   /** Stops all requests. */
   close(): void {
-    this.giveUp();
+    this.abandon();
     this.#closed = true;
     this.#calls.stop();
     this.#started.reject(new StoppedError("start"));
@@ -139,10 +145,10 @@ export class Session {
       signal ? { signal } : {},
       (scope) =>
         sendCommand(command, {
-          ask: () =>
-            this.#controller.ask({
+          attempt: () =>
+            this.#controller.request({
               type: "command",
-              cluster: this.#belonging.state.cluster,
+              cluster: this.#identity.state.cluster,
               command,
             }),
           pause: () => this.#pause(this.#options.leaseMs / 20),
@@ -153,7 +159,7 @@ export class Session {
   }
 
   /** Runs one membership transition at a time. The strategy retries those that fail. */
-  async once(change: () => Promise<void> | void): Promise<void> {
+  async transition(change: () => Promise<void> | void): Promise<void> {
     if (this.#busy || this.#closed) return;
     this.#busy = true;
     try {
@@ -172,25 +178,25 @@ export class Session {
   async join(addrs: readonly string[]): Promise<void> {
     const { leaseMs, name } = this.#options;
     let tries = [...addrs];
-    for (let asked = 0; asked < 100 && tries.length > 0 && !this.#closed; asked++) {
-      const answer = await this.#controller.askAt(tries.shift()!, {
+    for (let attempts = 0; attempts < 100 && tries.length > 0 && !this.#closed; attempts++) {
+      const response = await this.#controller.requestAt(tries.shift()!, {
         type: "join",
-        ...this.#asker(),
+        ...this.#requester(),
       });
       if (this.#closed) return;
-      switch (answer?.type) {
+      switch (response?.type) {
         case "joined":
-          await this.#belonging.enter(answer.cluster);
+          await this.#identity.enter(response.cluster);
           return this.renew();
         case "notController":
-          if (answer.addr !== undefined) tries = [answer.addr, ...tries];
+          if (response.addr !== undefined) tries = [response.addr, ...tries];
           break;
         case "older":
-          this.#belonging.outlive(answer.life);
+          this.#identity.advanceIncarnation(response.life);
           tries = [...addrs];
           break;
         case "refused":
-          throw refusal(answer, name);
+          throw joinError(response, name);
         case "wait":
           await this.#pause(leaseMs / 10);
           tries = [...addrs];
@@ -202,41 +208,41 @@ export class Session {
   /** Renews the session now and every quarter of a lease. */
   renew(): void {
     const { clock, leaseMs } = this.#options;
-    const { group } = this.#belonging;
+    const { group } = this.#identity;
     this.#cancelRenewal();
-    if (this.#givenUp || group === undefined) return;
+    if (this.#abandoned || group === undefined) return;
     const isNew = this.#lease.session === 0; // startup waits for the first response
     this.#renewIn(isNew ? Math.min(leaseMs / 20, 250) : leaseMs / 4);
-    if (!isNew && (!this.holds || clock.now() - this.#heardMs > leaseMs * 0.4)) {
+    if (!isNew && (!this.holdsLease || clock.now() - this.#lastContactMs > leaseMs * 0.4)) {
       this.#lapsed = true;
       this.#options.sessionChanged();
     }
-    void this.renewed(group);
+    void this.renewOnce(group);
   }
 
   /** Sends one renewal. */
-  async renewed(group: { readonly cluster: string }): Promise<void> {
+  async renewOnce(group: { readonly cluster: string }): Promise<void> {
     const { sessionChanged, name } = this.#options;
-    const asked = this.#now();
+    const sentAt = this.#now();
     const { cluster } = group;
-    const answer = await this.#controller.ask({
+    const response = await this.#controller.request({
       type: "renew",
       cluster,
-      ...this.#asker(),
+      ...this.#requester(),
       start: this.start,
-      ...((!this.holds || this.#lapsed) && { urgent: true }),
+      ...((!this.holdsLease || this.#lapsed) && { urgent: true }),
     });
-    if (group !== this.#belonging.group || this.#givenUp || answer === undefined) return;
-    if (answer.type !== "notController") this.#heardMs = asked.monotonicMs;
-    else if (this.holds) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
-    if (answer.type === "session") {
-      const isNews = !this.holds || this.#lapsed || answer.number !== this.number;
+    if (group !== this.#identity.group || this.#abandoned || response === undefined) return;
+    if (response.type !== "notController") this.#lastContactMs = sentAt.monotonicMs;
+    else if (this.holdsLease) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
+    if (response.type === "session") {
+      const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
-      this.#lease.renewed(answer.number, asked);
-      if (isNews) sessionChanged();
+      this.#lease.renewed(response.number, sentAt);
+      if (isChange) sessionChanged();
       this.#started.resolve();
-    } else if (answer.type === "gone") void this.once(() => this.#belonging.forget(cluster));
-    else if (answer.type === "refused") this.#started.reject(refusal(answer, name));
+    } else if (response.type === "gone") void this.transition(() => this.#identity.forget(cluster));
+    else if (response.type === "refused") this.#started.reject(joinError(response, name));
   }
 
   #renewIn(ms: number): void {
@@ -244,10 +250,10 @@ export class Session {
     this.#cancelRenewal = this.#options.clock.setTimer(ms, () => this.renew());
   }
 
-  #asker(): Omit<JoinQuestion, "type"> {
+  #requester(): Omit<JoinRequest, "type"> {
     const { profile, leaseMs, partitions, hash } = this.#options;
     return {
-      member: this.#belonging.member,
+      member: this.#identity.member,
       profile: { ...profile(), leaseMs },
       ...(partitions !== undefined && { partitions }),
       ...(hash !== undefined && { hash }),

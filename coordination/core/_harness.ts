@@ -30,7 +30,7 @@ export class Log {
   }
 
   /** Bootstraps a cluster. */
-  found(partitions = 8): this {
+  bootstrap(partitions = 8): this {
     this.do({ type: "found", cluster: "c0ffee.1", base: 1_000, partitions, hash: "xxh64" });
     return this;
   }
@@ -40,7 +40,7 @@ export class Log {
     const member = profile(`${id}:1`, changes);
     this.do({ type: "join", member: id, profile: member });
     const outcome = this.do({ type: "open", member: id, start, profile: member, atMs: this.index });
-    if (!outcome.done) throw new Error(`${id} was not let in: ${outcome.reason}`);
+    if (!outcome.done) throw new Error(`${id} was not admitted: ${outcome.reason}`);
     return outcome.number;
   }
 }

@@ -13,7 +13,7 @@ import type { MemberId, Move, Profile } from "./state.ts";
 export type Lead = readonly [partition: number, member: MemberId];
 
 /** Bootstraps or re-bootstraps a cluster. */
-export interface Found {
+export interface BootstrapCommand {
   readonly type: "found";
   readonly cluster: string;
   readonly base: number;
@@ -152,7 +152,7 @@ export interface SetSetting {
 
 /** All commands. */
 export type Command =
-  | Found
+  | BootstrapCommand
   | Join
   | Open
   | End

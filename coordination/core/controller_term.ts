@@ -4,8 +4,8 @@
  * @module
  */
 import type { Command, End } from "./commands.ts";
-import { Control } from "./control.ts";
-import { Silence } from "./session_expiry.ts";
+import { Rebalancer } from "./rebalancer.ts";
+import { ExpiryTracker } from "./session_expiry.ts";
 import {
   hasOnlyDurableReplica,
   incarnationOf,
@@ -29,7 +29,7 @@ export type Verdict =
   | { readonly type: "gone" };
 
 /** A requesting member and its configured partitioning. */
-interface Asker {
+interface Requester {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
@@ -38,11 +38,11 @@ interface Asker {
 /** One controller term. `nowMs` is always monotonic. */
 export class ControllerTerm {
   readonly #leaseMs: number;
-  readonly #sessions: Silence<number>;
-  readonly #down: Silence<string>;
-  readonly #control: Control;
+  readonly #sessions: ExpiryTracker<number>;
+  readonly #down: ExpiryTracker<string>;
+  readonly #rebalancer: Rebalancer;
   /** When each contender first asked for a name that has a session. */
-  readonly #wanted = new Map<string, number>();
+  readonly #contenders = new Map<string, number>();
 
   constructor(
     state: State,
@@ -54,49 +54,53 @@ export class ControllerTerm {
     nowMs: number,
   ) {
     this.#leaseMs = leaseMs;
-    this.#sessions = new Silence(leaseMs, leaseMs / 4, nowMs);
-    this.#down = new Silence(evictAfterMs, leaseMs / 4, nowMs);
+    this.#sessions = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
+    this.#down = new ExpiryTracker(evictAfterMs, leaseMs / 4, nowMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
-    this.#control = new Control(longestMs, nowMs, rebalanceDelayMs);
+    this.#rebalancer = new Rebalancer(longestMs, nowMs, rebalanceDelayMs);
   }
 
   /** Records a renewal. @returns The response, unless a session must be opened first. */
   renewed(
     state: State,
-    asker: Asker & { readonly start: string },
+    requester: Requester & { readonly start: string },
     nowMs: number,
   ): Verdict | undefined {
-    const record = memberOf(state, asker.member);
+    const record = memberOf(state, requester.member);
     if (record === undefined) return { type: "gone" };
-    if (record.session === undefined) return otherSettings(state, asker);
-    if (record.session.start !== asker.start) return this.#taken(record, asker.start, nowMs);
-    return this.#sessions.heard(record.session.number, nowMs)
+    if (record.session === undefined) return otherSettings(state, requester);
+    if (record.session.start !== requester.start) {
+      return this.#nameConflict(record, requester.start, nowMs);
+    }
+    return this.#sessions.renew(record.session.number, nowMs)
       ? { type: "session", number: record.session.number }
       : { type: "wait" };
   }
 
   /** Why a member cannot join now, or `undefined` if it can. */
-  objection(
+  checkJoin(
     state: State,
-    asker: Asker & { readonly addr: string },
+    requester: Requester & { readonly addr: string },
     nowMs: number,
   ): Verdict | undefined {
     if (state.cluster === "") return { type: "wait" };
-    const { member, addr } = asker;
+    const { member, addr } = requester;
     const known = memberNamed(state, nameOf(member));
-    const other = otherSettings(state, asker);
+    const other = otherSettings(state, requester);
     if (other !== undefined || known === undefined) return other;
     if (known.id !== member && incarnationOf(member) <= incarnationOf(known.id)) {
       return { type: "older", life: incarnationOf(known.id) };
     }
     const isSame = known.id === member && known.addr === addr;
-    return isSame || known.session === undefined ? undefined : this.#taken(known, member, nowMs);
+    return isSame || known.session === undefined
+      ? undefined
+      : this.#nameConflict(known, member, nowMs);
   }
 
   /** Stops renewing a session, and returns the command that ends it. */
   end(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
     this.#sessions.end(what.session, nowMs);
-    return { type: "end", ...what, leads: this.#control.successors(state, what.session) };
+    return { type: "end", ...what, leads: this.#rebalancer.successors(state, what.session) };
   }
 
   /** Advances the expiry timers. @returns The next command to commit, if any. */
@@ -108,39 +112,41 @@ export class ControllerTerm {
       if (member.session !== undefined) live.set(member.session.number, member);
       else if (!hasOnlyDurableReplica(state, member.id)) down.push(member.id);
     }
-    const [session] = this.#sessions.look(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
-    const [gone] = this.#down.look(down, nowMs);
+    const [session] = this.#sessions.tick(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
+    const [gone] = this.#down.tick(down, nowMs);
     if (session !== undefined) {
-      const atMs = wallMs - Math.round(nowMs - this.#sessions.heardMs(session)!);
+      const atMs = wallMs - Math.round(nowMs - this.#sessions.lastContactMs(session)!);
       return this.end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
     if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
-    return this.#control.next(state, nowMs, wallMs);
+    return this.#rebalancer.next(state, nowMs, wallMs);
   }
 
   /**
    * Refuses a name only if its session was renewed well after the first request, since a last
    * renewal may arrive after its process died.
    */
-  #taken(
+  #nameConflict(
     { session, addr, leaseMs = this.#leaseMs }: MemberRecord,
-    asker: string,
+    requester: string,
     nowMs: number,
   ): Verdict {
-    const key = `${session!.number} ${asker}`;
-    const sinceMs = this.#wanted.get(key) ?? nowMs;
-    this.#wanted.set(key, sinceMs);
-    if (this.#wanted.size > MOST_WANTED) this.#wanted.delete(this.#wanted.keys().next().value!);
-    const heardMs = this.#sessions.heardMs(session!.number) ?? 0;
-    return heardMs <= sinceMs + leaseMs
+    const key = `${session!.number} ${requester}`;
+    const sinceMs = this.#contenders.get(key) ?? nowMs;
+    this.#contenders.set(key, sinceMs);
+    if (this.#contenders.size > MAX_CONTENDERS) {
+      this.#contenders.delete(this.#contenders.keys().next().value!);
+    }
+    const lastContactMs = this.#sessions.lastContactMs(session!.number) ?? 0;
+    return lastContactMs <= sinceMs + leaseMs
       ? { type: "wait" }
       : { type: "refused", reason: "nameTaken", detail: addr };
   }
 }
 
-const MOST_WANTED = 1_024;
+const MAX_CONTENDERS = 1_024;
 
-function otherSettings(state: State, { partitions, hash }: Asker): Verdict | undefined {
+function otherSettings(state: State, { partitions, hash }: Requester): Verdict | undefined {
   const { length } = state.partitions;
   const detail = partitions !== undefined && partitions !== length
     ? `this cluster has ${length} partitions, and ${partitions} were asked for`

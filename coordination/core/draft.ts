@@ -11,7 +11,7 @@ import type {
 import { compareNames } from "../../kit/pure/names.ts";
 
 /** Departures are kept to report how long a returning member was offline. */
-const MOST_DEPARTED = 256;
+const MAX_DEPARTED = 256;
 
 /** Changes to a partition record; `undefined` removes a field. */
 type Changes =
@@ -60,7 +60,7 @@ export class Draft {
   }
 
   /** How many members hold partitions. */
-  get holders(): number {
+  get dataMemberCount(): number {
     return [...this.#members.values()].filter(({ weight }) => weight > 0).length;
   }
 
@@ -105,7 +105,7 @@ export class Draft {
     if (departed === undefined) return;
     const others = this.#before.departed.filter(({ name }) => name !== departed.name);
     this.set({
-      departed: Object.freeze([...others, Object.freeze(departed)].slice(-MOST_DEPARTED)),
+      departed: Object.freeze([...others, Object.freeze(departed)].slice(-MAX_DEPARTED)),
     });
   }
 
@@ -129,7 +129,7 @@ export class Draft {
       synced: Object.freeze(synced),
       behind: Object.freeze(behind),
       ...(leader !== undefined && { leader }),
-      ...(next !== undefined && next !== leader?.member && this.#isHolder(next, synced) &&
+      ...(next !== undefined && next !== leader?.member && this.#hasReplica(next, synced) &&
         { next }),
       ...(data === true && { data }),
       ...(lost !== undefined && { lost }),
@@ -147,7 +147,7 @@ export class Draft {
     if (record === undefined || record.leader !== undefined || record.doubt === true) return false;
     if (this.#before.anew === true) return false;
     if (member?.session === undefined) return false;
-    if (!this.#isHolder(member.id, record.synced)) return false;
+    if (!this.#hasReplica(member.id, record.synced)) return false;
     const leader: Leadership = Object.freeze({
       member: member.id,
       session: member.session.number,
@@ -158,7 +158,7 @@ export class Draft {
   }
 
   /** Permits leaders again, one lease after a re-bootstrap. */
-  calm(): boolean {
+  allowLeaders(): boolean {
     this.#calm = true;
     return this.#before.anew === true;
   }
@@ -186,7 +186,7 @@ export class Draft {
     });
   }
 
-  #isHolder(id: MemberId, replicas: readonly Replica[]): boolean {
+  #hasReplica(id: MemberId, replicas: readonly Replica[]): boolean {
     return replicas.some(({ member }) => member === id);
   }
 }

@@ -8,17 +8,17 @@ export interface Instant {
 }
 
 /** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
-const BELIEF = 0.9;
+const USABLE_FRACTION = 0.9;
 
 /** A member's lease. It runs from when the renewal was sent, on whichever clock advances more. */
 export class Lease {
-  readonly #beliefMs: number;
+  readonly #usableMs: number;
   #session = 0;
   #monotonicMs = -Infinity;
   #wallMs = -Infinity;
 
   constructor(leaseMs: number) {
-    this.#beliefMs = leaseMs * BELIEF;
+    this.#usableMs = leaseMs * USABLE_FRACTION;
   }
 
   /** The lease's session, or 0. */
@@ -35,11 +35,11 @@ export class Lease {
   renewed(session: number, asked: Instant): void {
     if (session < this.#session) return;
     const longer = session > this.#session ||
-      asked.monotonicMs + this.#beliefMs > this.#monotonicMs;
+      asked.monotonicMs + this.#usableMs > this.#monotonicMs;
     if (!longer) return;
     this.#session = session;
-    this.#monotonicMs = asked.monotonicMs + this.#beliefMs;
-    this.#wallMs = asked.wallMs + this.#beliefMs;
+    this.#monotonicMs = asked.monotonicMs + this.#usableMs;
+    this.#wallMs = asked.wallMs + this.#usableMs;
   }
 
   /** Resets the lease, so that any session number is accepted next. */

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Lease } from "./lease.ts";
-import { Silence } from "./session_expiry.ts";
+import { ExpiryTracker } from "./session_expiry.ts";
 
 const at = (ms: number, wallMs = ms) => ({ monotonicMs: ms, wallMs });
 
@@ -37,34 +37,34 @@ describe("Lease", () => {
   });
 });
 
-describe("Silence", () => {
+describe("ExpiryTracker", () => {
   it("expires after the timeout, counted in ticks", () => {
-    const silence = new Silence<number>(1_000, 250, 0);
-    const over = [100, 300, 500, 700, 900, 1_100].map((now) => silence.look([1], now).length);
+    const tracker = new ExpiryTracker<number>(1_000, 250, 0);
+    const over = [100, 300, 500, 700, 900, 1_100].map((now) => tracker.tick([1], now).length);
     assertEquals(over, [0, 0, 0, 0, 0, 1]);
-    assertEquals(silence.heard(1, 1_100), false); // already expired
+    assertEquals(tracker.renew(1, 1_100), false); // already expired
   });
 
   it("restarts the timer on renewal", () => {
-    const silence = new Silence<number>(1_000, 250, 0);
+    const tracker = new ExpiryTracker<number>(1_000, 250, 0);
     for (let now = 100; now <= 5_000; now += 100) {
-      if (now % 500 === 0) assertEquals(silence.heard(1, now), true);
-      assertEquals(silence.look([1], now), []);
+      if (now % 500 === 0) assertEquals(tracker.renew(1, now), true);
+      assertEquals(tracker.tick([1], now), []);
     }
   });
 
   it("does not count a pause of the controller", () => {
-    const silence = new Silence<number>(1_000, 250, 0);
-    silence.look([1], 100);
-    assertEquals(silence.look([1], 60_000), []);
-    assertEquals(silence.look([1], 60_100), []);
+    const tracker = new ExpiryTracker<number>(1_000, 250, 0);
+    tracker.tick([1], 100);
+    assertEquals(tracker.tick([1], 60_000), []);
+    assertEquals(tracker.tick([1], 60_100), []);
   });
 
   it("rejects renewals after an explicit end, and forgets removed subjects", () => {
-    const silence = new Silence<number>(1_000, 250, 0);
-    silence.end(1, 0);
-    assertEquals([silence.heard(1, 1), silence.look([1], 2)], [false, [1]]);
-    silence.look([], 3);
-    assertEquals([silence.heard(1, 4), silence.look([1], 5)], [true, []]);
+    const tracker = new ExpiryTracker<number>(1_000, 250, 0);
+    tracker.end(1, 0);
+    assertEquals([tracker.renew(1, 1), tracker.tick([1], 2)], [false, [1]]);
+    tracker.tick([], 3);
+    assertEquals([tracker.renew(1, 4), tracker.tick([1], 5)], [true, []]);
   });
 });

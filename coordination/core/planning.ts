@@ -4,12 +4,12 @@
  * @module
  */
 import {
-  type Copies,
   electLeaders,
-  type Holder,
-  type Move as Copy,
+  type Move as Transfer,
+  type PlacementMember,
   type Plan,
   plan,
+  type ReplicaSet,
 } from "../placement/mod.ts";
 import type { Lead } from "./commands.ts";
 import {
@@ -27,7 +27,10 @@ export function canHostReplicas({ session, leaving, weight, disk }: MemberRecord
 }
 
 /** Whether the same members hold the same shares. */
-export function sameHolders(a: readonly MemberRecord[], b: readonly MemberRecord[]): boolean {
+export function samePlacementInputs(
+  a: readonly MemberRecord[],
+  b: readonly MemberRecord[],
+): boolean {
   return a.length === b.length && a.every((one, i) => {
     const other = b[i]!;
     return one.id === other.id && one.weight === other.weight && one.zone === other.zone &&
@@ -35,7 +38,7 @@ export function sameHolders(a: readonly MemberRecord[], b: readonly MemberRecord
   });
 }
 
-function holdersOf(members: readonly MemberRecord[]): readonly Holder[] {
+function placementMembers(members: readonly MemberRecord[]): readonly PlacementMember[] {
   return members.filter(({ isNew }) => isNew === undefined).map((member) => ({
     name: member.name,
     zone: member.zone,
@@ -44,13 +47,13 @@ function holdersOf(members: readonly MemberRecord[]): readonly Holder[] {
   }));
 }
 
-function copiesOf(
+function replicaSetOf(
   { leader, next, synced, behind }: PartitionRecord,
-  able?: ReadonlySet<MemberId>,
-): Copies {
+  eligible?: ReadonlySet<MemberId>,
+): ReplicaSet {
   const names = synced.map(({ member }) => nameOf(member));
   // A pending handoff counts as done, or successive plans would undo each other forever.
-  const first = leader && nameOf(next !== undefined && able?.has(next) ? next : leader.member);
+  const first = leader && nameOf(next !== undefined && eligible?.has(next) ? next : leader.member);
   return {
     replicas: first === undefined ? names : [first, ...names.filter((name) => name !== first)],
     behind: behind.map(({ member }) => nameOf(member)),
@@ -63,13 +66,13 @@ export function planOf(state: State): Plan {
     replicas,
     Math.max(1, ...state.members.map((member) => member.minReplicas)),
   );
-  const able = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
+  const eligible = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
   return plan({
-    members: holdersOf(state.members),
+    members: placementMembers(state.members),
     partitions: state.partitions.length,
     replicas,
     minReplicas,
-    today: state.partitions.map((record) => copiesOf(record, able)),
+    current: state.partitions.map((record) => replicaSetOf(record, eligible)),
   });
 }
 
@@ -82,8 +85,8 @@ export function elected(
   if (free.length === 0) return [];
   const ids = idsByName(members);
   const chosen = electLeaders({
-    members: holdersOf(members),
-    today: partitions.map((record) => copiesOf(record)),
+    members: placementMembers(members),
+    current: partitions.map((record) => replicaSetOf(record)),
     partitions: free as never,
   });
   return chosen.map(({ partition, leader }) => [partition, ids.get(leader)!]);
@@ -93,17 +96,20 @@ export function idsByName(members: readonly MemberRecord[]): ReadonlyMap<string,
   return new Map(members.map(({ id, name }) => [name, id]));
 }
 
-export function moveOf({ partition, from, to }: Copy, ids: ReadonlyMap<string, MemberId>): Move {
+export function moveOf(
+  { partition, from, to }: Transfer,
+  ids: ReadonlyMap<string, MemberId>,
+): Move {
   const source = from === undefined ? undefined : ids.get(from);
   return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
 }
 
 /** Transfers in progress. */
-export function running({ members, partitions }: State): readonly Copy[] {
+export function running({ members, partitions }: State): readonly Transfer[] {
   const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
   return partitions.flatMap(({ leader, synced, behind }, partition) =>
     behind.filter(({ member }) => live.has(member)).map(({ member }) => ({
-      partition: partition as Copy["partition"],
+      partition: partition as Transfer["partition"],
       from: undefined,
       to: nameOf(member),
       sources: [leader?.member ?? synced[0]?.member ?? ""].map(nameOf),

@@ -7,8 +7,8 @@
 import {
   alive,
   type Assign,
+  type BootstrapCommand,
   type Command,
-  type Found,
   gone,
   type Outcome,
   outdated,
@@ -17,7 +17,7 @@ import {
 } from "./commands.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { Draft } from "./draft.ts";
-import { end, join, lowerFloors, open, release } from "./reduce_members.ts";
+import { end, join, lowerMinInSync, open, release } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 
@@ -29,14 +29,14 @@ export interface Reduced {
 
 /** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
-  if (command.type === "found") return found(state, command, index);
+  if (command.type === "found") return bootstrap(state, command, index);
   const number = state.base + index;
   const draft = new Draft(state, number);
   const outcome = state.cluster === "" ? outdated : applied(draft, command);
   return { state: outcome.done ? draft.finish() : state, outcome };
 }
 
-function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
+function applied(draft: Draft, command: Exclude<Command, BootstrapCommand>): Outcome {
   const done: Outcome = { done: true, number: draft.number };
   switch (command.type) {
     case "join":
@@ -94,7 +94,7 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
       if (member.session !== undefined) return alive;
       const { name, lastSeenMs = command.atMs } = member;
       draft.removeMember(member.id, { name, reason: command.reason, lastSeenMs });
-      lowerFloors(draft, command.reason === "evicted");
+      lowerMinInSync(draft, command.reason === "evicted");
       return done;
     }
     case "pause":
@@ -126,7 +126,7 @@ function applied(draft: Draft, command: Exclude<Command, Found>): Outcome {
  * A re-bootstrap keeps members and partitions, ends all sessions, and permits no leader for one
  * lease.
  */
-function found(state: State, command: Found, index: number): Reduced {
+function bootstrap(state: State, command: BootstrapCommand, index: number): Reduced {
   const { cluster, base, partitions, hash } = command;
   const number = base + index;
   if (cluster === state.cluster || number <= state.version) return { state, outcome: outdated };
@@ -165,9 +165,9 @@ function found(state: State, command: Found, index: number): Reduced {
 }
 
 /** Total size of all settings in characters. Every member and snapshot holds them. */
-const MOST_SETTINGS = 8 * 1024 * 1024;
+const MAX_SETTINGS_LENGTH = 8 * 1024 * 1024;
 /** Size of the deduplication table for settings. */
-const MOST_WRITERS = 1_024;
+const MAX_DEDUPLICATION_RECORDS = 1_024;
 
 function set(draft: Draft, { name, text, on, id }: SetSetting): Outcome | undefined {
   const { settings, writers = [] } = draft.before;
@@ -180,12 +180,14 @@ function set(draft: Draft, { name, text, on, id }: SetSetting): Outcome | undefi
   const all = text === null
     ? others
     : [...others, Object.freeze({ name, text, number: draft.number })];
-  if (all.reduce((sum, one) => sum + one.text.length + one.name.length, 0) > MOST_SETTINGS) {
+  if (all.reduce((sum, one) => sum + one.text.length + one.name.length, 0) > MAX_SETTINGS_LENGTH) {
     return tooLarge;
   }
   if (id !== undefined) {
     draft.set({
-      writers: [...writers.filter(([writer]) => writer !== id[0]), id].slice(-MOST_WRITERS),
+      writers: [...writers.filter(([writer]) => writer !== id[0]), id].slice(
+        -MAX_DEDUPLICATION_RECORDS,
+      ),
     });
   }
   draft.set({ settings: Object.freeze(all.sort((a, b) => compareNames(a.name, b.name))) });

@@ -61,7 +61,7 @@ export function open(draft: Draft, { member, start, profile, atMs }: Open): Outc
     ...(lastSeenMs !== undefined && { offlineMs: Math.max(0, atMs - lastSeenMs) }),
   });
   if (!profile.durable && before.lastStart !== undefined && before.lastStart !== start) {
-    forgetCopies(draft, member);
+    resetReplicas(draft, member);
   }
   return { done: true, number };
 }
@@ -69,16 +69,16 @@ export function open(draft: Draft, { member, start, profile, atMs }: Open): Outc
 /**
  * Lowers the minimum in-sync replicas after a deliberate removal, or when too few members remain.
  */
-export function lowerFloors(draft: Draft, onlyToMembers: boolean): void {
-  const { holders } = draft;
+export function lowerMinInSync(draft: Draft, onlyToMembers: boolean): void {
+  const { dataMemberCount } = draft;
   draft.partitions.forEach(({ floor = 0, synced }, partition) => {
-    const enough = Math.max(1, synced.length, onlyToMembers ? Math.min(floor, holders) : 0);
+    const enough = Math.max(1, synced.length, onlyToMembers ? Math.min(floor, dataMemberCount) : 0);
     if (enough < floor) draft.setPartition(partition, { floor: enough });
   });
 }
 
 /** A restarted process without persistence keeps its assignments, but must transfer them again. */
-function forgetCopies(draft: Draft, id: string): void {
+function resetReplicas(draft: Draft, id: string): void {
   draft.partitions.forEach((one, partition) => {
     const isOwn = ({ member }: { readonly member: string }) => member === id;
     if (one.data === undefined || ![...one.synced, ...one.behind].some(isOwn)) return;

@@ -4,7 +4,7 @@ import type { MemberId, PartitionRecord, Replica } from "./state.ts";
 
 /** Applies the assignments that are still valid. @returns Whether any was. */
 export function assign(draft: Draft, { changes, moves, settled, calm, atMs }: Assign): boolean {
-  let any = calm === true && draft.calm();
+  let any = calm === true && draft.allowLeaders();
   for (const change of changes) any = changed(draft, change) || any;
   const { rebalance } = draft;
   const running = rebalance !== undefined && rebalance.durationMs === undefined;

@@ -5,7 +5,7 @@ import { Log } from "./_harness.ts";
 
 /** Three members that hold partition 0, which has entries; `a` leads. */
 function stored() {
-  const log = new Log().found(1);
+  const log = new Log().bootstrap(1);
   const sessions = ["a~1", "b~1", "c~1"].map((id) => log.join(id));
   const record = () => log.state.partitions[0]!;
   const change = (what: Omit<PartitionChange, "partition" | "on">) =>

@@ -9,7 +9,7 @@ const ids = ({ synced }: State["partitions"][number]) => synced.map(({ member })
 
 /** A cluster of a~1 and b~1, which hold partition 0; a~1 leads it. */
 function two(): { readonly log: Log; readonly a: number; readonly b: number } {
-  const log = new Log().found();
+  const log = new Log().bootstrap();
   const a = log.join("a~1");
   const b = log.join("b~1");
   const on = log.state.partitions[0]!.number;
@@ -111,7 +111,7 @@ describe("reduce()", () => {
   });
 
   it("marks a replica in sync only on a report for that replica id", () => {
-    const log = new Log().found();
+    const log = new Log().bootstrap();
     log.join("a~1", { copies: true });
     const { number } = log.state.partitions[0]!;
     log.do({ type: "assign", atMs: 0, changes: [{ partition: 0, on: number, behind: ["a~1"] }] });
@@ -134,7 +134,7 @@ describe("reduce()", () => {
   });
 
   it("the first of several concurrent initializations of a partition wins", () => {
-    const log = new Log().found();
+    const log = new Log().bootstrap();
     log.join("a~1", { copies: true });
     log.join("b~1", { copies: true });
     const on = log.state.partitions[0]!.number;
@@ -155,7 +155,7 @@ describe("reduce()", () => {
   });
 
   it("with data, a replica needs a transfer to be in sync, and the last one stays", () => {
-    const log = new Log().found();
+    const log = new Log().bootstrap();
     log.join("a~1", { copies: true });
     log.join("b~1", { copies: true });
     const change = (changes: Partial<PartitionChange>) =>
@@ -173,7 +173,7 @@ describe("reduce()", () => {
   });
 
   it("a restarted process transfers its replicas again", () => {
-    const log = new Log().found();
+    const log = new Log().bootstrap();
     const session = log.join("a~1", { copies: true });
     const { number } = log.state.partitions[0]!;
     log.do({ type: "assign", atMs: 0, changes: [{ partition: 0, on: number, behind: ["a~1"] }] });
@@ -254,7 +254,7 @@ describe("reduce()", () => {
     ) as fc.Arbitrary<Command>;
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
-        const log = new Log().found(4);
+        const log = new Log().bootstrap(4);
         const tokens = [0, 0, 0, 0];
         for (const one of commands) {
           // Decisions on the present state, most of the time.

@@ -1,8 +1,8 @@
 /** The timer of one subject. */
-interface Heard {
+interface Timer {
   atMs: number;
-  silentMs: number;
-  ending: boolean;
+  elapsedMs: number;
+  expired: boolean;
 }
 
 /**
@@ -11,21 +11,21 @@ interface Heard {
  * Time accrues per tick, with a cap, so that a pause of the controller expires nothing. A new
  * controller starts all timers at 0, and therefore waits a full timeout.
  */
-export class Silence<Subject extends string | number> {
+export class ExpiryTracker<Subject extends string | number> {
   readonly #limitMs: number;
-  readonly #mostMs: number;
-  readonly #subjects = new Map<Subject, Heard>();
-  #lookedMs: number;
+  readonly #maxStepMs: number;
+  readonly #subjects = new Map<Subject, Timer>();
+  #lastTickMs: number;
 
   /**
    * @param limitMs The timeout.
    * @param maxStepMs The most that one tick adds.
    * @param nowMs Monotonic time, as in all methods.
    */
-  constructor(limitMs: number, mostMs: number, nowMs: number) {
+  constructor(limitMs: number, maxStepMs: number, nowMs: number) {
     this.#limitMs = limitMs;
-    this.#mostMs = mostMs;
-    this.#lookedMs = nowMs;
+    this.#maxStepMs = maxStepMs;
+    this.#lastTickMs = nowMs;
   }
 
   /**
@@ -34,7 +34,7 @@ export class Silence<Subject extends string | number> {
    * @param limitOf A subject's own timeout.
    * @returns The expired subjects, which can no longer be renewed.
    */
-  look(
+  tick(
     subjects: Iterable<Subject>,
     nowMs: number,
     limitOf?: (subject: Subject) => number | undefined,
@@ -45,41 +45,41 @@ export class Silence<Subject extends string | number> {
     }
     const over: Subject[] = [];
     for (const subject of all) {
-      const heard = this.#of(subject, nowMs);
-      const sinceMs = nowMs - Math.max(this.#lookedMs, heard.atMs);
-      heard.silentMs += Math.min(Math.max(0, sinceMs), this.#mostMs);
-      heard.ending ||= heard.silentMs >= (limitOf?.(subject) ?? this.#limitMs);
-      if (heard.ending) over.push(subject);
+      const timer = this.#of(subject, nowMs);
+      const sinceMs = nowMs - Math.max(this.#lastTickMs, timer.atMs);
+      timer.elapsedMs += Math.min(Math.max(0, sinceMs), this.#maxStepMs);
+      timer.expired ||= timer.elapsedMs >= (limitOf?.(subject) ?? this.#limitMs);
+      if (timer.expired) over.push(subject);
     }
-    this.#lookedMs = nowMs;
+    this.#lastTickMs = nowMs;
     return over;
   }
 
   /** Resets a subject's timer. @returns `false` if it has already expired. */
-  heard(subject: Subject, nowMs: number): boolean {
-    const heard = this.#of(subject, nowMs);
-    if (heard.ending) return false;
-    heard.atMs = nowMs;
-    heard.silentMs = 0;
+  renew(subject: Subject, nowMs: number): boolean {
+    const timer = this.#of(subject, nowMs);
+    if (timer.expired) return false;
+    timer.atMs = nowMs;
+    timer.elapsedMs = 0;
     return true;
   }
 
   /** When a subject was last renewed, if it is known. */
-  heardMs(subject: Subject): number | undefined {
+  lastContactMs(subject: Subject): number | undefined {
     return this.#subjects.get(subject)?.atMs;
   }
 
   /** Expires a subject immediately. */
   end(subject: Subject, nowMs: number): void {
-    this.#of(subject, nowMs).ending = true;
+    this.#of(subject, nowMs).expired = true;
   }
 
-  #of(subject: Subject, nowMs: number): Heard {
-    let heard = this.#subjects.get(subject);
-    if (heard === undefined) {
-      heard = { atMs: nowMs, silentMs: 0, ending: false };
-      this.#subjects.set(subject, heard);
+  #of(subject: Subject, nowMs: number): Timer {
+    let timer = this.#subjects.get(subject);
+    if (timer === undefined) {
+      timer = { atMs: nowMs, elapsedMs: 0, expired: false };
+      this.#subjects.set(subject, timer);
     }
-    return heard;
+    return timer;
   }
 }

@@ -126,7 +126,7 @@ export interface RebalanceRecord {
 export interface Departed {
   readonly name: string;
   readonly reason: "left" | "evicted" | "removed";
-  /** When it was last known to live, in wall time of a controller. */
+  /** Its last contact, in the controller's wall time. */
   readonly lastSeenMs: number;
 }
 
@@ -228,6 +228,6 @@ export function incarnationOf(id: MemberId): number {
 }
 
 /** Builds a member id. */
-export function memberId(name: string, life: number): MemberId {
-  return `${name}~${life}`;
+export function memberId(name: string, incarnation: number): MemberId {
+  return `${name}~${incarnation}`;
 }

@@ -5,7 +5,7 @@
  */
 
 /** A member of the Raft group, as its leader sees it. */
-export interface Seat {
+export interface RaftPeer {
   readonly id: string;
   readonly votes: boolean;
   /** Whether it is live and not leaving. */
@@ -20,7 +20,7 @@ export interface Seat {
 }
 
 /** One atomic configuration change. */
-export interface SeatChange {
+export interface VoterChange {
   readonly promote: readonly string[];
   /** Voters that become learners, or are removed if they are `gone`. */
   readonly demote: readonly string[];
@@ -28,14 +28,14 @@ export interface SeatChange {
   readonly remove: readonly string[];
 }
 
-const MOST_VOTERS = 5;
+const MAX_VOTERS = 5;
 
 /**
  * The voter count for a cluster size. An even count tolerates no more failures than the odd one
  * below.
  */
 function oddUpTo(members: number): number {
-  return Math.min(MOST_VOTERS, members - 1 + members % 2);
+  return Math.min(MAX_VOTERS, members - 1 + members % 2);
 }
 
 /**
@@ -44,17 +44,21 @@ function oddUpTo(members: number): number {
  *
  * @param leader Never demoted: it transfers leadership first.
  */
-export function nextSeats(seats: readonly Seat[], leader: string): SeatChange | undefined {
-  return lettingGo(seats, leader) ?? filling(seats) ?? shrinking(seats) ?? spreading(seats, leader);
+export function nextVoterChange(
+  raftPeers: readonly RaftPeer[],
+  leader: string,
+): VoterChange | undefined {
+  return removeDeparting(raftPeers, leader) ?? addVoters(raftPeers) ?? shrinkVoters(raftPeers) ??
+    spreadOverZones(raftPeers, leader);
 }
 
 /** Removes departed learners, and demotes voters that are leaving. */
-function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefined {
-  const voters = seats.filter(({ votes }) => votes);
-  const idle = seats.filter(({ votes, gone }) => gone && !votes).map(({ id }) => id);
+function removeDeparting(raftPeers: readonly RaftPeer[], leader: string): VoterChange | undefined {
+  const voters = raftPeers.filter(({ votes }) => votes);
+  const idle = raftPeers.filter(({ votes, gone }) => gone && !votes).map(({ id }) => id);
   if (idle.length > 0) return { promote: [], demote: [], remove: idle };
-  const spare = spares(seats)[0];
-  const staying = seats.filter(({ stays }) => stays);
+  const spare = spares(raftPeers)[0];
+  const staying = raftPeers.filter(({ stays }) => stays);
   const leaver = voters.find(({ id, leaving }) => leaving && id !== leader) ??
     voters.find(({ leaving }) => leaving);
   if (leaver === undefined || staying.length === 0) return undefined;
@@ -67,7 +71,7 @@ function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefin
     };
   }
   if (leaver.id === leader || staying.some(({ votes }) => !votes)) return undefined; // a learner is catching up
-  const rest = voters.filter((seat) => seat !== leaver);
+  const rest = voters.filter((peer) => peer !== leaver);
   const living = rest.filter(({ stays }) => stays);
   const kept = new Set(
     [...living.filter(({ id }) => id === leader), ...living.filter(({ id }) => id !== leader)]
@@ -75,15 +79,15 @@ function lettingGo(seats: readonly Seat[], leader: string): SeatChange | undefin
   );
   return {
     promote: [],
-    demote: voters.filter((seat) => !kept.has(seat)).map(({ id }) => id),
+    demote: voters.filter((peer) => !kept.has(peer)).map(({ id }) => id),
     remove: [],
   };
 }
 
 /** Adds voters as the cluster grows, and replaces voters that are down. */
-function filling(seats: readonly Seat[]): SeatChange | undefined {
-  const voters = seats.filter(({ votes }) => votes);
-  const spare = spares(seats);
+function addVoters(raftPeers: readonly RaftPeer[]): VoterChange | undefined {
+  const voters = raftPeers.filter(({ votes }) => votes);
+  const spare = spares(raftPeers);
   const dead = voters.filter(({ stays, gone }) => gone || !stays);
   const able = voters.length - dead.length + spare.length;
   const more = oddUpTo(able + dead.length) - voters.length;
@@ -96,33 +100,35 @@ function filling(seats: readonly Seat[]): SeatChange | undefined {
 }
 
 /** Shrinks five voters to three when two have departed, since a quorum would need all three. */
-function shrinking(seats: readonly Seat[]): SeatChange | undefined {
-  const lost = seats.filter(({ votes, gone }) => votes && gone).map(({ id }) => id);
-  if (lost.length !== 2 || seats.length !== MOST_VOTERS) return undefined;
-  return seats.every(({ votes }) => votes) ? { promote: [], demote: lost, remove: [] } : undefined;
+function shrinkVoters(raftPeers: readonly RaftPeer[]): VoterChange | undefined {
+  const lost = raftPeers.filter(({ votes, gone }) => votes && gone).map(({ id }) => id);
+  if (lost.length !== 2 || raftPeers.length !== MAX_VOTERS) return undefined;
+  return raftPeers.every(({ votes }) => votes)
+    ? { promote: [], demote: lost, remove: [] }
+    : undefined;
 }
 
 /** Moves a vote to a zone that has at least two fewer. */
-function spreading(seats: readonly Seat[], leader: string): SeatChange | undefined {
-  const counts = votesByZone(seats);
-  const spare = spares(seats)[0];
+function spreadOverZones(raftPeers: readonly RaftPeer[], leader: string): VoterChange | undefined {
+  const counts = votesByZone(raftPeers);
+  const spare = spares(raftPeers)[0];
   if (spare === undefined) return undefined;
-  const crowded = seats.filter(({ votes, id }) => votes && id !== leader)
-    .find((seat) => counts(seat) - counts(spare) >= 2);
+  const crowded = raftPeers.filter(({ votes, id }) => votes && id !== leader)
+    .find((peer) => counts(peer) - counts(spare) >= 2);
   return crowded && { promote: [spare.id], demote: [crowded.id], remove: [] };
 }
 
 /** Learners that can be promoted, those in zones with the fewest voters first. */
-function spares(seats: readonly Seat[]): readonly Seat[] {
-  const counts = votesByZone(seats);
-  return seats.filter(({ votes, stays, ready, gone }) => !votes && stays && ready && !gone)
+function spares(raftPeers: readonly RaftPeer[]): readonly RaftPeer[] {
+  const counts = votesByZone(raftPeers);
+  return raftPeers.filter(({ votes, stays, ready, gone }) => !votes && stays && ready && !gone)
     .sort((a, b) => counts(a) - counts(b));
 }
 
 /** Counts the voters in a peer's zone. A member without a zone is its own zone. */
-function votesByZone(seats: readonly Seat[]): (seat: Seat) => number {
+function votesByZone(raftPeers: readonly RaftPeer[]): (peer: RaftPeer) => number {
   const counts = new Map<string, number>();
-  for (const { zone, votes, gone } of seats) {
+  for (const { zone, votes, gone } of raftPeers) {
     if (zone !== undefined && votes && !gone) counts.set(zone, (counts.get(zone) ?? 0) + 1);
   }
   return ({ zone, votes }) => zone === undefined ? Number(votes) : counts.get(zone) ?? 0;

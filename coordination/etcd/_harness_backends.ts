@@ -39,14 +39,20 @@ export function etcdBackend(endpoints: readonly string[]): TestBackend {
   const crashable = coordination("etcd", {
     durable: false,
     load: () =>
-      Promise.resolve((around) => {
+      Promise.resolve((strategyOptions) => {
         const etcd = new Gateway({ endpoints, timeoutMs: 700 });
-        const keys = keysOf("/clusterkit", around.clusterName);
-        crashes.set(around.name, () => {
+        const keys = keysOf("/clusterkit", strategyOptions.clusterName);
+        crashes.set(strategyOptions.name, () => {
           etcd.range = etcd.swap = () => Promise.reject<never>(new EtcdError("away", "crashed"));
-          void around.transport.close();
+          void strategyOptions.transport.close();
         });
-        return new EtcdStrategy({ ...around, leaseMs: 5_000, etcd, keys, stores: undefined });
+        return new EtcdStrategy({
+          ...strategyOptions,
+          leaseMs: 5_000,
+          etcd,
+          keys,
+          stores: undefined,
+        });
       }),
   });
   return {

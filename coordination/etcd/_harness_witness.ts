@@ -17,7 +17,7 @@ export class Witness {
     this.#all = all;
     all[0]!.addEventListener("down", ({ detail }) => this.downs.push(detail.member.name));
     setInterval(() => {
-      this.#look();
+      this.#tick();
       if (this.#writing < 4) this.#write();
     }, 50);
   }
@@ -36,7 +36,7 @@ export class Witness {
     assertEquals([...this.#wrong], []);
   }
 
-  #look(): void {
+  #tick(): void {
     for (const { id } of this.#all[0]!.partitions) {
       const [held, other] = this.#all.flatMap((one) => one.leadership(id) ?? []);
       if (held === undefined) continue;

@@ -5,7 +5,7 @@
  */
 import { within } from "./client/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
-import type { ControllerAnswer, ControllerQuestion } from "../controller/messages.ts";
+import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import type { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Holder } from "./controller_key.ts";
 import type { Election } from "./election.ts";
@@ -14,27 +14,27 @@ import type { Election } from "./election.ts";
  * A request addressed to one term, since the address may by now belong to another cluster's
  * controller.
  */
-export interface HolderQuestion {
+export interface TermRequest {
   readonly type: "controller";
   readonly holder: string;
-  readonly question: ControllerQuestion;
+  readonly question: ControllerRequest;
 }
 
-/** Options of {@link Line}. */
-export interface LineOptions {
-  readonly asking: Rpc;
+/** Options of {@link EtcdControllerClient}. */
+export interface EtcdControllerClientOptions {
+  readonly rpc: Rpc;
   readonly election: Election;
   readonly clock: Clock;
   readonly leaseMs: number;
 }
 
 /** Sends and receives controller requests. */
-export class Line {
-  readonly #options: LineOptions;
+export class EtcdControllerClient {
+  readonly #options: EtcdControllerClientOptions;
   #reachedMs = -Infinity;
   #failure: { readonly holder: Holder; readonly error: unknown } | undefined;
 
-  constructor(options: LineOptions) {
+  constructor(options: EtcdControllerClientOptions) {
     this.#options = options;
   }
 
@@ -52,18 +52,18 @@ export class Line {
   }
 
   /** Returns `undefined` if there is no response. */
-  async ask(question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
-    const { asking, election: { holder, term }, clock, leaseMs } = this.#options;
+  async request(request: ControllerRequest): Promise<ControllerResponse | undefined> {
+    const { rpc, election: { holder, term }, clock, leaseMs } = this.#options;
     if (holder === undefined) return undefined;
-    const sent: HolderQuestion = { type: "controller", holder: holder.id, question };
-    const timeoutMs = question.type === "command" ? leaseMs : leaseMs / 2;
+    const sent: TermRequest = { type: "controller", holder: holder.id, question: request };
+    const timeoutMs = request.type === "command" ? leaseMs : leaseMs / 2;
     try {
-      const answer = holder.id === term?.key.holder.id
-        ? await within(clock, timeoutMs, this.answer(sent))
-        : await asking.request(holder.addr, sent, { timeoutMs }) as ControllerAnswer;
+      const response = holder.id === term?.key.holder.id
+        ? await within(clock, timeoutMs, this.handle(sent))
+        : await rpc.request(holder.addr, sent, { timeoutMs }) as ControllerResponse;
       this.#reachedMs = clock.now();
       this.#failure = undefined;
-      return answer;
+      return response;
     } catch (error) {
       const first = this.#failure?.holder.id === holder.id ? this.#failure.holder : holder;
       this.#failure = { holder: first, error };
@@ -72,13 +72,15 @@ export class Line {
   }
 
   /** Ignores the address, since etcd has the current one. */
-  askAt(_addr: string, question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
-    return this.ask(question);
+  requestAt(_addr: string, request: ControllerRequest): Promise<ControllerResponse | undefined> {
+    return this.request(request);
   }
 
   /** Returns `undefined` if the request is for another term. */
-  async answer({ holder, question }: HolderQuestion): Promise<ControllerAnswer | undefined> {
+  async handle(
+    { holder, question: request }: TermRequest,
+  ): Promise<ControllerResponse | undefined> {
     const { term } = this.#options.election;
-    return term?.key.holder.id === holder ? await term?.answer(question) : undefined;
+    return term?.key.holder.id === holder ? await term?.handle(request) : undefined;
   }
 }

@@ -9,8 +9,8 @@ import {
   type Change,
   type EtcdError,
   type KeyValue,
-  MOST_CHANGES,
-  MOST_SWAP_BYTES,
+  MAX_CHANGES,
+  MAX_SWAP_BYTES,
   sameValue,
 } from "./client/key_value.ts";
 import { pause } from "./client/pause.ts";
@@ -60,7 +60,7 @@ export class ControllerKey {
   #holder: Holder;
   #value: Uint8Array | undefined;
   #writtenMs: number;
-  #stoodMs = 0;
+  #stalledMs = 0;
   #problem: EtcdError | undefined;
 
   constructor(options: ControllerKeyOptions) {
@@ -87,7 +87,7 @@ export class ControllerKey {
 
   /** A clock that stops while etcd accepts no writes, so that an outage expires no sessions. */
   get answeredMs(): number {
-    return this.#options.clock.now() - this.#stoodMs - this.#overdueMs;
+    return this.#options.clock.now() - this.#stalledMs - this.#overdueMs;
   }
 
   get #overdueMs(): number {
@@ -106,7 +106,7 @@ export class ControllerKey {
     let bytes = 0;
     for (const change of changes) {
       const size = change[0].length + (change[1]?.length ?? 0);
-      if (part.length === MOST_CHANGES || bytes + size > MOST_SWAP_BYTES) {
+      if (part.length === MAX_CHANGES || bytes + size > MAX_SWAP_BYTES) {
         await this.#swap(part, {});
         [part, bytes] = [[], 0];
       }
@@ -157,7 +157,7 @@ export class ControllerKey {
     signal.throwIfAborted();
     this.#holder = holder;
     this.#value = value;
-    this.#stoodMs += this.#overdueMs;
+    this.#stalledMs += this.#overdueMs;
     this.#writtenMs = clock.now();
   }
 }

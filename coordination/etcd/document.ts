@@ -39,13 +39,13 @@ export function textOf(stored: Exclude<Stored, Document>, { prefix }: Keys): str
     nothing:
       `etcd has no cluster below ${prefix}: start a member, or correct 'prefix' or 'clusterName'`,
     damaged:
-      `etcd has keys below ${prefix} that are damaged: restore them, or delete them to begin anew`,
+      `etcd has keys below ${prefix} that are damaged: restore them, or delete them to start a new cluster`,
     later: `etcd has keys of a later version below ${prefix}: update this program`,
   }[stored];
 }
 
 const FORMAT = 1;
-const MOST_UNPACKED_BYTES = 64 * 1024 * 1024;
+const MAX_UNPACKED_BYTES = 64 * 1024 * 1024;
 
 /**
  * What to write, in this order.
@@ -117,7 +117,7 @@ export function isState(value: unknown): value is State {
  * Freezes a state, sharing unchanged objects with the previous one: views, hooks and watchers
  * compare by identity.
  */
-export function sharing(state: State, before: State = NO_STATE): State {
+export function shareUnchanged(state: State, before: State = NO_STATE): State {
   const byName = <T extends { readonly name: string }>(all: readonly T[], old: readonly T[]) => {
     const named = new Map(old.map((one) => [one.name, one]));
     const own = all.map((one) => shared(one, named.get(one.name)));
@@ -154,5 +154,5 @@ function packed(value: unknown): Uint8Array {
 }
 
 function unpacked(bytes: Uint8Array): string {
-  return gunzipSync(bytes, { maxOutputLength: MOST_UNPACKED_BYTES }).toString();
+  return gunzipSync(bytes, { maxOutputLength: MAX_UNPACKED_BYTES }).toString();
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Change, MOST_SWAP_BYTES } from "./client/key_value.ts";
+import { type Change, MAX_SWAP_BYTES } from "./client/key_value.ts";
 import { pause } from "./client/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
@@ -38,9 +38,9 @@ interface Batch {
 }
 
 /** Minimum interval between the controller's writes, and between its reads. */
-export const GAP_MS = 50;
+export const MIN_INTERVAL_MS = 50;
 /** Limits user data, to reserve space for the controller's own changes. */
-const MOST_ADDED_BYTES = 1_200 * 1024;
+const MAX_ADDED_BYTES = 1_200 * 1024;
 const ADDING: readonly Command["type"][] = ["join", "update", "set"];
 
 /** Writes for one term. */
@@ -84,7 +84,7 @@ export class DocumentWriter {
     const { key, clock, leaseMs, written } = this.#options;
     try {
       for (let lastMs = clock.now(); !this.#stopped;) {
-        await pause(clock, lastMs + GAP_MS - clock.now(), key.signal);
+        await pause(clock, lastMs + MIN_INTERVAL_MS - clock.now(), key.signal);
         await this.#idle(lastMs + leaseMs / 8);
         lastMs = clock.now();
         const batch = this.#batch(document, this.#waiting.length);
@@ -125,14 +125,14 @@ export class DocumentWriter {
     const document = { ...before, state };
     const changes = changesOf(keys, before.state, document);
     const adds = commands.some(({ type }) => ADDING.includes(type));
-    const mostBytes = adds ? MOST_ADDED_BYTES : MOST_SWAP_BYTES;
-    const large = changes.find(([, value]) => (value?.length ?? 0) > mostBytes);
+    const maxBytes = adds ? MAX_ADDED_BYTES : MAX_SWAP_BYTES;
+    const large = changes.find(([, value]) => (value?.length ?? 0) > maxBytes);
     if (large === undefined) return { document, changes, outcomes };
     if (count > 1) return this.#batch(before, count >> 1);
     if (large[0] === keys.state && !this.#warned) {
       this.#warned = true;
       logger.error(
-        `refuses changes that make ${keys.state} larger than ${mostBytes} bytes: give members less 'metadata'`,
+        `refuses changes that make ${keys.state} larger than ${maxBytes} bytes: give members less 'metadata'`,
       );
     }
     return { document: before, changes: [], outcomes: [{ done: false, reason: "tooLarge" }] };

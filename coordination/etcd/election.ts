@@ -7,21 +7,21 @@ import type { EtcdError } from "./client/key_value.ts";
 import { Mirror } from "./client/mirror.ts";
 import { memberOf, type State } from "../core/state.ts";
 import { type Holder, holderOf } from "./controller_key.ts";
-import { type Document, givesWay, standingOf } from "./core/history.ts";
+import { compareHistory, type Document, givesWay } from "./core/history.ts";
 import { Succession } from "./core/succession.ts";
 import { DocumentReader, textOf } from "./document.ts";
-import type { Knowledge } from "./local_state.ts";
+import type { LocalState } from "./local_state.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
-import { mostMiss, newestLost, type SurveyQuestion } from "./survey.ts";
+import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
 
 /** Options of {@link Election}. */
-export interface ElectionOptions extends EtcdStrategyOptions, Pick<TermOptions, "askMember"> {
-  readonly knowledge: Knowledge;
+export interface ElectionOptions extends EtcdStrategyOptions, Pick<TermOptions, "queryReplicas"> {
+  readonly localState: LocalState;
   /** Resolves with `undefined` when there is no answer. */
-  readonly survey: (addr: string, question: SurveyQuestion, timeoutMs: number) => Promise<unknown>;
+  readonly survey: (addr: string, request: SurveyRequest, timeoutMs: number) => Promise<unknown>;
   /** Called after each response or error from etcd. */
-  readonly heard: () => void;
+  readonly onUpdate: () => void;
 }
 
 /** Why a member cannot adopt the state in etcd. */
@@ -30,7 +30,7 @@ export interface Obstacle {
   /**
    * Whether a controller can fix it by writing back the members' state. If not, an operator must.
    */
-  readonly mendable: boolean;
+  readonly recoverable: boolean;
 }
 
 /** One member's part in the controller election. */
@@ -49,19 +49,19 @@ export class Election {
 
   constructor(options: ElectionOptions) {
     this.#options = options;
-    const { keys, leaseMs, logger, heard } = options;
+    const { keys, leaseMs, logger, onUpdate } = options;
     this.#reader = new DocumentReader(keys);
     this.#succession = new Succession(leaseMs);
     this.#mirror = new Mirror({
       ...options,
       prefix: keys.prefix,
-      pulseKey: keys.controller,
+      heartbeatKey: keys.controller,
       quietMs: leaseMs / 4,
-      heard: () => {
+      onUpdate: () => {
         this.#read();
-        heard();
+        onUpdate();
       },
-      failed: heard,
+      failed: onUpdate,
       notice: (message) => logger.info(message),
     });
   }
@@ -79,7 +79,7 @@ export class Election {
     const { clock, leaseMs } = this.#options;
     if (this.#term?.begun) return this.#term.key.holder;
     const follows = this.#isRead && this.#stored !== undefined && this.#obstacle === undefined;
-    return follows && clock.now() - this.#mirror.heardMs < leaseMs ? this.#holder : undefined;
+    return follows && clock.now() - this.#mirror.lastContactMs < leaseMs ? this.#holder : undefined;
   }
 
   get obstacle(): Obstacle | undefined {
@@ -96,15 +96,15 @@ export class Election {
   }
 
   /** @param reachedMs When a controller last answered this member. */
-  look(reachedMs: number): void {
-    const { clock, leaseMs, knowledge: { state, member } } = this.#options;
-    const { problem, heardMs } = this.#mirror;
-    if (this.#closed || this.#term !== undefined || this.#obstacle?.mendable === false) return;
+  tick(reachedMs: number): void {
+    const { clock, leaseMs, localState: { state, member } } = this.#options;
+    const { problem, lastContactMs } = this.#mirror;
+    if (this.#closed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
     if (!this.#isRead && problem === undefined) return;
     const own = memberOf(state, member);
-    const step = this.#succession.look({
-      answers: problem === undefined,
-      slow: clock.now() - heardMs > 0.3 * leaseMs,
+    const step = this.#succession.tick({
+      available: problem === undefined,
+      slow: clock.now() - lastContactMs > 0.3 * leaseMs,
       holder: this.#holder?.id,
       beat: this.#holder?.beat ?? 0,
       lost: this.#obstacle !== undefined,
@@ -123,7 +123,7 @@ export class Election {
   }
 
   #read(): void {
-    const { keys, knowledge } = this.#options;
+    const { keys, localState } = this.#options;
     const { entries } = this.#mirror;
     const value = entries.get(keys.controller);
     const term = this.#term;
@@ -139,23 +139,23 @@ export class Election {
     this.#isRead = true;
     this.#holder = holder?.resigned ? undefined : holder;
     this.#stored = typeof stored === "string" ? undefined : stored;
-    this.#obstacle = stored === "later" || (stored === "damaged" && knowledge.state.cluster === "")
-      ? { text: textOf(stored, keys), mendable: false }
+    this.#obstacle = stored === "later" || (stored === "damaged" && localState.state.cluster === "")
+      ? { text: textOf(stored, keys), recoverable: false }
       : this.#obstacleIn(this.#stored);
-    if (this.#stored && this.#obstacle === undefined) knowledge.adopt(this.#stored.state);
+    if (this.#stored && this.#obstacle === undefined) localState.adopt(this.#stored.state);
   }
 
   #obstacleIn(stored: Document | undefined): Obstacle | undefined {
-    const { keys: { prefix }, wallMs, knowledge: { state, seen } } = this.#options;
-    const standing = standingOf(state, stored);
+    const { keys: { prefix }, wallMs, localState: { state, seen } } = this.#options;
+    const standing = compareHistory(state, stored);
     const { cluster, partitions, hash } = stored?.state ?? state;
     const fits = partitions.length === state.partitions.length && hash === state.hash;
     if (standing === "follows" && (fits || state.cluster === "")) return undefined;
-    const mendable = standing === "lost" || (seen && givesWay(cluster, state.cluster, wallMs()));
-    const text = mendable
+    const recoverable = standing === "lost" || (seen && givesWay(cluster, state.cluster, wallMs()));
+    const text = recoverable
       ? `etcd has lost changes below ${prefix}: it was restored from a backup, or keys were deleted. The members write back what they know`
       : `etcd holds the cluster ${cluster} below ${prefix}, and this member belongs to ${state.cluster}: correct 'endpoints', or start it again, with an empty 'dir' if it has one`;
-    return { text, mendable };
+    return { text, recoverable };
   }
 
   #othersOf(...states: readonly (State | undefined)[]): readonly string[] {
@@ -165,10 +165,10 @@ export class Election {
   }
 
   async #poll({ id }: Holder): Promise<void> {
-    const { knowledge, survey, leaseMs, random, logger } = this.#options;
-    const most = await mostMiss(
-      { holder: id, addrs: this.#othersOf(knowledge.state), random },
-      (addr, question) => survey(addr, question, leaseMs / 10),
+    const { localState, survey, leaseMs, random, logger } = this.#options;
+    const most = await isUnreachableForMajority(
+      { holder: id, addrs: this.#othersOf(localState.state), random },
+      (addr, request) => survey(addr, request, leaseMs / 10),
     );
     if (!most || this.#closed || this.#term !== undefined || this.holder?.id !== id) return;
     logger.info(`most members do not reach the controller ${this.holder.name}`);
@@ -176,24 +176,24 @@ export class Election {
   }
 
   #take(): void {
-    const { knowledge, survey, clock, leaseMs, heard } = this.#options;
+    const { localState, survey, clock, leaseMs, onUpdate } = this.#options;
     const stored = this.#stored;
     // Leases are expiring, so an up-to-date member uses a short timeout and skips the old
     // controller.
-    const isUsual = knowledge.group !== undefined && this.#obstacle === undefined;
-    const addrs = this.#othersOf(knowledge.state, stored?.state)
+    const isUsual = localState.group !== undefined && this.#obstacle === undefined;
+    const addrs = this.#othersOf(localState.state, stored?.state)
       .filter((addr) => !isUsual || addr !== this.#holder?.addr);
-    const ask = (addr: string, question: SurveyQuestion) =>
-      survey(addr, question, leaseMs / (isUsual && question.type === "position" ? 20 : 4));
+    const ask = (addr: string, request: SurveyRequest) =>
+      survey(addr, request, leaseMs / (isUsual && request.type === "position" ? 20 : 4));
     const term = this.#term = new Term({
       ...this.#options,
       entries: new Map(this.#mirror.entries),
       stored,
-      findLost: () => newestLost({ known: knowledge.state, stored, addrs }, ask),
+      findLost: () => newestLost({ known: localState.state, stored, addrs }, ask),
       written: (state) => {
         this.#obstacle = undefined;
-        knowledge.adopt(state);
-        heard();
+        localState.adopt(state);
+        onUpdate();
       },
     });
     void term.ended.then(() => {

@@ -46,7 +46,7 @@ export interface EtcdOptions {
 }
 
 const ACTION = "coordinate by etcd";
-const TEXTS = ["prefix", "username", "password", "dir"] as const;
+const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
 
 /**
  * Coordinates through etcd 3.4 or later. Members discover each other there, and any number may join
@@ -67,12 +67,12 @@ const TEXTS = ["prefix", "username", "password", "dir"] as const;
  * @throws {RangeError} When a time is out of range.
  */
 export function etcd(options: EtcdOptions = {}): Coordination {
-  assertKnown(ACTION, options, ["endpoints", ...TEXTS, "tls", "leaseMs"]);
+  assertKnown(ACTION, options, ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs"]);
   const { prefix = "/clusterkit", username, password, tls, dir, leaseMs = 5_000 } = options;
-  for (const name of TEXTS) {
+  for (const name of STRING_OPTIONS) {
     const value = options[name];
     if (value === undefined || (typeof value === "string" && value !== "")) continue;
-    fail(`'${name}' must be a text`, value === "" ? "empty" : `of type ${typeof value}`);
+    fail(`'${name}' must be a string`, value === "" ? "empty" : `of type ${typeof value}`);
   }
   if (!/^\P{C}{1,200}$/u.test(prefix)) {
     fail("'prefix' must have up to 200 printable characters", JSON.stringify(prefix.slice(0, 220)));
@@ -97,10 +97,10 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     load: async () => {
       const { EtcdStrategy, Gateway, keysOf } = await import("./mod.ts");
       const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
-      return (around) => {
-        const { name, clusterName, logger } = around;
+      return (strategyOptions) => {
+        const { name, clusterName, logger } = strategyOptions;
         return new EtcdStrategy({
-          ...around,
+          ...strategyOptions,
           leaseMs,
           etcd: new Gateway({ ...gateway, notice: (message) => logger.info(message) }),
           keys: keysOf(prefix, clusterName),
@@ -135,7 +135,7 @@ function assertTls(tls: ClientTlsOptions): void {
 
 function urlsOf({ endpoints = ["127.0.0.1"], tls }: EtcdOptions): readonly URL[] {
   if (!Array.isArray(endpoints) || endpoints.some((one) => typeof one !== "string")) {
-    fail("'endpoints' must be a list of texts", "something else");
+    fail("'endpoints' must be a list of strings", "something else");
   }
   if (endpoints.some((one) => one.includes("@"))) {
     fail("'endpoints' must not name a user: use 'username' and 'password'", "a URL with @");

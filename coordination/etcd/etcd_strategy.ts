@@ -15,36 +15,36 @@ import type { ControllerInfo, Strategy } from "../strategy.ts";
 import { Rpc } from "../../transport/rpc/rpc.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { Election } from "./election.ts";
-import { Knowledge } from "./local_state.ts";
-import { type HolderQuestion, Line } from "./controller_client.ts";
+import { LocalState } from "./local_state.ts";
+import { EtcdControllerClient, type TermRequest } from "./controller_client.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
-import type { SurveyQuestion } from "./survey.ts";
-import { type Trouble, Warnings } from "./warnings.ts";
+import type { SurveyRequest } from "./survey.ts";
+import { type Problem, Warnings } from "./warnings.ts";
 
-type Question =
-  | HolderQuestion
-  | SurveyQuestion
+type PeerRequest =
+  | TermRequest
+  | SurveyRequest
   | { readonly type: "member"; readonly question: unknown };
 
 /** One member of a cluster in etcd. */
 export class EtcdStrategy implements Strategy {
   readonly hasVote = false;
-  readonly outage = "does not hear etcd, or the member that decides";
+  readonly outage = "cannot reach etcd or the controller";
   readonly leaseMs: number;
   readonly operations: ReadonlyMap<string, Durations>;
   readonly protocols: Protocols;
   readonly #options: EtcdStrategyOptions;
-  readonly #asking: Rpc;
-  readonly #knowledge: Knowledge;
+  readonly #rpc: Rpc;
+  readonly #localState: LocalState;
   readonly #election: Election;
-  readonly #line: Line;
+  readonly #controller: EtcdControllerClient;
   readonly #session: Session;
   readonly #warnings: Warnings;
   #holder: string | undefined;
   #ledSinceMs = 0;
-  #wasWell = "";
+  #lastHealth = "";
   #closing: Promise<void> | undefined;
-  #cancelLook: () => void = () => {};
+  #cancelTick: () => void = () => {};
 
   constructor(options: EtcdStrategyOptions) {
     this.#options = options;
@@ -53,27 +53,27 @@ export class EtcdStrategy implements Strategy {
     this.operations = options.etcd.operations;
     this.protocols = new Protocols(options.transport);
     const transport = this.protocols.transport("etcd");
-    const answer = (question: unknown) => this.#answer(question as Question);
-    const asking = this.#asking = new Rpc({ transport, clock, handle: answer });
-    transport.serve({ packet: () => {}, connection: (conn) => void asking.serve(conn) });
-    const knowledge = this.#knowledge = new Knowledge(options, () => this.#session.forget());
+    const response = (request: unknown) => this.#handle(request as PeerRequest);
+    const rpc = this.#rpc = new Rpc({ transport, clock, handle: response });
+    transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
+    const localState = this.#localState = new LocalState(options, () => this.#session.forget());
     const election = this.#election = new Election({
       ...options,
-      knowledge,
-      askMember: (addr, question) =>
-        addr === profile().addr ? options.handleRequest(question) : this.request(addr, question),
+      localState,
+      queryReplicas: (addr, request) =>
+        addr === profile().addr ? options.handleRequest(request) : this.request(addr, request),
       // A short RPC timeout would repeatedly abort a stream that is still connecting.
-      survey: (addr, question, ms) =>
-        within(clock, ms, asking.request(addr, question, { timeoutMs: leaseMs }).catch(() => {})),
-      heard: () => this.#look(),
+      survey: (addr, request, ms) =>
+        within(clock, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
+      onUpdate: () => this.#tick(),
     });
-    this.#line = new Line({ asking, election, clock, leaseMs });
-    this.#session = new Session(options, knowledge, this.#line);
+    this.#controller = new EtcdControllerClient({ rpc, election, clock, leaseMs });
+    this.#session = new Session(options, localState, this.#controller);
     this.#warnings = new Warnings(options.logger);
   }
 
   get member(): MemberId {
-    return this.#knowledge.member;
+    return this.#localState.member;
   }
 
   get session(): number {
@@ -81,7 +81,7 @@ export class EtcdStrategy implements Strategy {
   }
 
   get holdsLease(): boolean {
-    return this.#session.holds;
+    return this.#session.holdsLease;
   }
 
   get leaseExpiresMs(): number {
@@ -89,7 +89,7 @@ export class EtcdStrategy implements Strategy {
   }
 
   get hasQuorum(): boolean {
-    return this.#options.clock.now() - this.#session.heardMs < 0.9 * this.leaseMs;
+    return this.#options.clock.now() - this.#session.lastContactMs < 0.9 * this.leaseMs;
   }
 
   get stalled(): boolean {
@@ -98,7 +98,7 @@ export class EtcdStrategy implements Strategy {
 
   get controller(): ControllerInfo | undefined {
     const { holder, term } = this.#election;
-    const { version } = this.#knowledge.state;
+    const { version } = this.#localState.state;
     const self = term?.begun === true;
     return holder && {
       name: holder.name,
@@ -115,15 +115,15 @@ export class EtcdStrategy implements Strategy {
   }
 
   get waiting(): readonly string[] {
-    return this.#troubles().map(({ text }) => text);
+    return this.#problems().map(({ text }) => text);
   }
 
   start(signal?: AbortSignal): Promise<void> {
     return this.#session.open(async () => {
-      await this.#knowledge.wake();
+      await this.#localState.load();
       if (this.#closing !== undefined) return;
       this.#election.start();
-      this.#keepLooking();
+      this.#scheduleTicks();
     }, signal);
   }
 
@@ -131,8 +131,8 @@ export class EtcdStrategy implements Strategy {
     return this.#session.send(command, signal);
   }
 
-  request(addr: string, question: unknown): Promise<unknown> {
-    return this.#asking.request(addr, { type: "member", question }, {
+  request(addr: string, request: unknown): Promise<unknown> {
+    return this.#rpc.request(addr, { type: "member", question: request }, {
       timeoutMs: 2 * this.leaseMs,
     });
   }
@@ -149,33 +149,33 @@ export class EtcdStrategy implements Strategy {
   async #close(returns: boolean): Promise<void> {
     const { clock, leaseMs } = this.#options;
     const untilMs = clock.now() + leaseMs / 2;
-    this.#session.giveUp();
+    this.#session.abandon();
     // A session left in etcd delays the next start, so even the last member ends its own. It
     // retries, since the controller may be closing too.
     while (this.hasQuorum && !this.stalled && clock.now() < untilMs) {
-      if (await this.#session.bye(returns)) break;
+      if (await this.#session.depart(returns)) break;
       await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 100, resolve));
     }
     this.#session.close();
-    this.#cancelLook();
+    this.#cancelTick();
     await this.#election.close();
-    this.#asking.close();
+    this.#rpc.close();
     await this.protocols.close();
-    await this.#knowledge.close();
+    await this.#localState.close();
   }
 
-  #keepLooking(): void {
-    this.#cancelLook = this.#options.clock.setTimer(this.leaseMs / 20, () => this.#keepLooking());
-    this.#look();
+  #scheduleTicks(): void {
+    this.#cancelTick = this.#options.clock.setTimer(this.leaseMs / 20, () => this.#scheduleTicks());
+    this.#tick();
   }
 
-  #look(): void {
+  #tick(): void {
     const { clock, wallMs, sessionChanged } = this.#options;
     const session = this.#session;
-    this.#election.look(this.#line.reachedMs);
+    this.#election.tick(this.#controller.reachedMs);
     if (this.#closing !== undefined) return;
     const { holder, problem } = this.#election;
-    const { error } = this.#line;
+    const { error } = this.#controller;
     if (problem?.reason === "refused") {
       session.refuse(new ClusterError("etcdRefused", `Cannot join as ${problem.message}`));
     }
@@ -187,45 +187,49 @@ export class EtcdStrategy implements Strategy {
       this.#ledSinceMs = wallMs();
       session.renew();
     }
-    if (holder !== undefined && this.#knowledge.group === undefined) {
-      void session.once(() => session.join([holder.addr]));
+    if (holder !== undefined && this.#localState.group === undefined) {
+      void session.transition(() => session.join([holder.addr]));
     }
-    this.#warnings.look(this.#troubles(), clock.now());
-    const isWell = `${this.hasQuorum} ${this.stalled}`;
-    if (isWell === this.#wasWell) return;
-    this.#wasWell = isWell;
+    this.#warnings.tick(this.#problems(), clock.now());
+    const health = `${this.hasQuorum} ${this.stalled}`;
+    if (health === this.#lastHealth) return;
+    this.#lastHealth = health;
     sessionChanged();
   }
 
-  #troubles(): readonly Trouble[] {
+  #problems(): readonly Problem[] {
     const { problem, obstacle, holder } = this.#election;
     if (problem !== undefined) {
-      return [{ kind: problem.reason, text: problem.message, mayPass: problem.reason === "away" }];
+      return [{
+        kind: problem.reason,
+        text: problem.message,
+        isTransient: problem.reason === "away",
+      }];
     }
     if (obstacle !== undefined) {
-      return [{ kind: obstacle.text, text: obstacle.text, mayPass: false }];
+      return [{ kind: obstacle.text, text: obstacle.text, isTransient: false }];
     }
-    const { error } = this.#line;
+    const { error } = this.#controller;
     if (error === undefined) return [];
     const text = `reaches etcd, but not the controller ${holder!.name} at ${holder!.addr}: ` +
       `open that port, or correct its 'listen' or 'advertiseAddr' (${(error as Error).message})`;
-    return [{ kind: "controller", text, mayPass: true }];
+    return [{ kind: "controller", text, isTransient: true }];
   }
 
-  async #answer(question: Question): Promise<unknown> {
-    const { state } = this.#knowledge;
-    switch (question.type) {
+  async #handle(request: PeerRequest): Promise<unknown> {
+    const { state } = this.#localState;
+    switch (request.type) {
       case "member":
-        return await this.#options.handleRequest(question.question);
+        return await this.#options.handleRequest(request.question);
       case "controller":
-        return await this.#line.answer(question);
+        return await this.#controller.handle(request);
       case "position":
         return { cluster: state.cluster, version: state.version };
       case "state":
         return state;
       case "misses":
-        return this.#election.holder?.id === question.holder &&
-          this.#options.clock.now() - this.#line.reachedMs > 0.4 * this.leaseMs;
+        return this.#election.holder?.id === request.holder &&
+          this.#options.clock.now() - this.#controller.reachedMs > 0.4 * this.leaseMs;
     }
   }
 }

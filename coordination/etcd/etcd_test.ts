@@ -20,13 +20,13 @@ describe("etcd()", () => {
     const wrong: readonly (readonly [unknown, string])[] = [
       [{ ttl: 10 }, "no option 'ttl'"],
       [{ endpoints: [] }, "at least one"],
-      [{ endpoints: "a:1" }, "list of texts"],
+      [{ endpoints: "a:1" }, "list of strings"],
       [{ endpoints: ["unix://a"] }, "like http://host:2379"],
       [{ endpoints: ["http://a:1/v3"] }, "like http://host:2379"],
       [{ endpoints: ["http://app:hunter2@a:1"] }, "use 'username'"],
       [{ endpoints: ["http://a:1"], tls: {} }, "https beside 'tls'"],
       [{ password: "hunter2" }, "together"],
-      [{ username: "app", password: ["hunter2"] }, "'password' must be a text"],
+      [{ username: "app", password: ["hunter2"] }, "'password' must be a string"],
       [{ tls: { ca: "./ca.pem" } }, "not its path"],
       [{ prefix: "/a\n" }, "'prefix'"],
       [{ dir: "" }, "'dir'"],
@@ -138,16 +138,16 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     try {
       await using members = new Members({ endpoints: server.endpoints, leaseMs: 5_000 });
       const all = [await members.join("a"), await members.join("b")];
-      const answers = (status: number) =>
+      const responses = (status: number) =>
         eventually(async () => {
           for (const one of all) {
             assertEquals((await one.api().request("/consensus/leader")).status, status);
           }
         });
-      await answers(200);
+      await responses(200);
       server.signal("SIGSTOP");
-      await answers(404).finally(() => server.signal("SIGCONT"));
-      await answers(200);
+      await responses(404).finally(() => server.signal("SIGCONT"));
+      await responses(200);
     } finally {
       await server.close();
     }
@@ -237,9 +237,9 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     },
   );
 
-  for (const [text, said] of [['{"format":2}', "of a later version"], ["[", "damaged"]]) {
+  for (const [text, detail] of [['{"format":2}', "of a later version"], ["[", "damaged"]]) {
     it(
-      `leaves keys alone that are ${said}, and begins once they are gone`,
+      `leaves keys alone that are ${detail}, and begins once they are gone`,
       async (members, etcd) => {
         const key = `${members.prefix}state`;
         await gatewayOf(etcd).swap({
@@ -249,7 +249,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
           changes: [],
         }, signal);
         const joining = members.join("a");
-        await members.logged(new RegExp(said!));
+        await members.logged(new RegExp(detail!));
         assertEquals(await etcd.ctl("del", "--prefix", members.prefix), "1\n");
         await joining;
       },

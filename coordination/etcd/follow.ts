@@ -7,7 +7,7 @@ import type { KeyValue } from "./client/key_value.ts";
 import { Mirror } from "./client/mirror.ts";
 import { systemClock } from "../../kit/clock.ts";
 import type { State } from "../core/state.ts";
-import { DocumentReader, type Keys, sharing, type Stored, textOf } from "./document.ts";
+import { DocumentReader, type Keys, shareUnchanged, type Stored, textOf } from "./document.ts";
 
 /** Options of {@link follow}. */
 export interface FollowOptions {
@@ -33,23 +33,23 @@ export async function follow(
 ): Promise<void> {
   if (signal.aborted) return;
   const reader = new DocumentReader(keys);
-  let told: Stored | undefined;
+  let reported: Stored | undefined;
   let state: State | undefined;
   const mirror = new Mirror({
     etcd,
     clock: systemClock(),
     prefix: keys.prefix,
-    pulseKey: keys.controller,
+    heartbeatKey: keys.controller,
     quietMs: leaseMs / 4,
-    heard: () => {
+    onUpdate: () => {
       const stored = reader.read(mirror.entries);
-      if (stored === told) return;
-      told = stored;
+      if (stored === reported) return;
+      reported = stored;
       if (typeof stored === "string") failed(new Error(textOf(stored, keys)));
-      else changed(state = sharing(stored.state, state));
+      else changed(state = shareUnchanged(stored.state, state));
     },
     failed: (error) => {
-      told = undefined;
+      reported = undefined;
       failed(error);
     },
   });

@@ -5,44 +5,44 @@
  * @module
  */
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
-import type { Belongs } from "../controller/session.ts";
+import type { Membership } from "../controller/session.ts";
 import type { MemberIdentity } from "../storage/member_storage.ts";
 import { rootOf } from "./core/history.ts";
-import { isState, sharing } from "./document.ts";
+import { isState, shareUnchanged } from "./document.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
 
-type Kept = MemberIdentity & { readonly state?: State };
+type Saved = MemberIdentity & { readonly state?: State };
 
 /** Minimum interval between writes to the directory. */
-const KEEP_EVERY_MS = 1_000;
+const SAVE_INTERVAL_MS = 1_000;
 
 /** One member's identity and cached state. */
-export class Knowledge implements Belongs {
+export class LocalState implements Membership {
   readonly #options: EtcdStrategyOptions;
   readonly #left: () => void;
-  #life: number;
+  #incarnation: number;
   #state: State = NO_STATE;
-  #group: Belongs["group"];
+  #group: Membership["group"];
   #seen = false;
-  #keeping: Promise<unknown> = Promise.resolve();
-  #cancelKeeping: (() => void) | undefined;
+  #saving: Promise<unknown> = Promise.resolve();
+  #cancelSave: (() => void) | undefined;
 
   /** @param left Called when the session must be discarded. */
   constructor(options: EtcdStrategyOptions, left: () => void) {
     this.#options = options;
     this.#left = left;
-    this.#life = Math.floor(options.wallMs());
+    this.#incarnation = Math.floor(options.wallMs());
   }
 
   get member(): MemberId {
-    return memberId(this.#options.name, this.#life);
+    return memberId(this.#options.name, this.#incarnation);
   }
 
   get state(): State {
     return this.#state;
   }
 
-  get group(): Belongs["group"] {
+  get group(): Membership["group"] {
     return this.#group;
   }
 
@@ -52,10 +52,10 @@ export class Knowledge implements Belongs {
   }
 
   /** Loads what the previous process saved. @throws {Error} When the directory cannot be used. */
-  async wake(): Promise<void> {
+  async load(): Promise<void> {
     const opening = this.#options.stores?.open();
-    this.#keeping = Promise.allSettled([opening]);
-    const kept: Kept | undefined = await opening;
+    this.#saving = Promise.allSettled([opening]);
+    const kept: Saved | undefined = await opening;
     if (kept === undefined) return;
     if (!isState(kept.state)) {
       throw new Error(
@@ -64,8 +64,8 @@ export class Knowledge implements Belongs {
         }: give etcd() an empty directory`,
       );
     }
-    this.#life = kept.life;
-    this.#state = sharing(kept.state);
+    this.#incarnation = kept.life;
+    this.#state = shareUnchanged(kept.state);
   }
 
   /** Adopts a state from etcd. */
@@ -74,42 +74,42 @@ export class Knowledge implements Belongs {
     const before = this.#state;
     if (this.#seen && state.version === before.version) return;
     this.#seen = true;
-    this.#state = sharing(state, before);
+    this.#state = shareUnchanged(state, before);
     if (before.cluster !== "" && state.cluster !== before.cluster) {
       if (rootOf(state.cluster) !== rootOf(before.cluster)) {
         logger.warn(
           "gives up the cluster that it joined, and its data: etcd had lost an older one",
         );
-        this.outlive(this.#life);
+        this.advanceIncarnation(this.#incarnation);
       }
       this.#leave();
     }
     changed(this.#state);
     if (stores === undefined || this.#group === undefined) return;
-    this.#cancelKeeping ??= clock.setTimer(KEEP_EVERY_MS, () => void this.#keepOrWarn());
+    this.#cancelSave ??= clock.setTimer(SAVE_INTERVAL_MS, () => void this.#saveOrWarn());
   }
 
   async enter(cluster: string): Promise<void> {
-    await this.#keep();
+    await this.#save();
     if (cluster !== this.#state.cluster) return; // the join is retried
     this.#group = { cluster };
     this.#options.logger.info("joined a cluster", { cluster });
   }
 
-  outlive(life: number): void {
-    this.#life = Math.max(Math.floor(this.#options.wallMs()), life + 1);
+  advanceIncarnation(incarnation: number): void {
+    this.#incarnation = Math.max(Math.floor(this.#options.wallMs()), incarnation + 1);
   }
 
   forget(cluster: string): Promise<void> {
-    this.#options.logger.warn("this member was taken out; it joins again", { cluster });
-    this.outlive(this.#life);
+    this.#options.logger.warn("this member was evicted and is rejoining", { cluster });
+    this.advanceIncarnation(this.#incarnation);
     this.#leave();
     return Promise.resolve();
   }
 
   async close(): Promise<void> {
-    if (this.#cancelKeeping !== undefined) await this.#keepOrWarn();
-    await this.#keeping;
+    if (this.#cancelSave !== undefined) await this.#saveOrWarn();
+    await this.#saving;
     await this.#options.stores?.close();
   }
 
@@ -118,23 +118,29 @@ export class Knowledge implements Belongs {
     this.#left();
   }
 
-  #keepOrWarn(): Promise<void> {
-    return this.#keep().catch((error) =>
+  #saveOrWarn(): Promise<void> {
+    return this.#save().catch((error) =>
       this.#options.logger.warn("member.json was not written", { error })
     );
   }
 
-  #keep(): Promise<void> {
+  #save(): Promise<void> {
     const { stores, name, clusterName } = this.#options;
-    this.#cancelKeeping?.();
-    this.#cancelKeeping = undefined;
-    const done = this.#keeping.then(() => {
+    this.#cancelSave?.();
+    this.#cancelSave = undefined;
+    const done = this.#saving.then(() => {
       const state = this.#state;
       // `only` prevents raft() from bootstrapping a cluster over this directory's data.
-      const kept: Kept = { name, clusterName, life: this.#life, only: state.cluster, state };
-      return stores?.remember(kept);
+      const kept: Saved = {
+        name,
+        clusterName,
+        life: this.#incarnation,
+        only: state.cluster,
+        state,
+      };
+      return stores?.save(kept);
     });
-    this.#keeping = done.catch(() => {});
+    this.#saving = done.catch(() => {});
     return done;
   }
 }

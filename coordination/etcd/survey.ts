@@ -5,19 +5,19 @@
  */
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { State } from "../core/state.ts";
-import { type Document, type Position, rootOf, standingOf } from "./core/history.ts";
+import { compareHistory, type Document, type Position, rootOf } from "./core/history.ts";
 import { isState } from "./document.ts";
 
 /**
  * `position`: the peer's latest version. `state`: that state. `misses`: whether the peer also
  * cannot reach this controller.
  */
-export type SurveyQuestion =
+export type SurveyRequest =
   | { readonly type: "position" | "state" }
   | { readonly type: "misses"; readonly holder: string };
 
 /** Resolves with `undefined` when there is no answer. */
-export type Ask = (addr: string, question: SurveyQuestion) => Promise<unknown>;
+export type Ask = (addr: string, request: SurveyRequest) => Promise<unknown>;
 
 /** How many peers are polled about the controller, whatever the cluster size. */
 const SAMPLE = 8;
@@ -36,7 +36,8 @@ export async function newestLost(
   ask: Ask,
 ): Promise<State | undefined> {
   const isLost = (one: Position) =>
-    rootOf(String(one.cluster)) === rootOf(known.cluster) && standingOf(one, stored) !== "follows";
+    rootOf(String(one.cluster)) === rootOf(known.cluster) &&
+    compareHistory(one, stored) !== "follows";
   const own = isLost(known) ? known : undefined;
   const positions = await Promise.all(
     addrs.map(async (addr) => ({ ...await ask(addr, { type: "position" }) as Position, addr })),
@@ -54,7 +55,7 @@ export async function newestLost(
  *
  * @param addrs All other members, the controller included.
  */
-export async function mostMiss(
+export async function isUnreachableForMajority(
   { holder, addrs, random }: {
     readonly holder: string;
     readonly addrs: readonly string[];
@@ -64,9 +65,9 @@ export async function mostMiss(
 ): Promise<boolean> {
   const sample = addrs.map((addr) => ({ addr, order: random() }))
     .sort((a, b) => a.order - b.order).slice(0, SAMPLE);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     sample.map(({ addr }) => ask(addr, { type: "misses", holder })),
   );
-  const agreeing = answers.filter((answer) => answer === true).length;
+  const agreeing = responses.filter((response) => response === true).length;
   return agreeing > 0 && 2 * (agreeing + 1) > sample.length + 1;
 }

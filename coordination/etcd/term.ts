@@ -7,15 +7,15 @@ import type { EtcdError } from "./client/key_value.ts";
 import { pause } from "./client/pause.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
-import type { ControllerAnswer, ControllerQuestion } from "../controller/messages.ts";
+import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import { ControllerKey } from "./controller_key.ts";
 import { type Document, firstDocument } from "./core/history.ts";
-import { changesOf, sharing } from "./document.ts";
-import { DocumentWriter, GAP_MS } from "./document_writer.ts";
+import { changesOf, shareUnchanged } from "./document.ts";
+import { DocumentWriter, MIN_INTERVAL_MS } from "./document_writer.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
 
 /** Options of {@link Term}. */
-export interface TermOptions extends EtcdStrategyOptions, Pick<ControllerOptions, "askMember"> {
+export interface TermOptions extends EtcdStrategyOptions, Pick<ControllerOptions, "queryReplicas"> {
   /** The keys as last read. Acquiring the controller key proves that they are current. */
   readonly entries: ReadonlyMap<string, Uint8Array>;
   readonly stored: Document | undefined;
@@ -73,11 +73,11 @@ export class Term {
   }
 
   /** Members see the key before the term has started, so their requests wait for that. */
-  async answer(question: ControllerQuestion): Promise<ControllerAnswer> {
+  async handle(request: ControllerRequest): Promise<ControllerResponse> {
     if (this.key.problem === undefined) await this.#begun.promise;
     // A member that has not yet seen a re-bootstrap must not be told that it was evicted.
-    const isBehind = "cluster" in question && question.cluster !== this.#state.cluster;
-    return isBehind ? { type: "notController" } : await this.#controller.answer(question);
+    const isBehind = "cluster" in request && request.cluster !== this.#state.cluster;
+    return isBehind ? { type: "notController" } : await this.#controller.handle(request);
   }
 
   /** Releases the key, if etcd responds promptly. */
@@ -97,7 +97,9 @@ export class Term {
       this.#controller.close();
       await this.key.resign();
     } catch (error) {
-      if (!this.key.signal.aborted) this.#options.logger.warn("gives up as controller", { error });
+      if (!this.key.signal.aborted) {
+        this.#options.logger.warn("stepping down as controller", { error });
+      }
     } finally {
       this.key.end();
       this.#controller.close();
@@ -127,8 +129,8 @@ export class Term {
     const { cluster } = first.state;
     if (lost !== undefined) {
       logger.warn("wrote the newest state that a member knew back to etcd", { cluster });
-    } else logger.info(stored ? "is the controller now" : "founded a cluster", { cluster });
-    const document = { ...first, state: sharing(first.state) };
+    } else logger.info(stored ? "is the controller now" : "bootstrapped a cluster", { cluster });
+    const document = { ...first, state: shareUnchanged(first.state) };
     this.#written(document);
     this.#controller.begin();
     return document;
@@ -146,7 +148,7 @@ export class Term {
   async #verify(): Promise<boolean> {
     const { clock, leaseMs } = this.#options;
     for (const untilMs = clock.now() + leaseMs / 2;;) {
-      const waitMs = this.#verifiedMs + GAP_MS - clock.now();
+      const waitMs = this.#verifiedMs + MIN_INTERVAL_MS - clock.now();
       if (waitMs > 0) await pause(clock, waitMs, this.key.signal);
       this.#verifiedMs = clock.now();
       try {

@@ -1,13 +1,13 @@
 import type { Logger } from "../../kit/logger.ts";
 
 /** An ongoing problem. */
-export interface Trouble {
+export interface Problem {
   /** Stays the same while details of the text change. */
   readonly kind: string;
   /** Cause and remedy, in one line. */
   readonly text: string;
   /** Whether it is often too brief to be worth a warning. */
-  readonly mayPass: boolean;
+  readonly isTransient: boolean;
 }
 
 const FIRST_MS = 2_000;
@@ -23,18 +23,18 @@ export class Warnings {
     this.#logger = logger;
   }
 
-  look(troubles: readonly Trouble[], nowMs: number): void {
-    if (troubles.length === 0 && this.#dueMs.size === 0) return;
+  tick(problems: readonly Problem[], nowMs: number): void {
+    if (problems.length === 0 && this.#dueMs.size === 0) return;
     const before = this.#dueMs;
     this.#dueMs = new Map();
-    for (const { kind, text, mayPass } of troubles) {
-      const dueMs = before.get(kind) ?? nowMs + (mayPass ? FIRST_MS : 0);
+    for (const { kind, text, isTransient } of problems) {
+      const dueMs = before.get(kind) ?? nowMs + (isTransient ? FIRST_MS : 0);
       this.#dueMs.set(kind, dueMs > nowMs ? dueMs : nowMs + AGAIN_MS);
       if (dueMs > nowMs) continue;
       this.#warned = true;
       this.#logger.warn(text);
     }
-    if (troubles.length > 0 || !this.#warned) return;
+    if (problems.length > 0 || !this.#warned) return;
     this.#warned = false;
     this.#logger.info("etcd and the controller answer again");
   }

@@ -9,16 +9,21 @@ import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { MemberId, Profile, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
-import { digitsOf, type Facts, type Layout, readFacts } from "./core/announcement.ts";
+import {
+  type Announcement,
+  encodeBitmap,
+  type Layout,
+  parseAnnouncement,
+} from "./core/announcement.ts";
 import { Roster } from "./core/roster.ts";
-import { idOf, OWN_SESSION, States } from "./core/state.ts";
-import { GossipEntry } from "./join.ts";
+import { idOf, OWN_SESSION, StateBuilder } from "./core/state.ts";
+import { GossipJoin } from "./join.ts";
 import { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Strategy, StrategyOptions } from "../strategy.ts";
 
 /** The gossip key of a member's announcement. */
 const KEY = "member";
-const ANSWER_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 /** This strategy's leases never expire, but timers need a finite value. */
 const LEASE_MS = 3_600_000;
 
@@ -30,10 +35,10 @@ export class GossipStrategy implements Strategy {
   readonly controller = undefined;
   readonly #options: StrategyOptions;
   readonly protocols: Protocols;
-  readonly #states: States;
+  readonly #states: StateBuilder;
   readonly #closing = new AbortController();
-  readonly #entry: GossipEntry;
-  readonly #asking: Rpc;
+  readonly #entry: GossipJoin;
+  readonly #rpc: Rpc;
   readonly #roster: Roster;
   /** Partitions whose local replica is complete. */
   readonly #whole = new Set<number>();
@@ -49,15 +54,15 @@ export class GossipStrategy implements Strategy {
     this.#options = options;
     this.member = idOf(name);
     this.protocols = new Protocols(transport);
-    const asked = this.protocols.transport("topics");
-    this.#asking = new Rpc({
-      transport: asked,
+    const rpcTransport = this.protocols.transport("topics");
+    this.#rpc = new Rpc({
+      transport: rpcTransport,
       clock: options.clock,
       handle: options.handleRequest,
     });
-    asked.serve({ packet: () => {}, connection: (conn) => void this.#asking.serve(conn) });
-    this.#entry = new GossipEntry(options);
-    this.#states = new States(name);
+    rpcTransport.serve({ packet: () => {}, connection: (conn) => void this.#rpc.serve(conn) });
+    this.#entry = new GossipJoin(options);
+    this.#states = new StateBuilder(name);
     this.#roster = new Roster(evictAfterMs);
     this.#layout = { partitions, hash };
   }
@@ -82,9 +87,9 @@ export class GossipStrategy implements Strategy {
     const isolated = this.#started && this.#node!.health.isolated;
     return [
       ...this.#entry.waitsFor,
-      ...isolated ? ["has never heard another member, and shares out the keys alone"] : [],
-      ...this.#roster.strangers.map((name) =>
-        `passes over ${name}, which has other 'partitions' or another 'hash': start it again with those of the others`
+      ...isolated ? ["has never reached another member, and leads all partitions"] : [],
+      ...this.#roster.incompatible.map((name) =>
+        `ignores ${name}, which has other 'partitions' or another 'hash': restart it with the cluster's values`
       ),
     ];
   }
@@ -97,8 +102,8 @@ export class GossipStrategy implements Strategy {
     await this.#entry.join(node, scope);
     this.#agreeOnLayout();
     this.#started = true;
-    this.#say();
-    this.#look();
+    this.#announce();
+    this.#recompute();
     this.#options.sessionChanged();
     void this.#follow(node);
   }
@@ -113,12 +118,12 @@ export class GossipStrategy implements Strategy {
     } else if (command.type === "copied") {
       for (const [partition] of command.copies) this.#whole.add(partition);
     } else return { done: false, reason: "outdated" };
-    this.#say();
-    return { done: true, number: this.#look().version };
+    this.#announce();
+    return { done: true, number: this.#recompute().version };
   }
 
-  request(addr: string, question: unknown): Promise<unknown> {
-    return this.#asking.request(addr, question, { timeoutMs: ANSWER_MS });
+  request(addr: string, request: unknown): Promise<unknown> {
+    return this.#rpc.request(addr, request, { timeoutMs: REQUEST_TIMEOUT_MS });
   }
 
   recover(): Promise<void> {
@@ -132,7 +137,7 @@ export class GossipStrategy implements Strategy {
     this.#started = false;
     this.#cancel();
     await this.#node?.stop();
-    this.#asking.close();
+    this.#rpc.close();
     await this.protocols.close();
   }
 
@@ -145,7 +150,7 @@ export class GossipStrategy implements Strategy {
     const { partitions, hash } = this.#options;
     const other =
       this.#node!.keys.nodes().flatMap(({ id, left, down }) =>
-        left || down ? [] : readFacts(this.#textOf(id)) ?? []
+        left || down ? [] : parseAnnouncement(this.#textOf(id)) ?? []
       )[0];
     if (other === undefined) return;
     if (
@@ -166,25 +171,25 @@ export class GossipStrategy implements Strategy {
   }
 
   /** Publishes this member's announcement. */
-  #say(): void {
-    const facts: Facts = {
+  #announce(): void {
+    const announcement: Announcement = {
       ...this.#options.profile(),
       ...this.#changes,
       ...this.#layout,
       leaving: this.#leaving,
-      whole: digitsOf(this.#whole, this.#layout.partitions),
+      whole: encodeBitmap(this.#whole, this.#layout.partitions),
     };
-    this.#node!.keys.set(KEY, JSON.stringify(facts));
+    this.#node!.keys.set(KEY, JSON.stringify(announcement));
   }
 
   async #follow(node: Node): Promise<void> {
     for await (const _ of node.keys.watch()) {
-      if (this.#started) this.#look();
+      if (this.#started) this.#recompute();
     }
   }
 
   /** Recomputes and publishes the state. */
-  #look(): State {
+  #recompute(): State {
     const { clock, wallMs, changed } = this.#options;
     const nodes = this.#node!.keys.nodes();
     const now = clock.now();
@@ -203,7 +208,7 @@ export class GossipStrategy implements Strategy {
     this.#cancel();
     const deadline = this.#roster.deadline(now);
     if (deadline < Infinity && this.#started) {
-      this.#cancel = clock.setTimer(deadline - now, () => this.#look());
+      this.#cancel = clock.setTimer(deadline - now, () => this.#recompute());
     }
     return state;
   }
@@ -216,6 +221,6 @@ export class GossipStrategy implements Strategy {
       const isOwn = ({ member }: { readonly member: MemberId }) => member === this.member;
       if (!synced.some(isOwn) && !behind.some(isOwn)) this.#whole.delete(partition);
     }
-    if (this.#whole.size < before) this.#say();
+    if (this.#whole.size < before) this.#announce();
   }
 }

@@ -17,7 +17,7 @@ const ROUND_MS = 250;
 const REJOIN_MS = 5_000;
 
 /** How a member of `gossip()` finds the others. */
-export class GossipEntry {
+export class GossipJoin {
   readonly #options: StrategyOptions;
   readonly #alone = Promise.withResolvers<void>();
   #denied: SecretError | undefined;
@@ -77,7 +77,7 @@ export class GossipEntry {
         this.#waitFor(
           `${
             listed(seeds, ", ")
-          }, where nobody answers: start one, or begin without them by recover()`,
+          }, where no member responds: start one, or call recover() to start without them`,
         );
         await abortable(Promise.race([heard(), this.#alone.promise]), signal);
       }

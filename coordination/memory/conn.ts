@@ -16,7 +16,7 @@ export class SimConn implements Conn {
   /** Deliveries in flight to the other end, in order. */
   #sent: ((to: SimConn) => void)[] = [];
   #arriving = false;
-  #stoodMs: number | undefined;
+  #stalledMs: number | undefined;
   #cancelDeadline: () => void = () => {};
 
   constructor(network: SimNetwork, place: SimTransport, remoteAddr: string) {
@@ -79,7 +79,7 @@ export class SimConn implements Conn {
 
   /** Retries stalled deliveries. */
   resume(): void {
-    if (this.#stoodMs !== undefined) this.#arrive();
+    if (this.#stalledMs !== undefined) this.#arrive();
   }
 
   #end(why: string): void {
@@ -104,16 +104,16 @@ export class SimConn implements Conn {
     const { time } = this.#network;
     const other = this.#other;
     if (!this.#network.reaches(this.from, other.from)) {
-      if (this.#stoodMs !== undefined) return;
-      const stoodMs = this.#stoodMs = time.nowMs;
+      if (this.#stalledMs !== undefined) return;
+      const stalledMs = this.#stalledMs = time.nowMs;
       this.place.process.runAt(time.nowMs + RESET_AFTER_MS, () => {
-        if (this.#stoodMs !== stoodMs) return;
+        if (this.#stalledMs !== stalledMs) return;
         this.#sent = [(to) => to.#end("The other end reset the stream")]; // once it is reached again
         this.#end("The other end did not answer");
       });
       return;
     }
-    this.#stoodMs = undefined;
+    this.#stalledMs = undefined;
     this.#arriving = false;
     const sent = this.#sent;
     this.#sent = [];

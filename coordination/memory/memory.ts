@@ -65,9 +65,9 @@ export function memory(options: MemoryOptions = {}): MemoryCoordination {
     durable: false,
     load: async () => {
       const { MemoryStorage, RaftStrategy } = await import("../raft/mod.ts");
-      return (around) =>
+      return (strategyOptions) =>
         new RaftStrategy({
-          ...around,
+          ...strategyOptions,
           seeds: [],
           discovery,
           leaseMs: 2_500,
@@ -78,13 +78,13 @@ export function memory(options: MemoryOptions = {}): MemoryCoordination {
 }
 
 /** Runs any backend in its own simulated network. */
-export function inMemory(name: string, inside: Backend, seed = 1): MemoryCoordination {
-  return inWorld(name, inside, new World(seed));
+export function inMemory(name: string, backend: Backend, seed = 1): MemoryCoordination {
+  return inWorld(name, backend, new World(seed));
 }
 
-function inWorld(name: string, inside: Backend, world: World): MemoryCoordination {
+function inWorld(name: string, backend: Backend, world: World): MemoryCoordination {
   return coordination(name, {
-    ...inside,
+    ...backend,
     simulatedHost: (name) => world.place(name),
     hold: (work) => {
       if (work instanceof Promise) world.time.hold(work);

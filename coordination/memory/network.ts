@@ -114,7 +114,7 @@ export class SimTransport implements Transport {
         const place = this.#network.places.get(to);
         const back = time.nowMs + this.#network.latencyMs();
         if (place?.handlers === undefined) {
-          cancels.push(this.process.runAt(back, () => fail(true, `Nobody listens at ${to}`)));
+          cancels.push(this.process.runAt(back, () => fail(true, `Connection refused by ${to}`)));
           return;
         }
         const own = new SimConn(this.#network, this, to);

@@ -10,7 +10,7 @@ export class SimProcess {
   /** Events that arrived during a pause. */
   readonly #held: (() => void)[] = [];
   /** Total time suspended, in which the monotonic clock stopped. */
-  #stoodMs = 0;
+  #stalledMs = 0;
   /** The monotonic time of the last pause. Promises of that instant still run and read it. */
   #pausedAtMs = 0;
   /** The wall clock's offset. */
@@ -50,7 +50,7 @@ export class SimProcess {
     if (until <= this.#pausedUntilMs) return;
     this.#pausedAtMs = this.#monotonicMs();
     if (suspended) {
-      this.#stoodMs += until - Math.max(this.#pausedUntilMs, this.#time.nowMs);
+      this.#stalledMs += until - Math.max(this.#pausedUntilMs, this.#time.nowMs);
     }
     this.#pausedUntilMs = until;
   }
@@ -84,7 +84,7 @@ export class SimProcess {
   }
 
   #monotonicMs(): number {
-    const ranMs = this.#time.nowMs - this.#startedMs - this.#stoodMs;
+    const ranMs = this.#time.nowMs - this.#startedMs - this.#stalledMs;
     return Math.max(this.#pausedAtMs, ranMs * this.#rate);
   }
 

@@ -6,9 +6,9 @@
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
 
 /** More events than this at one instant indicate an endless loop. */
-const MOST_AT_ONCE = 100_000;
+const MAX_EVENTS_PER_INSTANT = 100_000;
 /** Real milliseconds after which held work counts as hanging. */
-const LONGEST_HOLD_MS = 250;
+const MAX_HOLD_MS = 250;
 
 /** An event scheduler. All immediate work completes before time advances. */
 export class VirtualTime {
@@ -101,7 +101,9 @@ export class VirtualTime {
     if (task === undefined) return await this.#settle();
     this.#nowMs = this.#events.at;
     for (let count = 0; task !== undefined; task = this.#events.take(this.#nowMs)) {
-      if (++count > MOST_AT_ONCE) throw new Error("Time stands still: a timer waits for nothing");
+      if (++count > MAX_EVENTS_PER_INSTANT) {
+        throw new Error("Virtual time cannot advance: a timer keeps firing without delay");
+      }
       task.run();
     }
     await this.#settle();
@@ -119,7 +121,7 @@ export class VirtualTime {
       for (const run of soon) run();
       await turn();
       while (this.#held.size > 0) {
-        const timer = setTimeout(() => this.#release(), LONGEST_HOLD_MS);
+        const timer = setTimeout(() => this.#release(), MAX_HOLD_MS);
         await new Promise<void>((resolve) => this.#released = resolve);
         clearTimeout(timer);
         await turn();

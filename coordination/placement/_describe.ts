@@ -1,21 +1,21 @@
-import type { Copies, KnownHolder } from "./member.ts";
+import type { ReplicaSet, ResolvedMember } from "./member.ts";
 import type { Move } from "./moves.ts";
 import type { PartitionId } from "./partition_id.ts";
-import type { Today } from "./_place.ts";
+import type { CurrentReplicas } from "./_place.ts";
 import type { Plan } from "./plan.ts";
 
 /** The solver's result, with members as indexes. */
-export interface Decided {
-  readonly members: readonly KnownHolder[];
-  readonly today: readonly Today[];
+export interface Solution {
+  readonly members: readonly ResolvedMember[];
+  readonly current: readonly CurrentReplicas[];
   readonly holders: readonly (readonly number[])[];
   readonly leaders: readonly number[];
 }
 
 /** Converts the result into a plan with member names and moves. */
 export function describe(
-  { members, today, holders, leaders }: Decided,
-  given: readonly Copies[],
+  { members, current, holders, leaders }: Solution,
+  given: readonly ReplicaSet[],
 ): Plan {
   const name = (member: number) => members[member]!.name;
   const replicas: (readonly string[])[] = [];
@@ -25,7 +25,7 @@ export function describe(
   const lost: PartitionId[] = [];
   const urgency = new Map<Move, number>();
 
-  for (const [id, { synced, all }] of today.entries()) {
+  for (const [id, { synced, all }] of current.entries()) {
     const partition = id as PartitionId;
     const target = holders[id]!;
     const stay = all.filter((member) => target.includes(member));
@@ -66,6 +66,6 @@ export function describe(
 }
 
 /** Replacement order: members that are down first, then draining ones. */
-function rank({ live, weight }: KnownHolder): number {
+function rank({ live, weight }: ResolvedMember): number {
   return live ? weight === 0 ? 1 : 2 : 0;
 }

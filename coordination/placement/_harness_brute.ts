@@ -1,5 +1,5 @@
 /** A test oracle for plans: a naive restatement of the definitions, with exhaustive search. */
-import type { Holder } from "./mod.ts";
+import type { PlacementMember } from "./mod.ts";
 
 interface Member {
   readonly zone: string;
@@ -11,10 +11,10 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
 /** Σ of λ × weight between limits is the total: λ by halving. */
 function waterFill(
   total: number,
-  parts: readonly { weight: number; least: number; most: number }[],
+  parts: readonly { weight: number; min: number; max: number }[],
 ): number[] {
   const at = (level: number) =>
-    parts.map(({ weight, least, most }) => Math.min(Math.max(level * weight, least), most));
+    parts.map(({ weight, min, max }) => Math.min(Math.max(level * weight, min), max));
   let [low, high] = [0, 1e9];
   for (let i = 0; i < 100; i++) {
     const middle = (low + high) / 2;
@@ -25,7 +25,7 @@ function waterFill(
 }
 
 export interface Limits {
-  readonly copies: number;
+  readonly replicaCount: number;
   /** Fair share of each member. */
   readonly shares: readonly number[];
   /** Whether these members are a valid replica set. */
@@ -33,41 +33,45 @@ export interface Limits {
 }
 
 /** Member and zone capacities: the most even zone split, then fair shares. */
-export function limits(members: readonly Holder[], partitions: number, replicas: number): Limits {
+export function limits(
+  members: readonly PlacementMember[],
+  partitions: number,
+  replicas: number,
+): Limits {
   const all: Member[] = members.map(({ name, zone, weight = 1 }) => ({
     zone: zone === undefined ? `only ${name}` : `zone ${zone}`,
     weight,
   }));
   const able = all.filter(({ weight }) => weight > 0);
-  const copies = Math.min(replicas, able.length);
+  const replicaCount = Math.min(replicas, able.length);
   const zones = [...new Set(able.map(({ zone }) => zone))];
-  const inside = (zone: string) => able.filter((member) => member.zone === zone);
-  const split = (level: number) => zones.map((zone) => Math.min(inside(zone).length, level));
+  const zoneMembers = (zone: string) => able.filter((member) => member.zone === zone);
+  const split = (level: number) => zones.map((zone) => Math.min(zoneMembers(zone).length, level));
   let level = 0;
-  while (level < copies && sum(split(level + 1)) <= copies) level++;
-  const [least, most] = [split(level), split(level + 1)];
+  while (level < replicaCount && sum(split(level + 1)) <= replicaCount) level++;
+  const [min, max] = [split(level), split(level + 1)];
   const zoneShares = waterFill(
-    partitions * copies,
+    partitions * replicaCount,
     zones.map((zone, i) => ({
-      weight: sum(inside(zone).map(({ weight }) => weight)),
-      least: partitions * least[i]!,
-      most: partitions * most[i]!,
+      weight: sum(zoneMembers(zone).map(({ weight }) => weight)),
+      min: partitions * min[i]!,
+      max: partitions * max[i]!,
     })),
   );
   const shares = new Map<Member, number>();
   for (const [i, zone] of zones.entries()) {
-    const parts = inside(zone).map(({ weight }) => ({ weight, least: 0, most: partitions }));
+    const parts = zoneMembers(zone).map(({ weight }) => ({ weight, min: 0, max: partitions }));
     for (const [j, share] of waterFill(zoneShares[i]!, parts).entries()) {
-      shares.set(inside(zone)[j]!, share);
+      shares.set(zoneMembers(zone)[j]!, share);
     }
   }
   return {
-    copies,
+    replicaCount,
     shares: all.map((member) => shares.get(member) ?? 0),
     spreads(chosen) {
       return zones.every((zone, i) => {
         const there = chosen.filter((member) => all[member]!.zone === zone).length;
-        return there >= least[i]! && there <= most[i]!;
+        return there >= min[i]! && there <= max[i]!;
       });
     },
   };
@@ -95,13 +99,13 @@ export function choices(members: number, count: number, from = 0): number[][] {
  * @param options For each item: the members that it loads, and the cost.
  */
 export function cheapest(
-  options: readonly (readonly { readonly loads: readonly number[]; readonly price: number }[])[],
+  options: readonly (readonly { readonly loads: readonly number[]; readonly cost: number }[])[],
   shares: readonly number[],
 ): number | undefined {
-  const most = shares.map((share) => Math.ceil(share - 1e-6));
+  const max = shares.map((share) => Math.ceil(share - 1e-6));
   // What is left to give away and the loads so far decide all that follows.
-  let states = new Map<string, { loads: number[]; price: number }>([
-    ["", { loads: shares.map(() => 0), price: 0 }],
+  let states = new Map<string, { loads: number[]; cost: number }>([
+    ["", { loads: shares.map(() => 0), cost: 0 }],
   ]);
   for (const choices of options) {
     const next: typeof states = new Map();
@@ -109,16 +113,16 @@ export function cheapest(
       for (const choice of choices) {
         const loads = [...state.loads];
         for (const member of choice.loads) loads[member]!++;
-        if (loads.some((load, member) => load > most[member]!)) continue;
-        const price = state.price + choice.price;
+        if (loads.some((load, member) => load > max[member]!)) continue;
+        const cost = state.cost + choice.cost;
         const key = loads.join();
-        if ((next.get(key)?.price ?? Infinity) > price) next.set(key, { loads, price });
+        if ((next.get(key)?.cost ?? Infinity) > cost) next.set(key, { loads, cost });
       }
     }
     states = next;
   }
   const prices = [...states.values()]
     .filter(({ loads }) => loads.every((load, member) => isFair(load, shares[member]!)))
-    .map(({ price }) => price);
+    .map(({ cost }) => cost);
   return prices.length === 0 ? undefined : Math.min(...prices);
 }

@@ -19,25 +19,25 @@ export class LeaderNetwork implements Network {
   readonly nodes: number;
   readonly #leader: Int32Array;
   readonly #led: number[][];
-  readonly #room: number[];
+  readonly #capacity: number[];
   readonly #shares: readonly number[];
   readonly #partitions: readonly Candidates[];
-  readonly #nobody: number;
+  readonly #unassigned: number;
 
   /** @param weights Each member's share of replicas. */
   constructor(weights: readonly number[], partitions: readonly Candidates[]) {
     this.#partitions = partitions;
-    this.#nobody = weights.length;
+    this.#unassigned = weights.length;
     this.nodes = weights.length + 1;
     this.#led = Array.from({ length: this.nodes }, () => []);
-    this.#leader = new Int32Array(partitions.length).fill(this.#nobody);
+    this.#leader = new Int32Array(partitions.length).fill(this.#unassigned);
     const led = partitions.filter(({ members }) => members.length > 0).length;
-    this.#shares = fairShares(led, weights.map((weight) => ({ weight, least: 0, most: led })));
-    this.#room = this.#shares.map(Math.floor);
+    this.#shares = fairShares(led, weights.map((weight) => ({ weight, min: 0, max: led })));
+    this.#capacity = this.#shares.map(Math.floor);
     for (const [partition, { members, leader }] of partitions.entries()) {
       if (members.length === 0) continue;
-      const stays = members.includes(leader) && this.#room[leader]! > 0;
-      this.#lead(partition, stays ? leader : this.#nobody);
+      const stays = members.includes(leader) && this.#capacity[leader]! > 0;
+      this.#lead(partition, stays ? leader : this.#unassigned);
     }
   }
 
@@ -45,31 +45,31 @@ export class LeaderNetwork implements Network {
   choose(): number[] {
     fill(this);
     for (const [i, share] of this.#shares.entries()) {
-      this.#room[i]! += Math.ceil(share) - Math.floor(share);
+      this.#capacity[i]! += Math.ceil(share) - Math.floor(share);
     }
     fill(this);
     // Partitions remain only if members are down or draining. Some members then exceed their share.
-    const left = this.#led[this.#nobody]!;
-    const loads = this.#led.slice(0, this.#nobody).map(({ length }) => length);
+    const left = this.#led[this.#unassigned]!;
+    const loads = this.#led.slice(0, this.#unassigned).map(({ length }) => length);
     const chosen = shareEvenly(left.map((i) => this.#partitions[i]!.members), loads, this.#shares);
     for (const [i, partition] of left.entries()) this.#leader[partition] = chosen[i]!;
-    return Array.from(this.#leader, (leader) => leader === this.#nobody ? -1 : leader);
+    return Array.from(this.#leader, (leader) => leader === this.#unassigned ? -1 : leader);
   }
 
   waiting(): readonly number[] {
-    return this.#led[this.#nobody]!.length > 0 ? [this.#nobody] : [];
+    return this.#led[this.#unassigned]!.length > 0 ? [this.#unassigned] : [];
   }
 
-  hasRoom(node: number): boolean {
-    return node < this.#nobody && this.#room[node]! > 0;
+  hasCapacity(node: number): boolean {
+    return node < this.#unassigned && this.#capacity[node]! > 0;
   }
 
   expand(node: number, paths: Paths): void {
     for (const partition of this.#led[node]!) {
-      const now = node === this.#nobody ? 0 : this.#price(partition, node);
+      const now = node === this.#unassigned ? 0 : this.#cost(partition, node);
       for (const member of this.#partitions[partition]!.members) {
         if (member !== node) {
-          paths.offer(node, member, partition, this.#price(partition, member) - now);
+          paths.offer(node, member, partition, this.#cost(partition, member) - now);
         }
       }
     }
@@ -78,15 +78,15 @@ export class LeaderNetwork implements Network {
   move(partition: number, from: number, to: number): void {
     const led = this.#led[from]!;
     led.splice(led.indexOf(partition), 1);
-    if (from !== this.#nobody) this.#room[from]!++;
+    if (from !== this.#unassigned) this.#capacity[from]!++;
     this.#lead(partition, to);
   }
 
-  settle(price: number): void {
-    this.#led[this.#nobody] = this.#led[this.#nobody]!.filter((partition) => {
+  settle(cost: number): void {
+    this.#led[this.#unassigned] = this.#led[this.#unassigned]!.filter((partition) => {
       let best = -1;
       for (const member of this.#partitions[partition]!.members) {
-        if (this.#room[member]! <= 0 || this.#price(partition, member) !== price) continue;
+        if (this.#capacity[member]! <= 0 || this.#cost(partition, member) !== cost) continue;
         if (best < 0 || this.#load(member) < this.#load(best)) best = member;
       }
       if (best >= 0) this.#lead(partition, best);
@@ -97,14 +97,14 @@ export class LeaderNetwork implements Network {
   #lead(partition: number, leader: number): void {
     this.#leader[partition] = leader;
     this.#led[leader]!.push(partition);
-    if (leader !== this.#nobody) this.#room[leader]!--;
+    if (leader !== this.#unassigned) this.#capacity[leader]!--;
   }
 
   #load(member: number): number {
     return (this.#led[member]!.length + 1) / this.#shares[member]!;
   }
 
-  #price(partition: number, member: number): number {
+  #cost(partition: number, member: number): number {
     const { leader, synced } = this.#partitions[partition]!;
     if (member === leader) return 0;
     return synced.includes(member) ? CHANGE : CHANGE + 1;

@@ -8,22 +8,22 @@ export interface Network {
   /** Sources with unassigned items. */
   waiting(): readonly number[];
   /** Whether a node may hold one more. */
-  hasRoom(node: number): boolean;
+  hasCapacity(node: number): boolean;
   /** Offers a node's outgoing edges: at least the cheapest item for each other node. */
   expand(node: number, paths: Paths): void;
-  move(thing: number, from: number, to: number): void;
+  move(item: number, from: number, to: number): void;
   /** Assigns waiting items directly to nodes with capacity, where that costs exactly this much. */
-  settle(price: number): void;
+  settle(cost: number): void;
 }
 
 /** Scales the integer costs, so that path length only breaks ties. */
-const PRICE = 2 ** 20;
+const COST_SCALE = 2 ** 20;
 
 /** The cheapest paths from the sources to each node. Ties go to the fewest edges. */
 export class Paths {
   readonly #length: Float64Array;
   readonly #from: Int32Array;
-  readonly #thing: Int32Array;
+  readonly #item: Int32Array;
   readonly #queued: Uint8Array;
   #queue: number[] = [];
   #base = 0;
@@ -31,28 +31,28 @@ export class Paths {
   constructor(nodes: number) {
     this.#length = new Float64Array(nodes);
     this.#from = new Int32Array(nodes);
-    this.#thing = new Int32Array(nodes);
+    this.#item = new Int32Array(nodes);
     this.#queued = new Uint8Array(nodes);
   }
 
   /** Whether an edge of this cost from the node being expanded shortens the path to `to`. */
-  shortens(to: number, price: number): boolean {
-    return this.#base + price * PRICE < this.#length[to]!;
+  shortens(to: number, cost: number): boolean {
+    return this.#base + cost * COST_SCALE < this.#length[to]!;
   }
 
   /** Relaxes an edge from the node being expanded. */
-  offer(from: number, to: number, thing: number, price: number): void {
-    if (!this.shortens(to, price)) return;
-    this.#length[to] = this.#base + price * PRICE;
+  offer(from: number, to: number, item: number, cost: number): void {
+    if (!this.shortens(to, cost)) return;
+    this.#length[to] = this.#base + cost * COST_SCALE;
     this.#from[to] = from;
-    this.#thing[to] = thing;
+    this.#item[to] = item;
     if (this.#queued[to]) return;
     this.#queued[to] = 1;
     this.#queue.push(to);
   }
 
   /** Finds the cheapest path to a node with capacity, and its cost. */
-  search(network: Network): { readonly to: number; readonly price: number } | undefined {
+  search(network: Network): { readonly to: number; readonly cost: number } | undefined {
     this.#length.fill(Infinity);
     this.#queue = [...network.waiting()];
     for (const node of this.#queue) this.#length[node] = 0;
@@ -64,17 +64,17 @@ export class Paths {
     }
     let to = -1;
     for (let node = 0; node < network.nodes; node++) {
-      if (!network.hasRoom(node) || !(this.#length[node]! < Infinity)) continue;
+      if (!network.hasCapacity(node) || !(this.#length[node]! < Infinity)) continue;
       if (to < 0 || this.#length[node]! < this.#length[to]!) to = node;
     }
-    return to < 0 ? undefined : { to, price: Math.floor(this.#length[to]! / PRICE) };
+    return to < 0 ? undefined : { to, cost: Math.floor(this.#length[to]! / COST_SCALE) };
   }
 
   /** Augments along the path to a node. */
   follow(network: Network, to: number): void {
     for (let node = to; this.#length[node]! > 0;) {
       const from = this.#from[node]!;
-      network.move(this.#thing[node]!, from, node);
+      network.move(this.#item[node]!, from, node);
       node = from;
     }
   }
@@ -87,21 +87,21 @@ export class Paths {
  */
 export function fill(network: Network): void {
   const paths = new Paths(network.nodes);
-  let price = 0;
-  network.settle(price);
-  while (network.waiting().length > 0 && hasRoom(network)) {
+  let cost = 0;
+  network.settle(cost);
+  while (network.waiting().length > 0 && hasCapacity(network)) {
     const path = paths.search(network);
     if (path === undefined) return;
-    if (path.price > price) {
-      price = path.price;
-      network.settle(price);
+    if (path.cost > cost) {
+      cost = path.cost;
+      network.settle(cost);
     } else {
       paths.follow(network, path.to);
     }
   }
 }
 
-function hasRoom(network: Network): boolean {
-  for (let node = 0; node < network.nodes; node++) if (network.hasRoom(node)) return true;
+function hasCapacity(network: Network): boolean {
+  for (let node = 0; node < network.nodes; node++) if (network.hasCapacity(node)) return true;
   return false;
 }

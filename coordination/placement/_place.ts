@@ -1,15 +1,15 @@
-import { CopyNetwork } from "./_replica_network.ts";
-import { groundOf } from "./_problem.ts";
-import type { KnownHolder } from "./member.ts";
+import { ReplicaNetwork } from "./_replica_network.ts";
+import { constraintsOf } from "./_problem.ts";
+import type { ResolvedMember } from "./member.ts";
 
 /** A partition's current replicas, as member indexes. */
-export interface Today {
+export interface CurrentReplicas {
   /** In-sync replicas, leader first. */
   readonly synced: readonly number[];
   /** In-sync and lagging replicas. */
   readonly all: readonly number[];
   /** All in-sync replicas are down. The assignment stays until one returns or all are evicted. */
-  readonly asleep: boolean;
+  readonly offline: boolean;
 }
 
 /** The target assignment. */
@@ -31,34 +31,36 @@ export interface Wanted {
  * @param members Those with a weight first.
  */
 export function place(
-  members: readonly KnownHolder[],
-  today: readonly Today[],
+  members: readonly ResolvedMember[],
+  current: readonly CurrentReplicas[],
   { replicas, minReplicas }: Wanted,
 ): Placed {
   const able = members.filter(({ weight }) => weight > 0);
-  if (able.length === 0) return { holders: today.map(({ all }) => all), shares: [] };
-  const copies = Math.min(replicas, able.length);
+  if (able.length === 0) return { holders: current.map(({ all }) => all), shares: [] };
+  const replicaCount = Math.min(replicas, able.length);
   const isLive = (member: number) => members[member]?.live === true;
-  const homes = today.map(({ synced, all, asleep }) => {
-    let patience = asleep ? copies : copies - Math.min(minReplicas, copies);
-    const stay = all.filter((member) => member < able.length && (isLive(member) || patience-- > 0));
+  const existing = current.map(({ synced, all, offline }) => {
+    let downAllowed = offline ? replicaCount : replicaCount - Math.min(minReplicas, replicaCount);
+    const stay = all.filter((member) =>
+      member < able.length && (isLive(member) || downAllowed-- > 0)
+    );
     const leader = synced[0] ?? -1;
     return { all: stay, leader: leader < able.length && isLive(leader) ? leader : -1 };
   });
   const held = able.map(() => 0);
-  for (const { all } of homes) for (const member of all) held[member]!++;
-  const ground = groundOf(able, today.length, replicas, held);
-  const network = new CopyNetwork(ground, homes);
+  for (const { all } of existing) for (const member of all) held[member]!++;
+  const constraints = constraintsOf(able, current.length, replicas, held);
+  const network = new ReplicaNetwork(constraints, existing);
   network.place();
-  const holders = today.map(({ all, asleep }, partition) =>
-    asleep ? [...all] : network.holders(partition)
+  const holders = current.map(({ all, offline }, partition) =>
+    offline ? [...all] : network.holders(partition)
   );
   const loads = members.map(() => 0);
   for (const chosen of holders) for (const member of chosen) loads[member]!++;
-  for (const [partition, { all, asleep }] of today.entries()) {
-    if (!asleep && holders[partition]!.length < copies) complete(holders[partition]!, all);
+  for (const [partition, { all, offline }] of current.entries()) {
+    if (!offline && holders[partition]!.length < replicaCount) complete(holders[partition]!, all);
   }
-  return { holders, shares: ground.shares };
+  return { holders, shares: constraints.shares };
 
   /**
    * Replicas are missing only while members are down. Any member will do then, even a draining one:
@@ -66,11 +68,12 @@ export function place(
    */
   function complete(chosen: number[], all: readonly number[]): void {
     const load = (member: number) => {
-      const near = chosen.filter((other) => ground.zones[other] === ground.zones[member]).length;
+      const near =
+        chosen.filter((other) => constraints.zones[other] === constraints.zones[member]).length;
       return near * 1e9 + loads[member]! / able[member]!.weight;
     };
     const others = [...able.keys()].filter((member) => isLive(member) && !chosen.includes(member));
-    while (chosen.length < copies && others.length > 0) {
+    while (chosen.length < replicaCount && others.length > 0) {
       const best = others.reduce((a, b) => load(b) < load(a) ? b : a);
       others.splice(others.indexOf(best), 1);
       chosen.push(best);
@@ -79,7 +82,7 @@ export function place(
     const stay = all.filter((member) => !chosen.includes(member));
     chosen.push(
       ...[...stay.filter(isLive), ...stay.filter((member) => !isLive(member))]
-        .slice(0, copies - chosen.length),
+        .slice(0, replicaCount - chosen.length),
     );
   }
 }

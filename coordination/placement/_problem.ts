@@ -1,7 +1,7 @@
 import { stringKey } from "../../shard/key.ts";
-import type { Ground } from "./_replica_network.ts";
+import type { Constraints } from "./_replica_network.ts";
 import { fairShares } from "./fair_shares.ts";
-import type { KnownHolder } from "./member.ts";
+import type { ResolvedMember } from "./member.ts";
 import { splitOverZones } from "./_zones.ts";
 
 /**
@@ -10,13 +10,13 @@ import { splitOverZones } from "./_zones.ts";
  * @param members Those with a weight.
  * @param held Each member's current replica count. A member that is down gets no more.
  */
-export function groundOf(
-  members: readonly KnownHolder[],
+export function constraintsOf(
+  members: readonly ResolvedMember[],
   partitions: number,
   replicas: number,
   held: readonly number[],
-): Ground {
-  const copies = Math.min(replicas, members.length);
+): Constraints {
+  const replicaCount = Math.min(replicas, members.length);
   const named = new Map<string, number>();
   let count = 0;
   const zones = members.map(({ zone }) => {
@@ -27,32 +27,32 @@ export function groundOf(
   });
   const inZone: number[][] = Array.from({ length: count }, () => []);
   for (const [member, zone] of zones.entries()) inZone[zone]!.push(member);
-  const split = splitOverZones(inZone.map(({ length }) => length), copies);
+  const split = splitOverZones(inZone.map(({ length }) => length), replicaCount);
 
-  const most = members.map(() => partitions);
+  const max = members.map(() => partitions);
   const share = (): number[] => {
     const shares = members.map(() => 0);
     const byZone = fairShares(
-      partitions * copies,
-      inZone.map((inside, zone) => ({
-        weight: inside.reduce((sum, member) => sum + members[member]!.weight, 0),
-        least: partitions * split.least[zone]!,
-        most: Math.min(
-          partitions * split.most[zone]!,
-          inside.reduce((sum, member) => sum + most[member]!, 0),
+      partitions * replicaCount,
+      inZone.map((zoneMembers, zone) => ({
+        weight: zoneMembers.reduce((sum, member) => sum + members[member]!.weight, 0),
+        min: partitions * split.min[zone]!,
+        max: Math.min(
+          partitions * split.max[zone]!,
+          zoneMembers.reduce((sum, member) => sum + max[member]!, 0),
         ),
       })),
     );
-    for (const [zone, inside] of inZone.entries()) {
+    for (const [zone, zoneMembers] of inZone.entries()) {
       const parts = fairShares(
         byZone[zone]!,
-        inside.map((member) => ({
+        zoneMembers.map((member) => ({
           weight: members[member]!.weight,
-          least: 0,
-          most: most[member]!,
+          min: 0,
+          max: max[member]!,
         })),
       );
-      for (const [i, member] of inside.entries()) shares[member] = parts[i]!;
+      for (const [i, member] of zoneMembers.entries()) shares[member] = parts[i]!;
     }
     return shares;
   };
@@ -60,19 +60,19 @@ export function groundOf(
   let shares = share();
   for (;;) {
     const short = [...members.keys()].filter((member) =>
-      !members[member]!.live && held[member]! < most[member]! &&
+      !members[member]!.live && held[member]! < max[member]! &&
       held[member]! < Math.floor(shares[member]!)
     );
     if (short.length === 0) break;
-    for (const member of short) most[member] = held[member]!;
+    for (const member of short) max[member] = held[member]!;
     shares = share();
   }
   return {
     zones,
     split,
     shares,
-    copies,
+    replicaCount,
     open: members.map(({ live }) => live),
-    marks: members.map(({ name }) => Number(BigInt.asIntN(32, stringKey(name)))),
+    nameHashes: members.map(({ name }) => Number(BigInt.asIntN(32, stringKey(name)))),
   };
 }

@@ -3,7 +3,7 @@ import { fill } from "./_network.ts";
 import type { ZoneSplit } from "./_zones.ts";
 
 /** Placement constraints, with members and zones as indexes. */
-export interface Ground {
+export interface Constraints {
   /** Zone of each member. */
   readonly zones: readonly number[];
   readonly split: ZoneSplit;
@@ -12,16 +12,16 @@ export interface Ground {
   /** Fair share of each member. */
   readonly shares: readonly number[];
   /** A hash of each name, for breaking ties. */
-  readonly marks: readonly number[];
+  readonly nameHashes: readonly number[];
   /** Replicas per partition. */
-  readonly copies: number;
+  readonly replicaCount: number;
 }
 
 /** Exceeds the replica count, so that avoiding one move outweighs all other costs. */
 const MOVE = 32_768;
 
 /** A partition's existing replicas, as member indexes. */
-export interface Homes {
+export interface ExistingReplicas {
   readonly all: readonly number[];
   /** The leader if it can stay, or -1. */
   readonly leader: number;
@@ -33,94 +33,94 @@ export interface Homes {
  *
  * Source nodes follow the members: one per zone for replicas bound to it, and one for the rest.
  */
-export class CopyNetwork implements Network {
+export class ReplicaNetwork implements Network {
   readonly nodes: number;
   /** The node of each replica of each partition, including sources. */
-  readonly #seats: Int32Array;
+  readonly #slots: Int32Array;
   readonly #held: number[][];
-  readonly #room: number[];
-  readonly #ground: Ground;
-  readonly #homes: readonly Homes[];
+  readonly #capacity: number[];
+  readonly #constraints: Constraints;
+  readonly #existing: readonly ExistingReplicas[];
   readonly #zones: readonly number[];
-  readonly #least: readonly number[];
-  readonly #most: readonly number[];
+  readonly #min: readonly number[];
+  readonly #max: readonly number[];
   readonly #members: number;
 
-  constructor(ground: Ground, homes: readonly Homes[]) {
-    const { zones, split, copies } = ground;
-    const count = split.least.length;
-    this.#ground = ground;
-    this.#homes = homes;
+  constructor(constraints: Constraints, existing: readonly ExistingReplicas[]) {
+    const { zones, split, replicaCount } = constraints;
+    const count = split.min.length;
+    this.#constraints = constraints;
+    this.#existing = existing;
     this.#members = zones.length;
     this.nodes = zones.length + count + 1;
-    this.#zones = [...zones, ...split.least.keys(), count];
-    this.#least = [...split.least, 0];
-    this.#most = [...split.most, 0];
+    this.#zones = [...zones, ...split.min.keys(), count];
+    this.#min = [...split.min, 0];
+    this.#max = [...split.max, 0];
     this.#held = Array.from({ length: this.nodes }, () => []);
-    this.#room = ground.shares.map(Math.floor);
-    this.#seats = new Int32Array(homes.length * copies).fill(-1);
+    this.#capacity = constraints.shares.map(Math.floor);
+    this.#slots = new Int32Array(existing.length * replicaCount).fill(-1);
     this.#keep();
   }
 
   /** The members that hold each partition; fewer than wanted where nothing else is possible. */
   holders(partition: number): number[] {
-    const { copies } = this.#ground;
-    return [...this.#seats.subarray(partition * copies, (partition + 1) * copies)]
+    const { replicaCount } = this.#constraints;
+    return [...this.#slots.subarray(partition * replicaCount, (partition + 1) * replicaCount)]
       .filter((node) => node < this.#members);
   }
 
   /** Places all replicas: first up to each share rounded down, then rounded up. */
   place(): void {
     fill(this);
-    for (const [i, share] of this.#ground.shares.entries()) {
-      this.#room[i]! += Math.ceil(share) - Math.floor(share);
+    for (const [i, share] of this.#constraints.shares.entries()) {
+      this.#capacity[i]! += Math.ceil(share) - Math.floor(share);
     }
     fill(this);
   }
 
   waiting(): readonly number[] {
-    const rooms: number[] = [];
+    const sources: number[] = [];
     for (let node = this.#members; node < this.nodes; node++) {
-      if (this.#held[node]!.length > 0) rooms.push(node);
+      if (this.#held[node]!.length > 0) sources.push(node);
     }
-    return rooms;
+    return sources;
   }
 
-  hasRoom(node: number): boolean {
-    return node < this.#members && this.#room[node]! > 0;
+  hasCapacity(node: number): boolean {
+    return node < this.#members && this.#capacity[node]! > 0;
   }
 
   expand(node: number, paths: Paths): void {
-    const byPrice = new Map<number, number[]>([[MOVE, []], [1, []], [0, []]]);
+    const byCost = new Map<number, number[]>([[MOVE, []], [1, []], [0, []]]);
     for (const partition of this.#held[node]!) {
-      const now = this.#price(partition, node);
-      byPrice.get(now)!.push(partition);
-      for (const home of this.#homes[partition]!.all) {
-        const price = this.#price(partition, home) - now;
-        if (paths.shortens(home, price) && this.#fits(partition, node, home)) {
-          paths.offer(node, home, partition, price);
+      const now = this.#cost(partition, node);
+      byCost.get(now)!.push(partition);
+      for (const host of this.#existing[partition]!.all) {
+        const cost = this.#cost(partition, host) - now;
+        if (paths.shortens(host, cost) && this.#fits(partition, node, host)) {
+          paths.offer(node, host, partition, cost);
         }
       }
     }
-    for (const [now, partitions] of byPrice) this.#offerAll(node, partitions, MOVE - now, paths);
+    for (const [now, partitions] of byCost) this.#offerAll(node, partitions, MOVE - now, paths);
   }
 
   move(partition: number, from: number, to: number): void {
     const held = this.#held[from]!;
     held.splice(held.indexOf(partition), 1);
-    this.#seat(partition, from, to);
+    this.#assign(partition, from, to);
   }
 
-  settle(price: number): void {
-    if (price > 1 && price !== MOVE) return;
-    const turns = Float64Array.from(this.#ground.zones, (_, member) => this.#turn(member));
-    for (const room of this.waiting()) {
-      this.#held[room] = this.#held[room]!.filter((partition) => {
-        const to = price === MOVE
-          ? this.#first(turns, partition, room)
-          : this.#home(partition, room, price);
+  settle(cost: number): void {
+    if (cost > 1 && cost !== MOVE) return;
+    const turns = Float64Array.from(this.#constraints.zones, (_, member) => this.#turn(member));
+    for (const source of this.waiting()) {
+      this.#held[source] = this.#held[source]!.filter((partition) => {
+        const to = cost === MOVE
+          ? this.#first(turns, partition, source)
+          : this.#host(partition, source, cost);
         if (to < 0) return true;
-        this.#seat(partition, room, to);
+        this.#assign(partition, source, to);
         turns[to] = this.#turn(to);
         return false;
       });
@@ -132,36 +132,36 @@ export class CopyNetwork implements Network {
    * first, so that its cost is minimal.
    */
   #keep(): void {
-    const { copies, split } = this.#ground;
-    const spare = new Int32Array(this.#homes.length).fill(split.spare);
-    const used = new Int32Array(this.#homes.length);
-    const stay = (partition: number, home: number) => {
-      if (this.#room[home]! <= 0) return;
-      const zone = this.#zones[home]!;
+    const { replicaCount, split } = this.#constraints;
+    const spare = new Int32Array(this.#existing.length).fill(split.spare);
+    const used = new Int32Array(this.#existing.length);
+    const stay = (partition: number, host: number) => {
+      if (this.#capacity[host]! <= 0) return;
+      const zone = this.#zones[host]!;
       const there = this.#count(partition, zone);
-      if (there >= this.#most[zone]!) return;
-      if (there >= this.#least[zone]! && spare[partition]!-- <= 0) {
+      if (there >= this.#max[zone]!) return;
+      if (there >= this.#min[zone]! && spare[partition]!-- <= 0) {
         spare[partition] = 0;
         return;
       }
-      this.#seats[partition * copies + used[partition]!++] = home;
-      this.#held[home]!.push(partition);
-      this.#room[home]!--;
+      this.#slots[partition * replicaCount + used[partition]!++] = host;
+      this.#held[host]!.push(partition);
+      this.#capacity[host]!--;
     };
-    for (const [partition, { leader }] of this.#homes.entries()) {
+    for (const [partition, { leader }] of this.#existing.entries()) {
       if (leader >= 0) stay(partition, leader);
     }
-    for (const [partition, { all, leader }] of this.#homes.entries()) {
-      for (const home of all) if (home !== leader) stay(partition, home);
+    for (const [partition, { all, leader }] of this.#existing.entries()) {
+      for (const host of all) if (host !== leader) stay(partition, host);
     }
-    const bound = [...split.least.entries()].filter(([, least]) => least > 0);
-    for (const partition of this.#homes.keys()) {
-      const wait = (room: number) => {
-        this.#seats[partition * copies + used[partition]!++] = room;
-        this.#held[room]!.push(partition);
+    const bound = [...split.min.entries()].filter(([, min]) => min > 0);
+    for (const partition of this.#existing.keys()) {
+      const wait = (source: number) => {
+        this.#slots[partition * replicaCount + used[partition]!++] = source;
+        this.#held[source]!.push(partition);
       };
-      for (const [zone, least] of bound) {
-        for (let there = this.#count(partition, zone); there < least; there++) {
+      for (const [zone, min] of bound) {
+        for (let there = this.#count(partition, zone); there < min; there++) {
           wait(this.#members + zone);
         }
       }
@@ -170,71 +170,71 @@ export class CopyNetwork implements Network {
   }
 
   #count(partition: number, zone: number): number {
-    const { copies } = this.#ground;
+    const { replicaCount } = this.#constraints;
     let count = 0;
-    for (let i = partition * copies; i < (partition + 1) * copies; i++) {
-      const node = this.#seats[i]!;
+    for (let i = partition * replicaCount; i < (partition + 1) * replicaCount; i++) {
+      const node = this.#slots[i]!;
       if (node >= 0 && this.#zones[node] === zone) count++;
     }
     return count;
   }
 
-  #seat(partition: number, from: number, to: number): void {
-    const { copies } = this.#ground;
-    this.#seats[this.#seats.indexOf(from, partition * copies)] = to;
+  #assign(partition: number, from: number, to: number): void {
+    const { replicaCount } = this.#constraints;
+    this.#slots[this.#slots.indexOf(from, partition * replicaCount)] = to;
     this.#held[to]!.push(partition);
-    if (from < this.#members) this.#room[from]!++;
-    this.#room[to]!--;
+    if (from < this.#members) this.#capacity[from]!++;
+    this.#capacity[to]!--;
   }
 
   /** Whether a replica may move to a member: at most one per member, within the zone limits. */
   #fits(partition: number, from: number, to: number): boolean {
-    const { copies } = this.#ground;
+    const { replicaCount } = this.#constraints;
     const gives = this.#zones[from]!;
     const takes = this.#zones[to]!;
     let given = 0;
     let taken = 0;
-    for (let i = partition * copies; i < (partition + 1) * copies; i++) {
-      const node = this.#seats[i]!;
+    for (let i = partition * replicaCount; i < (partition + 1) * replicaCount; i++) {
+      const node = this.#slots[i]!;
       if (node === to) return false;
       const zone = this.#zones[node];
       if (zone === gives) given++;
       if (zone === takes) taken++;
     }
-    return gives === takes || (given > this.#least[gives]! && taken < this.#most[takes]!);
+    return gives === takes || (given > this.#min[gives]! && taken < this.#max[takes]!);
   }
 
   /** Offers the first partition that fits to each member whose path it shortens. */
-  #offerAll(from: number, partitions: readonly number[], price: number, paths: Paths): void {
+  #offerAll(from: number, partitions: readonly number[], cost: number, paths: Paths): void {
     if (partitions.length === 0) return;
     for (let to = 0; to < this.#members; to++) {
-      if (!this.#ground.open[to] || !paths.shortens(to, price)) continue;
-      if (this.#zones[to] !== this.#zones[from] && this.#ground.split.spare === 0) continue;
+      if (!this.#constraints.open[to] || !paths.shortens(to, cost)) continue;
+      if (this.#zones[to] !== this.#zones[from] && this.#constraints.split.spare === 0) continue;
       const partition = partitions.find((partition) => this.#fits(partition, from, to));
-      if (partition !== undefined) paths.offer(from, to, partition, price);
+      if (partition !== undefined) paths.offer(from, to, partition, cost);
     }
   }
 
-  #price(partition: number, node: number): number {
-    const { all, leader } = this.#homes[partition]!;
+  #cost(partition: number, node: number): number {
+    const { all, leader } = this.#existing[partition]!;
     if (node === leader || node >= this.#members) return 0;
     return all.includes(node) ? 1 : MOVE;
   }
 
   /** A member with capacity that already has a replica, at this cost. */
-  #home(partition: number, room: number, price: number): number {
-    return this.#homes[partition]!.all.find((home) =>
-      this.#room[home]! > 0 && this.#price(partition, home) === price &&
-      this.#fits(partition, room, home)
+  #host(partition: number, source: number, cost: number): number {
+    return this.#existing[partition]!.all.find((host) =>
+      this.#capacity[host]! > 0 && this.#cost(partition, host) === cost &&
+      this.#fits(partition, source, host)
     ) ?? -1;
   }
 
   /** The eligible member whose turn is next. */
-  #first(turns: Float64Array, partition: number, room: number): number {
+  #first(turns: Float64Array, partition: number, source: number): number {
     let first = -1;
     let turn = Infinity;
     for (let member = 0; member < turns.length; member++) {
-      if (turns[member]! < turn && this.#fits(partition, room, member)) {
+      if (turns[member]! < turn && this.#fits(partition, source, member)) {
         first = member;
         turn = turns[member]!;
       }
@@ -248,10 +248,10 @@ export class CopyNetwork implements Network {
    * spreads.
    */
   #turn(member: number): number {
-    const { open, shares, marks } = this.#ground;
-    if (!open[member] || this.#room[member]! <= 0) return Infinity;
+    const { open, shares, nameHashes } = this.#constraints;
+    if (!open[member] || this.#capacity[member]! <= 0) return Infinity;
     const next = this.#held[member]!.length + 1;
-    const drawn = Math.imul(marks[member]! ^ Math.imul(next, 0x9e37_79b1), 0x85eb_ca6b) >>> 0;
+    const drawn = Math.imul(nameHashes[member]! ^ Math.imul(next, 0x9e37_79b1), 0x85eb_ca6b) >>> 0;
     return next / shares[member]! + drawn / 2 ** 52;
   }
 }

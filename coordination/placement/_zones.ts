@@ -1,9 +1,9 @@
 /** How many replicas of a partition each zone holds: the most even split that its size allows. */
 export interface ZoneSplit {
   /** Minimum per zone. */
-  readonly least: readonly number[];
+  readonly min: readonly number[];
   /** Maximum per zone, at most one more. */
-  readonly most: readonly number[];
+  readonly max: readonly number[];
   /** Replicas beyond the minimums, each in a different zone. */
   readonly spare: number;
 }
@@ -15,11 +15,11 @@ export interface ZoneSplit {
  * @param members The size of each zone.
  * @param replicaCount At most the number of members.
  */
-export function splitOverZones(members: readonly number[], copies: number): ZoneSplit {
+export function splitOverZones(members: readonly number[], replicaCount: number): ZoneSplit {
   const at = (level: number) => members.map((count) => Math.min(count, level));
   const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0);
   let level = 0;
-  while (level < copies && sum(at(level + 1)) <= copies) level++;
-  const least = at(level);
-  return { least, most: at(level + 1), spare: copies - sum(least) };
+  while (level < replicaCount && sum(at(level + 1)) <= replicaCount) level++;
+  const min = at(level);
+  return { min, max: at(level + 1), spare: replicaCount - sum(min) };
 }

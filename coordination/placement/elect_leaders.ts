@@ -1,16 +1,16 @@
 import { shareEvenly } from "./_even.ts";
-import { type Copies, type Holder, sortHolders } from "./member.ts";
+import { type PlacementMember, type ReplicaSet, sortMembers } from "./member.ts";
 import type { PartitionId } from "./partition_id.ts";
 
 /** What leaders are chosen from. */
 export interface ElectionInput {
   /** All members, in any order. */
-  readonly members: Iterable<Holder>;
+  readonly members: Iterable<PlacementMember>;
   /**
    * The current assignment, indexed by partition. The first replica leads, unless the partition
    * needs a leader.
    */
-  readonly today: readonly Copies[];
+  readonly current: readonly ReplicaSet[];
   /** Partitions that need a leader. @default Those whose first replica does not live */
   readonly partitions?: Iterable<PartitionId>;
 }
@@ -24,7 +24,7 @@ export interface ElectionInput {
  * ```ts ignore
  * electLeaders({
  *   members: [{ name: "a", live: false }, { name: "b" }, { name: "c" }],
- *   today: [{ replicas: ["a", "b", "c"] }, { replicas: ["b", "a"] }],
+ *   current: [{ replicas: ["a", "b", "c"] }, { replicas: ["b", "a"] }],
  * }); // [{ partition: 0, leader: "c" }], as b leads already
  * ```
  *
@@ -34,20 +34,20 @@ export interface ElectionInput {
 export function electLeaders(
   input: ElectionInput,
 ): readonly { readonly partition: PartitionId; readonly leader: string }[] {
-  const members = sortHolders("choose leaders", input.members);
+  const members = sortMembers("choose leaders", input.members);
   const live = new Map<string, number>();
   for (const [i, { name, live: lives }] of members.entries()) if (lives) live.set(name, i);
   const loads = members.map(() => 0);
   const open: PartitionId[] = [];
-  const needy = input.partitions && new Set(input.partitions);
-  for (const [id, { replicas: [first] }] of input.today.entries()) {
+  const leaderless = input.partitions && new Set(input.partitions);
+  for (const [id, { replicas: [first] }] of input.current.entries()) {
     const leader = first === undefined ? undefined : live.get(first);
     const partition = id as PartitionId;
-    if (needy ? needy.has(partition) : leader === undefined) open.push(partition);
+    if (leaderless ? leaderless.has(partition) : leader === undefined) open.push(partition);
     else if (leader !== undefined) loads[leader]!++;
   }
   const candidates = open.map((partition) =>
-    [...new Set(input.today[partition]!.replicas)].flatMap((name) => live.get(name) ?? [])
+    [...new Set(input.current[partition]!.replicas)].flatMap((name) => live.get(name) ?? [])
   );
   const leaders = shareEvenly(candidates, loads, members.map(({ weight }) => weight));
   return Object.freeze(open.flatMap((partition, i) => {

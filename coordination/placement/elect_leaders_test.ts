@@ -9,7 +9,7 @@ const NAMES = ["a", "b", "c", "d"];
 const elections = fc.record({
   weights: fc.array(fc.constantFrom(1, 1, 2, 0.5), { minLength: 4, maxLength: 4 }),
   live: fc.array(fc.boolean(), { minLength: 4, maxLength: 4 }),
-  today: fc.array(
+  current: fc.array(
     fc.shuffledSubarray(NAMES, { maxLength: 3 }).map((replicas) => ({ replicas })),
     { maxLength: 9 },
   ),
@@ -23,14 +23,14 @@ function unevenness(leads: readonly number[], weights: readonly number[]): numbe
 describe("electLeaders()", () => {
   it("is as balanced as any choice among live replicas, and keeps live leaders", () => {
     fc.assert(
-      fc.property(elections, ({ weights, live, today }) => {
+      fc.property(elections, ({ weights, live, current }) => {
         const members = NAMES.map((name, i) => ({ name, weight: weights[i]!, live: live[i]! }));
         const number = (name: string) => NAMES.indexOf(name);
-        const chosen = electLeaders({ members, today });
+        const chosen = electLeaders({ members, current });
 
         const kept = NAMES.map(() => 0);
         const open: number[][] = [];
-        for (const { replicas } of today) {
+        for (const { replicas } of current) {
           const able = replicas.map(number).filter((member) => live[member]);
           if (able.length > 0 && live[number(replicas[0]!)]) kept[able[0]!]!++;
           else if (able.length > 0) open.push(able);
@@ -38,8 +38,8 @@ describe("electLeaders()", () => {
         assertEquals(chosen.length, open.length);
         const leads = [...kept];
         for (const { partition, leader } of chosen) {
-          assert(live[number(leader)] && today[partition]!.replicas.includes(leader));
-          assert(!live[number(today[partition]!.replicas[0]!)]);
+          assert(live[number(leader)] && current[partition]!.replicas.includes(leader));
+          assert(!live[number(current[partition]!.replicas[0]!)]);
           leads[number(leader)]!++;
         }
         let states = [kept];
@@ -68,7 +68,7 @@ describe("electLeaders()", () => {
     for (
       const { leader } of electLeaders({
         members,
-        today: replicas.map((replicas) => ({ replicas })),
+        current: replicas.map((replicas) => ({ replicas })),
       })
     ) count(leader);
     assertEquals(new Set(leads.values()), new Set([28, 29]));
@@ -76,10 +76,10 @@ describe("electLeaders()", () => {
 
   it("elects for the given partitions, with draining members as the last resort", () => {
     const members = [{ name: "a", weight: 0 }, { name: "b" }, { name: "c", live: false }];
-    const today = [{ replicas: ["b", "a"] }, { replicas: ["a", "c"] }, { replicas: ["b"] }];
+    const current = [{ replicas: ["b", "a"] }, { replicas: ["a", "c"] }, { replicas: ["b"] }];
     const partitions = [0, 1] as PartitionId[];
     assertEquals(
-      electLeaders({ members, today, partitions }).map(({ leader }) => leader),
+      electLeaders({ members, current, partitions }).map(({ leader }) => leader),
       ["b", "a"],
     );
   });

@@ -2,8 +2,8 @@
 export interface Party {
   /** Relative weight. With 0 it gets only its minimum. */
   readonly weight: number;
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
 }
 
 /** Shares this close to an integer are rounded to it. */
@@ -17,22 +17,22 @@ const ROUNDING = 1e-7;
  * Each round fixes the clamped parties and divides the rest among the others.
  */
 export function fairShares(total: number, parties: readonly Party[]): number[] {
-  const shares = parties.map(({ least }) => least);
+  const shares = parties.map(({ min }) => min);
   let open = [...parties.keys()].filter((i) => parties[i]!.weight > 0);
   let left = total;
-  for (const [i, { least }] of parties.entries()) if (!(parties[i]!.weight > 0)) left -= least;
+  for (const [i, { min }] of parties.entries()) if (!(parties[i]!.weight > 0)) left -= min;
   while (open.length > 0) {
     const level = left / open.reduce((sum, i) => sum + parties[i]!.weight, 0);
-    let strain = 0;
+    let excess = 0;
     for (const i of open) {
-      const { weight, least, most } = parties[i]!;
-      shares[i] = Math.min(Math.max(level * weight, least), most);
-      strain += shares[i]! - level * weight;
+      const { weight, min, max } = parties[i]!;
+      shares[i] = Math.min(Math.max(level * weight, min), max);
+      excess += shares[i]! - level * weight;
     }
-    if (Math.abs(strain) < ROUNDING) break;
+    if (Math.abs(excess) < ROUNDING) break;
     const loose = open.filter((i) => {
       const held = shares[i]! - level * parties[i]!.weight;
-      if (strain > 0 ? held <= 0 : held >= 0) return true;
+      if (excess > 0 ? held <= 0 : held >= 0) return true;
       left -= shares[i]!;
       return false;
     });

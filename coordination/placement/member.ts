@@ -2,7 +2,7 @@ import { compareNames } from "../../kit/pure/names.ts";
 import { misuse } from "../../kit/pure/options.ts";
 
 /** The properties of a member that affect placement. */
-export interface Holder {
+export interface PlacementMember {
   /** The unique name. */
   readonly name: string;
   /** Replicas are spread over zones. A member without one is its own zone. @default {undefined} */
@@ -18,7 +18,7 @@ export interface Holder {
 }
 
 /** A partition's current replicas. Names of non-members are ignored. */
-export interface Copies {
+export interface ReplicaSet {
   /** In-sync replicas, leader first. */
   readonly replicas: readonly string[];
   /** Lagging replicas. @default {[]} */
@@ -26,7 +26,7 @@ export interface Copies {
 }
 
 /** A member with defaults applied. */
-export interface KnownHolder {
+export interface ResolvedMember {
   readonly name: string;
   readonly zone: string | undefined;
   readonly weight: number;
@@ -38,8 +38,8 @@ export interface KnownHolder {
  *
  * @throws {RangeError} If a weight is out of range.
  */
-export function sortHolders(action: string, members: Iterable<Holder>): KnownHolder[] {
-  const byName = new Map<string, KnownHolder>();
+export function sortMembers(action: string, members: Iterable<PlacementMember>): ResolvedMember[] {
+  const byName = new Map<string, ResolvedMember>();
   for (const { name, zone, weight = 1, live = true } of members) {
     if (!(weight >= 0 && weight <= 1_000)) {
       throw new RangeError(

@@ -5,7 +5,7 @@
  */
 export { parsePartition, partitionAt, type PartitionId, partitionName } from "./partition_id.ts";
 export { type Partitioner, partitioner, type PartitionHash } from "./partitioner.ts";
-export type { Copies, Holder } from "./member.ts";
+export type { PlacementMember, ReplicaSet } from "./member.ts";
 export { type Plan, plan, type PlanInput } from "./plan.ts";
 export { type Move, type MoveLimits, nextMoves } from "./moves.ts";
 export { type ElectionInput, electLeaders } from "./elect_leaders.ts";

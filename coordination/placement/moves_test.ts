@@ -2,7 +2,7 @@ import { assert, assertEquals, assertLess, assertLessOrEqual } from "@std/assert
 import { describe, it } from "node:test";
 import { type Move, nextMoves, type PartitionId, plan } from "./mod.ts";
 
-const most = (names: readonly string[]) =>
+const max = (names: readonly string[]) =>
   Math.max(0, ...names.map((name) => names.filter((other) => other === name).length));
 
 describe("nextMoves()", () => {
@@ -13,7 +13,7 @@ describe("nextMoves()", () => {
     const { repairs } = plan({
       ...settings,
       members: members.slice(0, 5),
-      today: before.replicas.map((replicas) => ({ replicas })),
+      current: before.replicas.map((replicas) => ({ replicas })),
     });
     let waiting = repairs;
     let running: readonly Move[] = [];
@@ -22,8 +22,8 @@ describe("nextMoves()", () => {
       const begun = nextMoves(waiting, running);
       waiting = waiting.filter((move) => !begun.includes(move));
       running = [...running, ...begun];
-      assertLessOrEqual(most(running.map(({ to }) => to)), 2);
-      assertLessOrEqual(most(running.map(({ sources }) => sources[0]!)), 2);
+      assertLessOrEqual(max(running.map(({ to }) => to)), 2);
+      assertLessOrEqual(max(running.map(({ sources }) => sources[0]!)), 2);
       assertEquals(nextMoves(waiting, running), []);
       running = running.slice(1); // one is over
       assertLess(rounds++, repairs.length);

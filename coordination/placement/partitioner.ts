@@ -28,7 +28,7 @@ export type Partitioner = (key: string | Uint8Array) => PartitionId;
  * @throws {TypeError} If the hash is not known: any other would find wrong partitions.
  */
 export function partitioner(partitions: number, hash: PartitionHash = "xxh64"): Partitioner {
-  const action = "share out keys";
+  const action = "partition keys";
   assertInteger(action, "partitions", partitions, MAX_PARTITIONS);
   if (hash === "xxh64") return byXxh64(partitions);
   if (hash === "md5") return byMd5(partitions);
@@ -56,5 +56,5 @@ function byMd5(partitions: number): Partitioner {
 
 function bytesOf(key: unknown): Uint8Array {
   if (key instanceof Uint8Array) return key;
-  throw new TypeError(misuse("find a partition", "'key' must be a text or bytes", key));
+  throw new TypeError(misuse("find a partition", "'key' must be a string or bytes", key));
 }

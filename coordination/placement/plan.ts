@@ -1,7 +1,7 @@
 import { assertInteger } from "../../kit/pure/options.ts";
 import { describe } from "./_describe.ts";
 import { LeaderNetwork } from "./_leader_network.ts";
-import { type Copies, type Holder, sortHolders } from "./member.ts";
+import { type PlacementMember, type ReplicaSet, sortMembers } from "./member.ts";
 import type { Move } from "./moves.ts";
 import { MAX_PARTITIONS, type PartitionId } from "./partition_id.ts";
 import { place } from "./_place.ts";
@@ -9,7 +9,7 @@ import { place } from "./_place.ts";
 /** What a plan is made from. */
 export interface PlanInput {
   /** All members, in any order. */
-  readonly members: Iterable<Holder>;
+  readonly members: Iterable<PlacementMember>;
   /** How many partitions there are: 1 to 4,096. */
   readonly partitions: number;
   /** Replicas per partition, including the leader: 1 to 7. */
@@ -21,7 +21,7 @@ export interface PlanInput {
    */
   readonly minReplicas?: number;
   /** The current assignment, indexed by partition. @default {[]} */
-  readonly today?: readonly Copies[];
+  readonly current?: readonly ReplicaSet[];
 }
 
 /** The target assignment and the moves that reach it. Frozen. */
@@ -56,7 +56,7 @@ export interface Plan {
  *   members: [{ name: "a" }, { name: "b" }, { name: "c" }],
  *   partitions: 64,
  *   replicas: 1,
- *   today: before.replicas.map((replicas) => ({ replicas })),
+ *   current: before.replicas.map((replicas) => ({ replicas })),
  * });
  *
  * assertEquals(after.moves.length, 21); // a third of 64, all to c
@@ -66,11 +66,11 @@ export interface Plan {
  */
 export function plan(input: PlanInput): Plan {
   const action = "plan partitions";
-  const { partitions, replicas, minReplicas = 1, today = [] } = input;
+  const { partitions, replicas, minReplicas = 1, current = [] } = input;
   assertInteger(action, "partitions", partitions, MAX_PARTITIONS);
   assertInteger(action, "replicas", replicas, 7);
   assertInteger(action, "minReplicas", minReplicas, replicas);
-  const sorted = sortHolders(action, input.members);
+  const sorted = sortMembers(action, input.members);
   // Those that may hold something come first.
   const members = [
     ...sorted.filter(({ weight }) => weight > 0),
@@ -79,23 +79,23 @@ export function plan(input: PlanInput): Plan {
   const numbers = new Map(members.map(({ name }, i) => [name, i]));
   const known = (names: readonly string[] = []) => names.flatMap((name) => numbers.get(name) ?? []);
   const now = Array.from({ length: partitions }, (_, partition) => {
-    const { replicas = [], behind } = today[partition] ?? {};
+    const { replicas = [], behind } = current[partition] ?? {};
     const synced = [...new Set(known(replicas))];
     return {
       synced,
       all: [...new Set([...synced, ...known(behind)])],
-      asleep: synced.length > 0 && !synced.some((member) => members[member]!.live),
+      offline: synced.length > 0 && !synced.some((member) => members[member]!.live),
     };
   });
 
   const { holders, shares } = place(members, now, { replicas, minReplicas });
   const leaders = new LeaderNetwork(
     members.map(({ live }, i) => live ? shares[i] ?? 0 : 0),
-    now.map(({ synced, asleep }, partition) => ({
-      members: asleep ? [] : holders[partition]!.filter((member) => members[member]!.live),
+    now.map(({ synced, offline }, partition) => ({
+      members: offline ? [] : holders[partition]!.filter((member) => members[member]!.live),
       leader: synced[0] ?? -1,
       synced,
     })),
   ).choose();
-  return describe({ members, today: now, holders, leaders }, today);
+  return describe({ members, current: now, holders, leaders }, current);
 }

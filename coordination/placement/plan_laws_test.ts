@@ -2,26 +2,26 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { cheapest, choices, isFair, limits } from "./_harness_brute.ts";
-import { type Copies, type Holder, plan } from "./mod.ts";
+import { type PlacementMember, plan, type ReplicaSet } from "./mod.ts";
 
 const SEED = 20261221;
 
 const weights = fc.constantFrom(1, 1, 1, 2, 3, 0.5, 0);
 const zones = fc.constantFrom(undefined, "a", "b", "c");
-const clusters = (most: number) =>
-  fc.array(fc.record({ zone: zones, weight: weights }), { minLength: 1, maxLength: most })
+const clusters = (max: number) =>
+  fc.array(fc.record({ zone: zones, weight: weights }), { minLength: 1, maxLength: max })
     .map((list) => list.map((member, i) => ({ name: `m${i}`, ...member })))
     .filter((members) => members.some(({ weight }) => weight > 0));
 
 /** Small enough for exhaustive search, from an arbitrary current assignment. */
 const cases = clusters(5).chain((members) =>
   fc.record({
-    members: fc.constant<readonly Holder[]>(members),
+    members: fc.constant<readonly PlacementMember[]>(members),
     replicas: fc.integer({ min: 1, max: 4 }),
-    today: fc.array(
+    current: fc.array(
       fc.subarray(members.map(({ name }) => name))
         .chain((names) => fc.shuffledSubarray(names, { minLength: names.length }))
-        .map((replicas): Copies => ({ replicas })),
+        .map((replicas): ReplicaSet => ({ replicas })),
       { minLength: 1, maxLength: 6 },
     ),
   })
@@ -30,16 +30,16 @@ const cases = clusters(5).chain((members) =>
 describe("plan() against every possibility", () => {
   it("fair shares, distinct zones, and as few moves as there can be", () => {
     fc.assert(
-      fc.property(cases, ({ members, replicas, today }) => {
-        const partitions = today.length;
-        const { copies, shares, spreads } = limits(members, partitions, replicas);
-        const result = plan({ members, partitions, replicas, today });
+      fc.property(cases, ({ members, replicas, current }) => {
+        const partitions = current.length;
+        const { replicaCount, shares, spreads } = limits(members, partitions, replicas);
+        const result = plan({ members, partitions, replicas, current });
         const number = (name: string) => members.findIndex((member) => member.name === name);
 
         const loads = members.map(() => 0);
         for (const replicas of result.replicas) {
           const chosen = replicas.map(number);
-          assertEquals(new Set(chosen).size, copies);
+          assertEquals(new Set(chosen).size, replicaCount);
           assert(spreads(chosen), "zones");
           for (const member of chosen) loads[member]!++;
         }
@@ -47,25 +47,25 @@ describe("plan() against every possibility", () => {
           assert(isFair(load, shares[member]!), `m${member} holds ${load} of ${shares[member]}`);
         }
 
-        const possible = choices(members.length, copies).filter((chosen) =>
+        const possible = choices(members.length, replicaCount).filter((chosen) =>
           spreads(chosen) && chosen.every((member) => members[member]!.weight !== 0)
         );
         // A move outweighs all else; then leaders stay before others.
-        const price = (partition: number, name: string): number => {
-          const rank = today[partition]!.replicas.indexOf(name);
+        const cost = (partition: number, name: string): number => {
+          const rank = current[partition]!.replicas.indexOf(name);
           return rank < 0 ? 100 : Math.min(rank, 1);
         };
         const sum = (prices: readonly number[]) => prices.reduce((a, b) => a + b, 0);
         const fewest = cheapest(
-          today.map((_, partition) =>
+          current.map((_, partition) =>
             possible.map((loads) => ({
               loads,
-              price: sum(loads.map((member) => price(partition, members[member]!.name))),
+              cost: sum(loads.map((member) => cost(partition, members[member]!.name))),
             }))
           ),
           shares,
         )!;
-        const prices = result.replicas.map((names, i) => sum(names.map((name) => price(i, name))));
+        const prices = result.replicas.map((names, i) => sum(names.map((name) => cost(i, name))));
         assertEquals(sum(prices), fewest);
         assertEquals(result.repairs.length + result.moves.length, Math.floor(fewest / 100));
       }),
@@ -75,31 +75,31 @@ describe("plan() against every possibility", () => {
 
   it("balances leaders like replicas, with the fewest changes", () => {
     fc.assert(
-      fc.property(cases, ({ members, replicas, today }) => {
-        const partitions = today.length;
-        const { copies, shares } = limits(members, partitions, replicas);
-        const result = plan({ members, partitions, replicas, today });
+      fc.property(cases, ({ members, replicas, current }) => {
+        const partitions = current.length;
+        const { replicaCount, shares } = limits(members, partitions, replicas);
+        const result = plan({ members, partitions, replicas, current });
         const number = (name: string) => members.findIndex((member) => member.name === name);
-        const leads = shares.map((share) => share / copies);
+        const leads = shares.map((share) => share / replicaCount);
 
         const loads = members.map(() => 0);
         for (const [leader] of result.replicas) loads[number(leader!)]!++;
         for (const [member, load] of loads.entries()) {
           assert(isFair(load, leads[member]!), `m${member} leads ${load} of ${leads[member]}`);
         }
-        const price = (partition: number, name: string): number =>
-          today[partition]!.replicas[0] === name
+        const cost = (partition: number, name: string): number =>
+          current[partition]!.replicas[0] === name
             ? 0
-            : today[partition]!.replicas.includes(name)
+            : current[partition]!.replicas.includes(name)
             ? 100
             : 101;
         const fewest = cheapest(
           result.replicas.map((replicas, partition) =>
-            replicas.map((name) => ({ loads: [number(name)], price: price(partition, name) }))
+            replicas.map((name) => ({ loads: [number(name)], cost: cost(partition, name) }))
           ),
           leads,
         );
-        const changed = result.replicas.map(([leader], partition) => price(partition, leader!));
+        const changed = result.replicas.map(([leader], partition) => cost(partition, leader!));
         assertEquals(changed.reduce((a, b) => a + b, 0), fewest);
       }),
       { seed: SEED, numRuns: 400 },
@@ -116,14 +116,14 @@ describe("plan() on larger clusters", () => {
     });
     fc.assert(
       fc.property(sizes, ({ members, partitions, replicas }) => {
-        const { copies, shares, spreads } = limits(members, partitions, replicas);
+        const { replicaCount, shares, spreads } = limits(members, partitions, replicas);
         const able = members.filter(({ weight }) => weight > 0);
         const zones = new Set(able.map(({ name, zone }) => zone ?? name)).size;
         const loads = members.map(() => 0);
         for (const names of plan({ members, partitions, replicas }).replicas) {
           const chosen = names.map((name) => members.findIndex((member) => member.name === name));
           const used = new Set(chosen.map((i) => members[i]!.zone ?? members[i]!.name)).size;
-          assertEquals([chosen.length, used], [copies, Math.min(copies, zones)]);
+          assertEquals([chosen.length, used], [replicaCount, Math.min(replicaCount, zones)]);
           assert(spreads(chosen));
           for (const member of chosen) loads[member]!++;
         }
@@ -148,7 +148,7 @@ describe("plan() on larger clusters", () => {
       ),
       replicas: fc.integer({ min: 2, max: 5 }),
       minReplicas: fc.integer({ min: 1, max: 2 }),
-      today: fc.array(
+      current: fc.array(
         fc.record({
           replicas: fc.shuffledSubarray(names, { maxLength: 4 }),
           behind: fc.shuffledSubarray(names, { maxLength: 1 }),
@@ -157,8 +157,8 @@ describe("plan() on larger clusters", () => {
       ),
     });
     fc.assert(
-      fc.property(outages, ({ members, replicas, minReplicas, today }) => {
-        const input = { members, partitions: today.length, replicas, minReplicas, today };
+      fc.property(outages, ({ members, replicas, minReplicas, current }) => {
+        const input = { members, partitions: current.length, replicas, minReplicas, current };
         const result = plan(input);
         const known = new Map(members.map((member) => [member.name, member]));
         const lives = (name: string) => known.get(name)?.live === true;
@@ -168,7 +168,7 @@ describe("plan() on larger clusters", () => {
           assert(sources.every(lives));
         }
         for (const [partition, names] of result.replicas.entries()) {
-          const before = today[partition]!;
+          const before = current[partition]!;
           const here = [...before.replicas, ...before.behind].filter((name) => known.has(name));
           assertEquals(new Set(names).size, names.length);
           const synced = before.replicas.filter((name) => known.has(name));

@@ -1,16 +1,16 @@
 import { assert, assertEquals, assertLessOrEqual, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { type Copies, type Holder, type Plan, plan } from "./mod.ts";
+import { type PlacementMember, type Plan, plan, type ReplicaSet } from "./mod.ts";
 
-const named = (count: number): Holder[] =>
+const named = (count: number): PlacementMember[] =>
   Array.from({ length: count }, (_, i) => ({ name: `node-${i}` }));
 
-const carriedOut = ({ replicas }: Plan): Copies[] => replicas.map((replicas) => ({ replicas }));
+const carriedOut = ({ replicas }: Plan): ReplicaSet[] => replicas.map((replicas) => ({ replicas }));
 
 const copiesIn = ({ repairs, moves }: Plan) => repairs.length + moves.length;
 
 /** How many partitions each member has, and how many it leads. */
-function loads({ replicas }: Plan, members: readonly Holder[]) {
+function loads({ replicas }: Plan, members: readonly PlacementMember[]) {
   const holds = new Map(members.map(({ name }) => [name, 0]));
   const leads = new Map(holds);
   for (const names of replicas) {
@@ -26,18 +26,18 @@ describe("plan()", () => {
   it("members that come and go: loads differ by 1, and a newcomer costs its share only", () => {
     for (const partitions of [1, 7, 64, 250]) {
       for (const replicas of [1, 2, 3, 5]) {
-        let today: Copies[] = [];
+        let current: ReplicaSet[] = [];
         for (const count of [1, 2, 3, 4, 5, 6, 10, 11, 10, 9, 3, 2]) {
           const members = named(count);
-          const before = today[0]?.replicas.length ?? 0;
-          const result = plan({ members, partitions, replicas, today });
+          const before = current[0]?.replicas.length ?? 0;
+          const result = plan({ members, partitions, replicas, current });
           const { holds, leads } = loads(result, members);
           assertLessOrEqual(spread(holds), 1);
           assertLessOrEqual(spread(leads), 1);
-          if (before === replicas && [4, 5, 6, 11].includes(count) && today.length > 0) {
+          if (before === replicas && [4, 5, 6, 11].includes(count) && current.length > 0) {
             assertEquals(copiesIn(result), Math.floor(partitions * replicas / count));
           }
-          today = carriedOut(result);
+          current = carriedOut(result);
         }
       }
     }
@@ -70,7 +70,7 @@ describe("plan()", () => {
       members: members.toReversed(),
       partitions: 100,
       replicas: 3,
-      today: carriedOut(first),
+      current: carriedOut(first),
     });
     assertEquals(again, {
       replicas: first.replicas,
@@ -90,18 +90,18 @@ describe("plan()", () => {
       members: silent,
       partitions: 64,
       replicas: 3,
-      today: carriedOut(before),
+      current: carriedOut(before),
     });
     assertEquals([copiesIn(during), during.surplus.length], [0, 0]);
     assert(during.replicas.every(([leader]) => leader !== "node-2"));
-    const after = plan({ members, partitions: 64, replicas: 3, today: carriedOut(during) });
+    const after = plan({ members, partitions: 64, replicas: 3, current: carriedOut(during) });
     assertEquals([copiesIn(after), after.surplus.length], [0, 0]);
   });
 
   it("repairs a partition with fewer than `minReplicas` live replicas", () => {
     const members = named(5).map(({ name }, i) => ({ name, live: i > 1 }));
-    const today = [{ replicas: ["node-0", "node-1", "node-2"] }];
-    const input = { members, partitions: 1, replicas: 3, today };
+    const current = [{ replicas: ["node-0", "node-1", "node-2"] }];
+    const input = { members, partitions: 1, replicas: 3, current };
     assertEquals(copiesIn(plan({ ...input, minReplicas: 1 })), 0);
     const { repairs, replicas: [names] } = plan({ ...input, minReplicas: 2 });
     assertEquals(repairs.map(({ from, sources }) => [from, sources]), [["node-1", ["node-2"]]]);
@@ -116,7 +116,7 @@ describe("plan()", () => {
       members: members.map(({ name }, i) => ({ name, weight: i === 0 ? 0 : 1 })),
       partitions: 64,
       replicas: 3,
-      today: carriedOut(before),
+      current: carriedOut(before),
     });
     assert(result.replicas.every((names) => !names.includes("node-0")));
     const held = before.replicas.filter((names) => names.includes("node-0")).length;
@@ -125,9 +125,9 @@ describe("plan()", () => {
   });
 
   it("nothing is taken from the last members, though they drain", () => {
-    const today = [{ replicas: ["a", "b"] }];
+    const current = [{ replicas: ["a", "b"] }];
     const draining = [{ name: "a", weight: 0 }, { name: "b", weight: 0 }];
-    const nowhere = { partitions: 1, replicas: 2, today };
+    const nowhere = { partitions: 1, replicas: 2, current };
     assertEquals(plan({ ...nowhere, members: draining }).replicas, [["a", "b"]]);
     const silent = [...draining, { name: "c", live: false }];
     assertEquals(plan({ ...nowhere, members: silent }).replicas, [["a"]]);
@@ -139,7 +139,7 @@ describe("plan()", () => {
       members,
       partitions: 4,
       replicas: 2,
-      today: [
+      current: [
         { replicas: ["gone", "b"] },
         { replicas: ["gone"] },
         { replicas: ["c"], behind: ["a"] },
@@ -159,13 +159,13 @@ describe("plan()", () => {
     const members = named(4);
     const before = plan({ members: members.slice(0, 3), partitions: 16, replicas: 2 });
     const input = { members, partitions: 16, replicas: 2 };
-    const first = plan({ ...input, today: carriedOut(before) });
+    const first = plan({ ...input, current: carriedOut(before) });
     const begun = first.moves.slice(0, 3);
-    const today = carriedOut(before).map(({ replicas }, partition) => ({
+    const current = carriedOut(before).map(({ replicas }, partition) => ({
       replicas,
       behind: begun.filter((move) => move.partition === partition).map(({ to }) => to),
     }));
-    const second = plan({ ...input, today });
+    const second = plan({ ...input, current });
     assertEquals(second.moves.length, first.moves.length - begun.length);
     assertEquals(second.surplus.length, begun.length);
     for (const { partition, to } of begun) assert(second.replicas[partition]!.includes(to));
@@ -173,20 +173,21 @@ describe("plan()", () => {
 
   it("replanning after every step adds no moves or leader changes", () => {
     const input = { members: named(6), partitions: 32, replicas: 3 };
-    let today = carriedOut(plan({ ...input, members: named(5) }));
-    const first = plan({ ...input, today });
-    const changes = first.replicas.filter(([leader], i) => leader !== today[i]!.replicas[0]).length;
-    let [copies, led] = [0, 0];
-    for (let next = first;; next = plan({ ...input, today })) {
+    let current = carriedOut(plan({ ...input, members: named(5) }));
+    const first = plan({ ...input, current });
+    const changes =
+      first.replicas.filter(([leader], i) => leader !== current[i]!.replicas[0]).length;
+    let [replicaCount, led] = [0, 0];
+    for (let next = first;; next = plan({ ...input, current })) {
       const [move] = next.moves;
       const surplus = next.surplus.find(({ partition, member }) =>
-        today[partition]!.replicas[0] !== member
+        current[partition]!.replicas[0] !== member
       );
       const handed = next.replicas.findIndex(([leader], i) =>
-        leader !== today[i]!.replicas[0] && today[i]!.replicas.includes(leader!)
+        leader !== current[i]!.replicas[0] && current[i]!.replicas.includes(leader!)
       );
       const change = (partition: number, to: (replicas: readonly string[]) => string[]) => {
-        today = today.with(partition, { replicas: to(today[partition]!.replicas) });
+        current = current.with(partition, { replicas: to(current[partition]!.replicas) });
       };
       if (handed >= 0) {
         const leader = next.replicas[handed]![0]!;
@@ -196,22 +197,24 @@ describe("plan()", () => {
         change(surplus.partition, (names) => names.filter((name) => name !== surplus.member));
       } else if (move !== undefined) {
         change(move.partition, (names) => [...names, move.to]);
-        copies++;
+        replicaCount++;
       } else break;
-      assertLessOrEqual(copies + led, copiesIn(first) + changes);
+      assertLessOrEqual(replicaCount + led, copiesIn(first) + changes);
     }
-    assertEquals([copies, led], [copiesIn(first), changes]);
+    assertEquals([replicaCount, led], [copiesIn(first), changes]);
   });
 
   it("results are frozen, and input stays as it was", () => {
-    const members = Object.freeze(named(4).map(Object.freeze)) as readonly Holder[];
-    const today = Object.freeze([Object.freeze({ replicas: Object.freeze(["node-3", "node-1"]) })]);
-    const result = plan({ members, partitions: 4, replicas: 3, today });
+    const members = Object.freeze(named(4).map(Object.freeze)) as readonly PlacementMember[];
+    const current = Object.freeze([
+      Object.freeze({ replicas: Object.freeze(["node-3", "node-1"]) }),
+    ]);
+    const result = plan({ members, partitions: 4, replicas: 3, current });
     const frozen = (value: unknown): boolean =>
       typeof value !== "object" || value === null ||
       Object.isFrozen(value) && Object.values(value).every(frozen);
     assert(frozen(result));
-    assertEquals(today[0]!.replicas, ["node-3", "node-1"]);
+    assertEquals(current[0]!.replicas, ["node-3", "node-1"]);
   });
 
   it("numbers out of range are refused", () => {

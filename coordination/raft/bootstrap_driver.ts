@@ -1,5 +1,5 @@
 /**
- * Connects the {@link Founding} state machine to the clock and the network.
+ * Connects the {@link Bootstrap} state machine to the clock and the network.
  *
  * @module
  */
@@ -7,31 +7,31 @@ import { ClusterError } from "../errors.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { Rpc } from "../../transport/rpc/rpc.ts";
-import { Founding } from "../core/bootstrap/bootstrap.ts";
-import type { FoundingInput, Own } from "../core/bootstrap/contract.ts";
+import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
+import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
 import { type Hello, readHello } from "../core/bootstrap/hello.ts";
 import type { MemberRecord } from "../core/state.ts";
-import type { Answer } from "../controller/messages.ts";
+import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { textOf } from "./bootstrap_status.ts";
 
-/** Options of {@link Search}. */
-export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
+/** Options of {@link BootstrapDriver}. */
+export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> {
   readonly clusterName: string;
   readonly dir?: string | undefined;
   /** For {@link SeedWatch}. */
   readonly watching: Transport;
   /** When the quorum counts as lost unless a leader responds. */
-  readonly worksUntilMs: () => number;
-  readonly asking: Rpc;
-  readonly own: () => Own["hello"];
+  readonly quorumExpiresMs: () => number;
+  readonly rpc: Rpc;
+  readonly own: () => LocalStatus["hello"];
   readonly members: () => readonly MemberRecord[];
   readonly join: (addrs: readonly string[]) => void;
-  readonly met: (hello: Hello) => void;
-  readonly found: () => void;
-  readonly outlive: (life: number) => void;
-  readonly out: (cluster: string) => void;
+  readonly observeHello: (hello: Hello) => void;
+  readonly bootstrap: () => void;
+  readonly advanceIncarnation: (life: number) => void;
+  readonly evicted: (cluster: string) => void;
   /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
   /** Called when the only responses so far have another secret or cluster name. */
@@ -40,15 +40,15 @@ export interface SearchOptions extends Omit<SeedListOptions, "listed"> {
 
 const HELLO_TIMEOUT_MS = 2_000;
 /** Delay and interval of warnings about a blocked start. */
-const SAY_AFTER_MS = 2_000;
-const SAY_EVERY_MS = 30_000;
+const WARN_AFTER_MS = 2_000;
+const WARN_INTERVAL_MS = 30_000;
 /** How many members probe the seeds that are not members. */
-const CALLERS = 10;
+const MAX_PROBERS = 10;
 
 /** Probes until stopped: to find a cluster, and then so that later members find it. */
-export class Search {
-  readonly #options: SearchOptions;
-  readonly #founding: Founding;
+export class BootstrapDriver {
+  readonly #options: BootstrapDriverOptions;
+  readonly #bootstrap: Bootstrap;
   /** Names of members that responded at an address other than their advertised one. */
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
@@ -58,14 +58,14 @@ export class Search {
   #seeds: readonly string[] = [];
   #running = false;
   /** Whether the last round sent any probe. */
-  #asked = false;
+  #probed = false;
   /** Rounds pause while there is a leader and no address to probe. */
-  #resting = false;
+  #idle = false;
   /** Whether any other process has responded. */
   #answered = false;
-  #sayMs: number;
+  #nextWarningMs: number;
 
-  constructor(options: SearchOptions) {
+  constructor(options: BootstrapDriverOptions) {
     this.#options = options;
     this.#watch = new SeedWatch(options.watching, () => this.changed());
     this.#list = new SeedList({
@@ -77,19 +77,19 @@ export class Search {
       },
     });
     const now = options.clock.now();
-    this.#founding = new Founding(this.#own(), now);
-    this.#sayMs = now + SAY_AFTER_MS;
+    this.#bootstrap = new Bootstrap(this.#own(), now);
+    this.#nextWarningMs = now + WARN_AFTER_MS;
   }
 
   /** What this member waits for, one line each. */
   get waiting(): readonly string[] {
-    if (this.#options.works()) return [];
-    return this.#founding.waiting.map((waiting) => textOf(waiting, this.#options));
+    if (this.#options.hasQuorum()) return [];
+    return this.#bootstrap.waiting.map((waiting) => textOf(waiting, this.#options));
   }
 
   /** Recent responses. */
   get answering(): readonly Hello[] {
-    return this.#founding.answers(-Infinity);
+    return this.#bootstrap.responses(-Infinity);
   }
 
   start(): void {
@@ -100,12 +100,12 @@ export class Search {
 
   /** Resumes probing, since there may be a new target. */
   changed(): void {
-    if (!this.#resting || !this.#running) return;
+    if (!this.#idle || !this.#running) return;
     const { clock } = this.#options;
-    this.#resting = false;
+    this.#idle = false;
     this.#cancel();
     this.#cancel = clock.setTimer(
-      Math.max(0, this.#founding.deadline - clock.now()),
+      Math.max(0, this.#bootstrap.deadline - clock.now()),
       () => this.#tick(),
     );
   }
@@ -124,16 +124,16 @@ export class Search {
   }
 
   /** Handles a probe. @returns The response, or `undefined` if it is malformed or too early. */
-  heard(value: unknown): Hello | undefined {
+  handleHello(value: unknown): Hello | undefined {
     const hello = readHello(value);
     // Before the start, the persisted identity is not loaded yet.
     if (hello === undefined || !this.#running) return undefined;
     const isOurs = hello.clusterName === this.#options.clusterName;
     if (isOurs) this.#feed({ type: "hello", hello });
-    return this.#founding.hello(this.#options.clock.now());
+    return this.#bootstrap.hello(this.#options.clock.now());
   }
 
-  #own(): Own {
+  #own(): LocalStatus {
     const hello = this.#options.own();
     const members = this.#options.members();
     const live = members.filter(({ session }) => session !== undefined);
@@ -145,7 +145,7 @@ export class Search {
       memberAddrs: new Set(
         this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
       ),
-      calls: live.findIndex(({ name }) => name === hello.name) < CALLERS,
+      probesSeeds: live.findIndex(({ name }) => name === hello.name) < MAX_PROBERS,
     };
   }
 
@@ -159,52 +159,52 @@ export class Search {
   #tick(): void {
     if (!this.#running) return;
     const { clock } = this.#options;
-    const { deadline } = this.#founding;
+    const { deadline } = this.#bootstrap;
     this.#cancel();
-    this.#asked = false;
+    this.#probed = false;
     this.#feed({ type: "timeout" });
-    this.#say();
-    this.#resting = !this.#asked && this.#options.works();
-    const dueMs = this.#resting && clock.now() >= deadline
-      ? this.#options.worksUntilMs()
-      : this.#founding.deadline;
+    this.#warnIfBlocked();
+    this.#idle = !this.#probed && this.#options.hasQuorum();
+    const dueMs = this.#idle && clock.now() >= deadline
+      ? this.#options.quorumExpiresMs()
+      : this.#bootstrap.deadline;
     this.#cancel = clock.setTimer(Math.max(1, dueMs - clock.now()), () => this.#tick());
   }
 
-  #feed(input: FoundingInput): void {
+  #feed(input: BootstrapInput): void {
     const now = this.#options.clock.now();
-    if ("hello" in input) this.#options.met(input.hello);
-    this.#founding.step({ type: "own", own: this.#own() }, now);
-    for (const effect of this.#founding.step(input, now)) {
+    if ("hello" in input) this.#options.observeHello(input.hello);
+    this.#bootstrap.step({ type: "own", own: this.#own() }, now);
+    for (const effect of this.#bootstrap.step(input, now)) {
       switch (effect.type) {
         case "ask":
-          this.#asked = true;
-          for (const addr of effect.addrs) void this.#ask(effect.round, addr);
+          this.#probed = true;
+          for (const addr of effect.addrs) void this.#probe(effect.round, addr);
           break;
         case "join":
           this.#options.join(effect.addrs);
           break;
         case "found":
-          this.#options.found();
+          this.#options.bootstrap();
           break;
         case "outlive":
-          this.#options.outlive(effect.life);
+          this.#options.advanceIncarnation(effect.life);
           break;
         case "out":
-          this.#options.out(effect.cluster);
+          this.#options.evicted(effect.cluster);
           break;
       }
     }
   }
 
-  async #ask(round: number, addr: string): Promise<void> {
-    const { asking, clock, clusterName } = this.#options;
-    const question = { type: "hello", hello: this.#founding.hello(clock.now()) };
+  async #probe(round: number, addr: string): Promise<void> {
+    const { rpc, clock, clusterName } = this.#options;
+    const request = { type: "hello", hello: this.#bootstrap.hello(clock.now()) };
     try {
-      const answer = await asking.request(addr, question, {
+      const response = await rpc.request(addr, request, {
         timeoutMs: HELLO_TIMEOUT_MS,
-      }) as Answer;
-      const hello = answer.type === "hello" ? readHello(answer.hello) : undefined;
+      }) as PeerResponse;
+      const hello = response.type === "hello" ? readHello(response.hello) : undefined;
       if (!this.#running) return;
       if (hello?.clusterName !== clusterName) {
         if (hello !== undefined) this.#foreignAt(addr, hello.clusterName);
@@ -249,13 +249,13 @@ export class Search {
   }
 
   /** Periodically logs what blocks the start. */
-  #say(): void {
+  #warnIfBlocked(): void {
     const { clock, logger } = this.#options;
     const now = clock.now();
     const { waiting } = this;
-    if (waiting.length === 0) this.#sayMs = now + SAY_AFTER_MS;
-    else if (now >= this.#sayMs) {
-      this.#sayMs = now + SAY_EVERY_MS;
+    if (waiting.length === 0) this.#nextWarningMs = now + WARN_AFTER_MS;
+    else if (now >= this.#nextWarningMs) {
+      this.#nextWarningMs = now + WARN_INTERVAL_MS;
       for (const line of waiting) logger.warn(line);
     }
   }

@@ -1,21 +1,21 @@
-import type { Waiting } from "../core/bootstrap/contract.ts";
+import type { WaitReason } from "../core/bootstrap/contract.ts";
 import { nameOf } from "../core/state.ts";
 
 /** Cause and remedy of a blocked start, in one line. */
 export function textOf(
-  waiting: Waiting,
+  waiting: WaitReason,
   { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
 ): string {
   switch (waiting.type) {
     case "silent":
       if (waiting.why !== undefined) return `waits for ${waiting.addr}: ${waiting.why}`;
-      return `waits for ${waiting.addr}, which does not answer: start it, or take it out of the seeds; if it is gone for good, recover() on one member begins without it`;
+      return `waits for ${waiting.addr}, which does not answer: start it, or remove it from the seeds; if it is permanently lost, recover() on one member bootstraps without it`;
     case "few":
       return `sees ${waiting.seen.length} of ${waiting.needed} members that a new cluster needs (minClusterSize): ${
         waiting.seen.join(", ")
       }`;
     case "first":
-      return `waits for ${waiting.addr}, which begins the cluster`;
+      return `waits for ${waiting.addr}, which bootstraps the cluster`;
     case "seeds":
       return waiting.obstacle;
     case "noMajority": {
@@ -25,13 +25,13 @@ export function textOf(
       return `waits for cluster ${cluster}, which has no majority: start ${voters}` +
         (dir === undefined
           ? ""
-          : `; if they are gone for good: recover() on one member, with the newest state: ${newest}`);
+          : `; if they are permanently lost: recover() on one member, with the newest state: ${newest}`);
     }
     case "unknownCluster": {
       const kept = waiting.of === undefined ? dir : `the directory of ${waiting.of}`;
       return kept === undefined
-        ? `waits for cluster ${waiting.cluster}, which nobody answers for: start its members`
-        : `${kept} belongs to cluster ${waiting.cluster}, which nobody answers for: start its members, or delete ${kept} to begin anew`;
+        ? `waits for cluster ${waiting.cluster}, whose members are unreachable: start its members`
+        : `${kept} belongs to cluster ${waiting.cluster}, whose members are unreachable: start its members, or delete ${kept} to start a new cluster`;
     }
     case "two": {
       const { length } = waiting.clusters;

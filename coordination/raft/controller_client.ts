@@ -1,19 +1,19 @@
 import type { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Controller } from "../controller/controller.ts";
-import type { ControllerAnswer, ControllerQuestion } from "../controller/messages.ts";
+import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 
 /** Timeout of all requests except renewals. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /** Sends requests to the controller, following redirects. */
-export class ControllerLine {
-  readonly #asking: Rpc;
-  readonly #own: () => Pick<Controller, "answer"> | undefined;
+export class RaftControllerClient {
+  readonly #rpc: Rpc;
+  readonly #own: () => Pick<Controller, "handle"> | undefined;
   readonly #leaseMs: number;
   #hint: string | undefined;
 
-  constructor(asking: Rpc, own: () => Pick<Controller, "answer"> | undefined, leaseMs: number) {
-    this.#asking = asking;
+  constructor(rpc: Rpc, own: () => Pick<Controller, "handle"> | undefined, leaseMs: number) {
+    this.#rpc = rpc;
     this.#own = own;
     this.#leaseMs = leaseMs;
   }
@@ -27,24 +27,31 @@ export class ControllerLine {
   }
 
   /** Returns `undefined` if there is no response. */
-  async ask(question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
-    let answer: ControllerAnswer | undefined = await this.#own()?.answer(question);
+  async request(request: ControllerRequest): Promise<ControllerResponse | undefined> {
+    let response: ControllerResponse | undefined = await this.#own()?.handle(request);
     let hint = this.#hint;
     this.#hint = undefined;
-    for (let hops = 0; hops < 4 && (answer?.type ?? "notController") === "notController"; hops++) {
-      const addr = answer?.type === "notController" ? answer.addr : undefined;
+    for (
+      let hops = 0;
+      hops < 4 && (response?.type ?? "notController") === "notController";
+      hops++
+    ) {
+      const addr = response?.type === "notController" ? response.addr : undefined;
       if (addr === undefined && hint === undefined) break;
-      answer = await this.askAt(addr ?? hint!, question);
+      response = await this.requestAt(addr ?? hint!, request);
       if (addr === undefined) hint = undefined;
     }
-    return answer;
+    return response;
   }
 
   /** Sends to one address, without following redirects. */
-  async askAt(addr: string, question: ControllerQuestion): Promise<ControllerAnswer | undefined> {
+  async requestAt(
+    addr: string,
+    request: ControllerRequest,
+  ): Promise<ControllerResponse | undefined> {
     try {
-      const timeoutMs = question.type === "renew" ? this.#leaseMs / 2 : PATIENCE_MS;
-      return await this.#asking.request(addr, question, { timeoutMs }) as ControllerAnswer;
+      const timeoutMs = request.type === "renew" ? this.#leaseMs / 2 : TIMEOUT_MS;
+      return await this.#rpc.request(addr, request, { timeoutMs }) as ControllerResponse;
     } catch {
       return undefined;
     }

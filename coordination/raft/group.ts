@@ -6,12 +6,12 @@
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
-import { type Hello, NOWHERE, type Position } from "../core/bootstrap/hello.ts";
+import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Controller } from "../controller/controller.ts";
-import type { AskMember } from "../controller/replica_recovery.ts";
-import { Machine } from "./state_machine.ts";
+import type { QueryReplicas } from "../controller/replica_recovery.ts";
+import { ClusterStateMachine } from "./state_machine.ts";
 import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
@@ -26,15 +26,15 @@ export interface GroupOptions {
   readonly transport: Transport;
   readonly stores: RaftStores;
   /** Whether it bootstraps the group as the only voter. */
-  readonly founds: boolean;
+  readonly bootstraps: boolean;
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
-  readonly around: StrategyOptions;
-  readonly askMember: AskMember;
+  readonly strategyOptions: StrategyOptions;
+  readonly queryReplicas: QueryReplicas;
 }
 
 /** Seconds since 2020 leave room for a million commands each. */
-const BEGINNING_MS = Date.UTC(2020, 0, 1);
+const VERSION_EPOCH_MS = Date.UTC(2020, 0, 1);
 
 const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
 
@@ -43,7 +43,7 @@ export class Group {
   readonly cluster: string;
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
-  readonly #machine: Machine;
+  readonly #machine: ClusterStateMachine;
   readonly #moved: Moved;
   readonly #complete: () => Promise<void>;
 
@@ -53,7 +53,7 @@ export class Group {
       readonly moved: Moved;
       readonly complete: () => Promise<void>;
       readonly node: RaftNode<Outcome>;
-      readonly machine: Machine;
+      readonly machine: ClusterStateMachine;
       readonly controller: Controller;
     },
   ) {
@@ -67,14 +67,24 @@ export class Group {
 
   /** Starts the Raft node. */
   static async open(options: GroupOptions): Promise<Group> {
-    const { cluster, member, addr, transport, stores, founds, leaseMs, around, askMember } =
-      options;
-    const { clock, wallMs, random, defer, logger, evictAfterMs, rebalanceDelayMs } = around;
+    const {
+      cluster,
+      member,
+      addr,
+      transport,
+      stores,
+      bootstraps,
+      leaseMs,
+      strategyOptions,
+      queryReplicas,
+    } = options;
+    const { clock, wallMs, random, defer, logger, evictAfterMs, rebalanceDelayMs } =
+      strategyOptions;
     const { snapshotEntries = 1_024 } = options;
     const id = options.id ?? raftId(member, cluster);
     const parts: { controller?: Controller } = {};
-    const machine = new Machine((state) => {
-      around.changed(state);
+    const machine = new ClusterStateMachine((state) => {
+      strategyOptions.changed(state);
       parts.controller?.changed();
     });
     const electionTimeoutMs = electionTimeoutOf(leaseMs);
@@ -86,7 +96,7 @@ export class Group {
       transport,
       ...stores,
       stateMachine: machine,
-      ...(founds && { bootstrap: [{ id, address: addr }] }),
+      ...(bootstraps && { bootstrap: [{ id, address: addr }] }),
       maxCommandBytes: 4 * 1024 * 1024, // a setting of 1 MiB, escaped
       // A joining member replays the log from the last snapshot.
       snapshotEntries,
@@ -109,7 +119,9 @@ export class Group {
     const moved: Moved = new Map();
     let completing: Promise<void> | undefined;
     const complete = () =>
-      completing ??= completeFounding(node, machine, options).finally(() => completing = undefined);
+      completing ??= completeBootstrap(node, machine, options).finally(() =>
+        completing = undefined
+      );
     const controller = parts.controller = raftController(node, {
       state: () => machine.state,
       clock,
@@ -118,7 +130,7 @@ export class Group {
       evictAfterMs,
       rebalanceDelayMs,
       logger,
-      askMember,
+      queryReplicas,
     }, { prepare: complete, moved });
     return new Group(cluster, { node, machine, controller, complete, moved });
   }
@@ -131,7 +143,7 @@ export class Group {
   /** The position of the local log. */
   get position(): Position {
     const { lastIndex, lastTerm } = this.node.status;
-    return lastIndex === 0 ? NOWHERE : [this.state.base, lastTerm, lastIndex];
+    return lastIndex === 0 ? NO_POSITION : [this.state.base, lastTerm, lastIndex];
   }
 
   /** The voters and their addresses. */
@@ -155,7 +167,7 @@ export class Group {
   }
 
   /** Persistent members may all restart at new addresses, which only their hellos reveal. */
-  met({ name, life, addr }: Hello): void {
+  observeHello({ name, life, addr }: Hello): void {
     for (const [id, known] of this.node.status.config.addresses) {
       if (memberOfRaftId(id) === memberId(name, life)) {
         this.node.suggestAddress(id, addr);
@@ -165,12 +177,12 @@ export class Group {
   }
 
   /** Becomes the leader of a one-member group, and commits the bootstrap commands. */
-  async found(): Promise<void> {
+  async bootstrap(): Promise<void> {
     this.node.campaign();
     for await (const { role } of this.node.watch()) {
       if (role === "leader") return await this.#complete();
     }
-    throw this.node.failure ?? new Error("Cannot found a cluster as this member was closed");
+    throw this.node.failure ?? new Error("Cannot bootstrap a cluster as this member was closed");
   }
 
   /** Stops the node and keeps its stored data. */
@@ -181,16 +193,16 @@ export class Group {
 }
 
 /** Commits any missing bootstrap commands. The first member may have crashed between them. */
-async function completeFounding(
+async function completeBootstrap(
   node: RaftNode<Outcome>,
-  machine: Machine,
-  { cluster, member, around }: GroupOptions,
+  machine: ClusterStateMachine,
+  { cluster, member, strategyOptions }: GroupOptions,
 ): Promise<void> {
-  const { partitions = 64, hash = "xxh64", wallMs, profile } = around;
+  const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {
     await node.barrier();
     const base = Math.max(
-      Math.floor((wallMs() - BEGINNING_MS) / 1_000) * 2 ** 20,
+      Math.floor((wallMs() - VERSION_EPOCH_MS) / 1_000) * 2 ** 20,
       machine.state.version + 2 ** 20,
     );
     await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
@@ -206,7 +218,7 @@ export function electionTimeoutOf(leaseMs: number): number {
 }
 
 /** Makes a survivor the only voter. */
-export async function survive(
+export async function forceSoleVoter(
   before: { readonly cluster: string; readonly id: string; readonly addr: string },
   stores: RaftStores,
   logger: StrategyOptions["logger"],
@@ -218,7 +230,10 @@ export async function survive(
     iAcceptThat: "acknowledged writes may be lost and the other members never come back",
     logger: { ...logger, warn: logger.debug }, // its warnings are for manual recovery
   });
-  logger.warn("goes on without the lost majority: what only those members had is gone", {
-    cluster: before.cluster,
-  });
+  logger.warn(
+    "re-bootstrapping without the lost majority: data that only those members had is lost",
+    {
+      cluster: before.cluster,
+    },
+  );
 }

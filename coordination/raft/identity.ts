@@ -5,21 +5,21 @@
  */
 import type { Transport } from "../../transport/transport.ts";
 import {
-  type ClusterKnowledge,
+  type ClusterSummary,
   isAfter,
   nextId,
-  NOWHERE,
+  NO_POSITION,
   type Position,
 } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
-import type { AskMember } from "../controller/replica_recovery.ts";
-import { Group, survive } from "./group.ts";
+import type { QueryReplicas } from "../controller/replica_recovery.ts";
+import { forceSoleVoter, Group } from "./group.ts";
 import { raftId } from "./raft_id.ts";
 import type { MemberIdentity, MemberStorage } from "../storage/member_storage.ts";
 
-/** Options of {@link Belonging}. */
-export interface BelongingOptions extends StrategyOptions {
+/** Options of {@link RaftIdentity}. */
+export interface RaftIdentityOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly stores: MemberStorage;
   readonly snapshotEntries?: number;
@@ -31,16 +31,16 @@ export interface BelongingOptions extends StrategyOptions {
   readonly led: () => void;
   /** Called when the Raft node has halted, as after a failed log write. */
   readonly halted: (error: Error) => void;
-  readonly askMember: AskMember;
+  readonly queryReplicas: QueryReplicas;
 }
 
 /** Minimum interval between writes of `state.json`. */
-const SHOW_EVERY_MS = 1_000;
+const DUMP_INTERVAL_MS = 1_000;
 
 /** One member's identity and current Raft group. */
-export class Belonging {
-  readonly #options: BelongingOptions;
-  #life: number;
+export class RaftIdentity {
+  readonly #options: RaftIdentityOptions;
+  #incarnation: number;
   #only: string | undefined;
   #group: Group | undefined;
   /** The Raft id under which the local log was written. */
@@ -50,20 +50,20 @@ export class Belonging {
    * may crash first.
    */
   #former: { readonly id: string; readonly position: Position; restore(): void } | undefined;
-  #cancelShow: (() => void) | undefined;
+  #cancelDump: (() => void) | undefined;
   #closed = false;
 
-  constructor(options: BelongingOptions) {
+  constructor(options: RaftIdentityOptions) {
     this.#options = options;
-    this.#life = Math.floor(options.wallMs());
+    this.#incarnation = Math.floor(options.wallMs());
   }
 
-  get life(): number {
-    return this.#life;
+  get incarnation(): number {
+    return this.#incarnation;
   }
 
   get member(): MemberId {
-    return memberId(this.#options.name, this.#life);
+    return memberId(this.#options.name, this.#incarnation);
   }
 
   /** The cluster that evicted this member, and the only one that it may join. */
@@ -80,7 +80,7 @@ export class Belonging {
   }
 
   /** Describes the cluster for hellos. */
-  knowledge(works: boolean): ClusterKnowledge | undefined {
+  summary(works: boolean): ClusterSummary | undefined {
     const group = this.#group;
     return group &&
       {
@@ -93,34 +93,34 @@ export class Belonging {
   }
 
   /** Loads what the previous process saved. */
-  async wake(): Promise<void> {
+  async load(): Promise<void> {
     const { stores, logger } = this.#options;
-    const memory = await stores.open();
-    if (memory === undefined) return;
-    this.#life = memory.life;
-    this.#only = memory.only;
-    if (memory.cluster === undefined) return;
-    await this.#open(memory.cluster, { id: memory.raftId! });
+    const identity = await stores.open();
+    if (identity === undefined) return;
+    this.#incarnation = identity.life;
+    this.#only = identity.only;
+    if (identity.cluster === undefined) return;
+    await this.#open(identity.cluster, { id: identity.raftId! });
     const group = this.#group!;
-    if (group.position !== NOWHERE) {
-      return logger.info("goes on as a member", { cluster: memory.cluster });
+    if (group.position !== NO_POSITION) {
+      return logger.info("resumed its membership", { cluster: identity.cluster });
     }
     // The previous process ended before it wrote a log entry.
     this.#group = undefined;
-    this.outlive(this.#life);
+    this.advanceIncarnation(this.#incarnation);
     this.#options.groupChanged();
     await group.close();
   }
 
   /** Bootstraps a one-member cluster, or re-bootstraps from the local state. */
-  async found(): Promise<void> {
+  async bootstrap(): Promise<void> {
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
     const former = this.#former;
     const mark = Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0");
-    if (before === undefined || (former ?? before).position === NOWHERE) { // its log is empty
+    if (before === undefined || (former ?? before).position === NO_POSITION) { // its log is empty
       await before?.close();
-      await this.#open(`${mark}.1`, { founds: true });
+      await this.#open(`${mark}.1`, { bootstraps: true });
     } else {
       const { cluster } = before;
       await before.close();
@@ -128,13 +128,13 @@ export class Belonging {
       const id = former?.id ?? this.#raftId;
       const next = nextId(cluster, mark);
       // Save the new id first: after a crash, this member must not be sole voter under the old one.
-      await stores.remember({ ...this.#memory, cluster: next, raftId: id });
-      await survive({ cluster, id, addr: profile().addr }, stores.again(), logger);
+      await stores.save({ ...this.#identity, cluster: next, raftId: id });
+      await forceSoleVoter({ cluster, id, addr: profile().addr }, stores.reopen(), logger);
       await this.#open(next, { id });
     }
     const group = this.#group!;
-    await group.found();
-    logger.info("founded a cluster", { cluster: group.cluster });
+    await group.bootstrap();
+    logger.info("bootstrapped a cluster", { cluster: group.cluster });
   }
 
   /** Opens the group of a cluster that admitted this member. */
@@ -152,8 +152,8 @@ export class Belonging {
   }
 
   /** Chooses an incarnation above the given one, which used the same name. */
-  outlive(life: number): void {
-    this.#life = Math.max(Math.floor(this.#options.wallMs()), life + 1);
+  advanceIncarnation(incarnation: number): void {
+    this.#incarnation = Math.max(Math.floor(this.#options.wallMs()), incarnation + 1);
   }
 
   /** After an eviction, starts a new incarnation that rejoins the same cluster. */
@@ -161,30 +161,30 @@ export class Belonging {
     const { stores, logger, groupChanged } = this.#options;
     const group = this.#group;
     if (group?.cluster !== cluster) return;
-    logger.warn("this member was taken out; it joins again", { cluster });
+    logger.warn("this member was evicted and is rejoining", { cluster });
     this.#group = undefined;
     // Without persistence that cluster may disappear permanently, so any other will do.
     if (stores.durable) this.#only = cluster;
-    this.outlive(this.#life);
+    this.advanceIncarnation(this.#incarnation);
     groupChanged();
     await group.close();
-    await stores.remember(this.#memory);
+    await stores.save(this.#identity);
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#cancelShow?.();
+    this.#cancelDump?.();
     await this.#group?.close();
     await this.#options.stores.close();
   }
 
   /** The identity to persist. */
-  get #memory(): MemberIdentity {
+  get #identity(): MemberIdentity {
     const { name, clusterName } = this.#options;
     return {
       name,
       clusterName,
-      life: this.#life,
+      life: this.#incarnation,
       ...(this.#group !== undefined && { cluster: this.#group.cluster, raftId: this.#raftId }),
       ...(this.#only !== undefined && { only: this.#only }),
     };
@@ -192,7 +192,7 @@ export class Belonging {
 
   async #open(
     cluster: string,
-    { founds = false, id }: { readonly founds?: boolean; readonly id?: string },
+    { bootstraps = false, id }: { readonly bootstraps?: boolean; readonly id?: string },
   ): Promise<void> {
     const { stores, profile, leaseMs, groupChanged, led, logger } = this.#options;
     groupChanged();
@@ -204,18 +204,18 @@ export class Belonging {
       addr: profile().addr,
       transport: this.#options.raftTransport(),
       stores: id === undefined
-        ? await stores.fresh({ ...this.#memory, cluster, raftId: this.#raftId })
-        : stores.again(),
-      founds,
+        ? await stores.fresh({ ...this.#identity, cluster, raftId: this.#raftId })
+        : stores.reopen(),
+      bootstraps,
       snapshotEntries: this.#options.snapshotEntries,
       leaseMs,
-      askMember: this.#options.askMember,
-      around: {
+      queryReplicas: this.#options.queryReplicas,
+      strategyOptions: {
         ...this.#options,
         changed: (state) => {
           if (state.cluster === cluster) this.#former = undefined;
           this.#options.changed(state);
-          this.#show();
+          this.#scheduleDump();
         },
       },
     });
@@ -226,19 +226,19 @@ export class Belonging {
       if (detail.leader !== undefined) led();
     });
     events.addEventListener("halted", ({ detail }) => {
-      logger.error("this member takes part no more until it is started again", { error: detail });
+      logger.error("this member has halted and must be restarted", { error: detail });
       group.controller.close();
       this.#options.halted(detail);
     });
   }
 
   /** With persistence, schedules a human-readable dump of the state. */
-  #show(): void {
+  #scheduleDump(): void {
     const { stores, clock, logger } = this.#options;
     if (!stores.durable || this.#closed) return;
-    this.#cancelShow ??= clock.setTimer(SHOW_EVERY_MS, () => {
-      this.#cancelShow = undefined;
-      stores.show(this.state).catch((error) =>
+    this.#cancelDump ??= clock.setTimer(DUMP_INTERVAL_MS, () => {
+      this.#cancelDump = undefined;
+      stores.dumpState(this.state).catch((error) =>
         logger.warn("state.json was not written", { error })
       );
     });

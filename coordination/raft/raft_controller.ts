@@ -6,7 +6,7 @@
 import type { RaftNode } from "../../raft/mod.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
-import { Votes } from "./voter_changes.ts";
+import { VoterReconciler } from "./voter_changes.ts";
 
 /** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
 export type Moved = Map<string, { readonly from: string; readonly to: string }>;
@@ -20,8 +20,8 @@ export function raftController(
   { prepare, moved }: { readonly prepare: () => Promise<void>; readonly moved: Moved },
 ): Controller {
   const { leaseMs } = options;
-  const votes = new Votes({ ...options, node });
-  let reignTerm = 0;
+  const votes = new VoterReconciler({ ...options, node });
+  let activeTerm = 0;
   const controller = new Controller({
     ...options,
     log: {
@@ -33,7 +33,7 @@ export function raftController(
       },
       verifyLeader: async () => {
         await node.verifyLeader({ timeoutMs: leaseMs });
-        return node.status.term === reignTerm;
+        return node.status.term === activeTerm;
       },
       leaderAddr: () => {
         const { leader, id } = node.status;
@@ -41,17 +41,17 @@ export function raftController(
         return moved.get(leader.id)?.to ?? leader.address;
       },
       admit: (member, addr) => votes.admit(member, addr),
-      idle: () => votes.look(),
+      idle: () => votes.tick(),
     },
   });
   // A term starts once all earlier entries are applied locally.
   const roleChanged = () => {
     const { role, term } = node.status;
-    if (controller.active && (role !== "leader" || term !== reignTerm)) controller.end();
+    if (controller.active && (role !== "leader" || term !== activeTerm)) controller.end();
     if (role !== "leader" || controller.active) return;
     node.barrier().then(prepare).then(() => {
       if (node.status.role !== "leader" || node.status.term !== term || controller.active) return;
-      reignTerm = term;
+      activeTerm = term;
       controller.begin();
     }, () => {
       const { role, term: now } = node.status;

@@ -8,16 +8,16 @@ import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError, Rpc } from "../../transport/rpc/rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { type Hello, NOWHERE } from "../core/bootstrap/hello.ts";
+import { type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
-import { Belonging } from "./identity.ts";
-import { ControllerLine } from "./controller_client.ts";
-import type { Question } from "../controller/messages.ts";
+import { RaftIdentity } from "./identity.ts";
+import { RaftControllerClient } from "./controller_client.ts";
+import type { PeerRequest } from "../controller/messages.ts";
 import { memberOfRaftId } from "./raft_id.ts";
-import { Search } from "./bootstrap_driver.ts";
+import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { Session } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 
@@ -33,19 +33,19 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
   readonly newTransport?: () => Transport;
 }
 
-const BYE_MS = 2_000;
+const DEPART_TIMEOUT_MS = 2_000;
 
 /** One member of a `raft()` cluster. */
 export class RaftStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
   readonly protocols: Protocols;
-  readonly #asking: Rpc;
-  readonly #search: Search;
-  readonly #belonging: Belonging;
-  readonly #controller: ControllerLine;
+  readonly #rpc: Rpc;
+  readonly #bootstrapDriver: BootstrapDriver;
+  readonly #identity: RaftIdentity;
+  readonly #controller: RaftControllerClient;
   readonly #session: Session;
   /** Resolves once the persisted identity is loaded. */
-  readonly #awake = Promise.withResolvers<void>();
+  readonly #loaded = Promise.withResolvers<void>();
   #ledSinceMs = 0;
   #closed = false;
 
@@ -53,35 +53,35 @@ export class RaftStrategy implements Strategy {
     this.#options = options;
     const { clock, transport, leaseMs } = options;
     this.protocols = new Protocols(transport);
-    const asked = this.protocols.transport("cluster");
-    this.#asking = new Rpc({
-      transport: asked,
+    const rpcTransport = this.protocols.transport("cluster");
+    this.#rpc = new Rpc({
+      transport: rpcTransport,
       clock,
-      handle: (question) => this.#answer(question as Question),
+      handle: (request) => this.#handle(request as PeerRequest),
     });
-    asked.serve({
+    rpcTransport.serve({
       packet: () => {},
-      connection: (conn: Conn) => void this.#asking.serve(conn),
+      connection: (conn: Conn) => void this.#rpc.serve(conn),
     });
-    this.#belonging = new Belonging({
+    this.#identity = new RaftIdentity({
       ...options,
       raftTransport: () => this.protocols.transport("raft"),
       changed: (state) => {
         options.changed(state);
-        this.#search.changed();
+        this.#bootstrapDriver.changed();
       },
       groupChanged: () => {
         this.#session.forget();
-        this.#search.changed();
+        this.#bootstrapDriver.changed();
       },
-      askMember: (addr, question) =>
+      queryReplicas: (addr, request) =>
         addr === options.profile().addr
-          ? options.handleRequest(question)
-          : this.request(addr, question),
+          ? options.handleRequest(request)
+          : this.request(addr, request),
       // A halted member sees no more commits, so it must not count as live.
       halted: (error) => {
-        this.#search.stop();
-        this.#session.giveUp();
+        this.#bootstrapDriver.stop();
+        this.#session.abandon();
         this.#session.refuse(error);
         options.sessionChanged();
       },
@@ -90,26 +90,27 @@ export class RaftStrategy implements Strategy {
         this.#session.renew();
       },
     });
-    this.#controller = new ControllerLine(
-      this.#asking,
-      () => this.#belonging.group?.controller,
+    this.#controller = new RaftControllerClient(
+      this.#rpc,
+      () => this.#identity.group?.controller,
       leaseMs,
     );
-    this.#session = new Session(options, this.#belonging, this.#controller);
-    this.#search = new Search({
+    this.#session = new Session(options, this.#identity, this.#controller);
+    this.#bootstrapDriver = new BootstrapDriver({
       ...options,
-      asking: this.#asking,
+      rpc: this.#rpc,
       own: () => this.#own(),
-      members: () => this.#belonging.state.members,
-      join: (addrs) => void this.#session.once(() => this.#session.join(addrs)),
-      met: (hello) => this.#belonging.group?.met(hello),
-      found: () => void this.#session.once(() => this.#found()),
-      outlive: (life) => void this.#session.once(() => this.#belonging.outlive(life)),
-      out: (cluster) => void this.#session.once(() => this.#belonging.forget(cluster)),
+      members: () => this.#identity.state.members,
+      join: (addrs) => void this.#session.transition(() => this.#session.join(addrs)),
+      observeHello: (hello) => this.#identity.group?.observeHello(hello),
+      bootstrap: () => void this.#session.transition(() => this.#bootstrap()),
+      advanceIncarnation: (life) =>
+        void this.#session.transition(() => this.#identity.advanceIncarnation(life)),
+      evicted: (cluster) => void this.#session.transition(() => this.#identity.forget(cluster)),
       addr: options.profile().addr,
       watching: this.protocols.transport("seed-watch"),
-      works: () => this.hasQuorum,
-      worksUntilMs: () => this.#worksUntilMs,
+      hasQuorum: () => this.hasQuorum,
+      quorumExpiresMs: () => this.#quorumExpiresMs,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.#session.refuse(error),
     });
@@ -120,7 +121,7 @@ export class RaftStrategy implements Strategy {
   }
 
   get member(): MemberId {
-    return this.#belonging.member;
+    return this.#identity.member;
   }
 
   get session(): number {
@@ -128,7 +129,7 @@ export class RaftStrategy implements Strategy {
   }
 
   get holdsLease(): boolean {
-    return this.#session.holds;
+    return this.#session.holdsLease;
   }
 
   get leaseExpiresMs(): number {
@@ -136,22 +137,22 @@ export class RaftStrategy implements Strategy {
   }
 
   get hasQuorum(): boolean {
-    return this.#options.clock.now() < this.#worksUntilMs &&
-      this.#belonging.group?.node.failure === undefined;
+    return this.#options.clock.now() < this.#quorumExpiresMs &&
+      this.#identity.group?.node.failure === undefined;
   }
 
   /** Longer than an election, and than two renewals. */
-  get #worksUntilMs(): number {
-    return this.#session.heardMs + Math.max(2_000, 0.6 * this.#options.leaseMs);
+  get #quorumExpiresMs(): number {
+    return this.#session.lastContactMs + Math.max(2_000, 0.6 * this.#options.leaseMs);
   }
 
   get hasVote(): boolean {
-    const { config, id } = this.#belonging.group?.node.status ?? {};
+    const { config, id } = this.#identity.group?.node.status ?? {};
     return config?.voters.includes(id!) === true;
   }
 
   get controller(): ControllerInfo | undefined {
-    const { group, state } = this.#belonging;
+    const { group, state } = this.#identity;
     const { leader, id, term, role, config, lastIndex, lastTerm, commitIndex, appliedIndex } =
       group?.node.status ?? {};
     if (leader === undefined) return undefined;
@@ -172,20 +173,20 @@ export class RaftStrategy implements Strategy {
   }
 
   get remembered(): Strategy["remembered"] {
-    const { group, state } = this.#belonging;
+    const { group, state } = this.#identity;
     const voters = group?.voters.map(([id, addr]) => ({ name: nameOf(id), addr })) ?? [];
-    const all = [...voters, ...state.members, ...this.#search.answering];
+    const all = [...voters, ...state.members, ...this.#bootstrapDriver.answering];
     return {
-      position: group?.position ?? NOWHERE,
+      position: group?.position ?? NO_POSITION,
       members: [...new Map(all.map(({ name, addr }) => [name, { name, addr }])).values()],
     };
   }
 
   get waiting(): readonly string[] {
-    const failure = this.#belonging.group?.node.failure;
+    const failure = this.#identity.group?.node.failure;
     return failure === undefined
-      ? this.#search.waiting
-      : [`takes part no more until it is started again: ${failure.message}`];
+      ? this.#bootstrapDriver.waiting
+      : [`has halted and must be restarted: ${failure.message}`];
   }
 
   start(signal?: AbortSignal): Promise<void> {
@@ -196,9 +197,9 @@ export class RaftStrategy implements Strategy {
         const checked = assertOwnAddress(profile().addr, { start, clock, newTransport });
         await (signal ? abortable(checked, signal) : checked);
       }
-      if (!this.#closed) await this.#belonging.wake();
-      this.#awake.resolve();
-      if (!this.#closed) this.#search.start();
+      if (!this.#closed) await this.#identity.load();
+      this.#loaded.resolve();
+      if (!this.#closed) this.#bootstrapDriver.start();
     }, signal);
   }
 
@@ -206,41 +207,41 @@ export class RaftStrategy implements Strategy {
     return this.#session.send(command, signal);
   }
 
-  request(addr: string, question: unknown): Promise<unknown> {
+  request(addr: string, request: unknown): Promise<unknown> {
     const timeoutMs = 2 * this.#options.leaseMs;
-    return this.#asking.request(addr, { type: "member", question }, { timeoutMs });
+    return this.#rpc.request(addr, { type: "member", question: request }, { timeoutMs });
   }
 
   async recover(): Promise<void> {
-    await this.#awake.promise;
-    if (!this.hasQuorum && !this.#closed) await this.#found();
+    await this.#loaded.promise;
+    if (!this.hasQuorum && !this.#closed) await this.#bootstrap();
   }
 
   async close(returns: boolean): Promise<void> {
     if (this.#closed) return;
-    this.#search.stop();
-    this.#session.giveUp();
-    if (this.hasQuorum && this.#belonging.state.members.length > 1) await this.#bye(returns);
+    this.#bootstrapDriver.stop();
+    this.#session.abandon();
+    if (this.hasQuorum && this.#identity.state.members.length > 1) await this.#depart(returns);
     this.#closed = true;
-    this.#awake.resolve();
+    this.#loaded.resolve();
     this.#session.close();
-    await this.#belonging.close();
-    this.#asking.close();
+    await this.#identity.close();
+    this.#rpc.close();
     await this.protocols.close();
   }
 
   /** Has a timeout, since no quorum may remain when all members shut down together. */
-  async #bye(returns: boolean): Promise<void> {
+  async #depart(returns: boolean): Promise<void> {
     const late = Promise.withResolvers<void>();
-    const cancel = this.#options.clock.setTimer(BYE_MS, late.resolve);
-    await Promise.race([this.#session.bye(returns), late.promise]).finally(cancel);
+    const cancel = this.#options.clock.setTimer(DEPART_TIMEOUT_MS, late.resolve);
+    await Promise.race([this.#session.depart(returns), late.promise]).finally(cancel);
   }
 
   /** The local part of a hello. */
   #own(): Omit<Hello, "askers" | "seeds" | "knowsYou"> {
     const { name, clusterName, profile, minClusterSize = 1, stores } = this.#options;
-    const cluster = this.#belonging.knowledge(this.hasQuorum);
-    const { only, life } = this.#belonging;
+    const cluster = this.#identity.summary(this.hasQuorum);
+    const { only, incarnation: life } = this.#identity;
     return {
       name,
       life,
@@ -254,27 +255,27 @@ export class RaftStrategy implements Strategy {
     };
   }
 
-  async #found(): Promise<void> {
-    await this.#belonging.found();
-    await this.#session.renewed(this.#belonging.group!);
+  async #bootstrap(): Promise<void> {
+    await this.#identity.bootstrap();
+    await this.#session.renewOnce(this.#identity.group!);
     this.#session.renew();
-    this.#search.wake(); // peers are waiting for this bootstrap
+    this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap
   }
 
-  async #answer(question: Question): Promise<unknown> {
-    const { group, state } = this.#belonging;
-    if (question.type === "member") return await this.#options.handleRequest(question.question);
-    if (question.type === "who") return this.#session.start;
-    if (question.type !== "hello") {
+  async #handle(request: PeerRequest): Promise<unknown> {
+    const { group, state } = this.#identity;
+    if (request.type === "member") return await this.#options.handleRequest(request.question);
+    if (request.type === "who") return this.#session.start;
+    if (request.type !== "hello") {
       // A member from before a re-bootstrap keeps its incarnation and data. A hello makes it
       // rejoin.
-      if ("cluster" in question && question.cluster !== group?.cluster) {
+      if ("cluster" in request && request.cluster !== group?.cluster) {
         return { type: "notController" };
       }
-      return await group?.controller.answer(question) ?? { type: "notController" };
+      return await group?.controller.handle(request) ?? { type: "notController" };
     }
-    const { name, life, cluster } = question.hello;
-    const own = this.#search.heard(question.hello);
+    const { name, life, cluster } = request.hello;
+    const own = this.#bootstrapDriver.handleHello(request.hello);
     if (own === undefined) throw new NoResponseError("another cluster");
     const isOurs = this.hasQuorum && cluster?.id === group?.cluster;
     const knowsYou = memberOf(state, memberId(name, life)) !== undefined;

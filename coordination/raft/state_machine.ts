@@ -11,7 +11,7 @@ import { NO_STATE, type State } from "../core/state.ts";
 const encoder = new TextEncoder();
 
 /** Applies commands in order and publishes each new state. */
-export class Machine implements StateMachine<Outcome> {
+export class ClusterStateMachine implements StateMachine<Outcome> {
   #state: State = NO_STATE;
   readonly #changed: (state: State) => void;
 

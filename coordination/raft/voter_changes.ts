@@ -2,12 +2,12 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { RaftNode } from "../../raft/mod.ts";
 import type { Evict, Outcome } from "../core/commands.ts";
-import { nextSeats, type Seat, type SeatChange } from "../core/voters.ts";
+import { nextVoterChange, type RaftPeer, type VoterChange } from "../core/voters.ts";
 import { type MemberId, memberOf, type State } from "../core/state.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 
-/** What {@link Votes} needs. */
-export interface VotesOptions {
+/** What {@link VoterReconciler} needs. */
+export interface VoterReconcilerOptions {
   readonly node: RaftNode<Outcome>;
   readonly state: () => State;
   readonly clock: Clock;
@@ -15,11 +15,11 @@ export interface VotesOptions {
 }
 
 /** A learner that lags by at most this many entries can be promoted. */
-const LAG = 64;
+const MAX_LAG_ENTRIES = 64;
 
 /** Reconciles the Raft configuration with the cluster's members, one change at a time. */
-export class Votes {
-  readonly #options: VotesOptions;
+export class VoterReconciler {
+  readonly #options: VoterReconcilerOptions;
   /** Pending admissions. */
   #waiting: {
     readonly id: string;
@@ -30,7 +30,7 @@ export class Votes {
   /** The member list that last needed no change. Reset when the configuration changes. */
   #settled: State["members"] | undefined;
 
-  constructor(options: VotesOptions) {
+  constructor(options: VoterReconcilerOptions) {
     this.#options = options;
     options.node.events.addEventListener("config", () => this.#settled = undefined);
   }
@@ -44,7 +44,7 @@ export class Votes {
     if (known?.[1] === addr) return true;
     return await new Promise((done) => {
       this.#waiting.push({ id, addr, done });
-      this.look();
+      this.tick();
     });
   }
 
@@ -75,7 +75,7 @@ export class Votes {
   }
 
   /** Makes the next change, if there is one to make. */
-  look(): void {
+  tick(): void {
     const isSettled = this.#waiting.length === 0 && this.#settled === this.#options.state().members;
     if (!this.#changing && !isSettled) void this.#change();
   }
@@ -91,34 +91,34 @@ export class Votes {
           admitted.map(({ id, addr }) => ({ type: "addLearner", id, address: addr })),
         );
         for (const { done } of admitted) done(true);
-      } else await this.#seat();
+      } else await this.#reconcile();
     } catch (error) {
-      logger.debug("the votes did not change", { error });
+      logger.debug("the Raft configuration change failed", { error });
       for (const { done } of admitted) done(false);
     } finally {
       this.#changing = false;
     }
-    if (this.#waiting.length > 0) this.look();
+    if (this.#waiting.length > 0) this.tick();
   }
 
-  async #seat(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { node } = this.#options;
     const { status } = node;
     if (status.role !== "leader") return;
-    const seats = this.#seats();
-    const own = seats.find(({ id }) => id === status.id);
-    const others = seats.filter(({ id, votes, stays }) => id !== status.id && votes && stays);
+    const raftPeers = this.#raftPeers();
+    const own = raftPeers.find(({ id }) => id === status.id);
+    const others = raftPeers.filter(({ id, votes, stays }) => id !== status.id && votes && stays);
     // Only to a member that stays: leaving members would pass leadership around forever.
-    const heir = others.find(({ ready }) => ready) ?? others[0];
-    if (own?.leaving && heir !== undefined) return await node.transferLeadership(heir.id);
+    const successor = others.find(({ ready }) => ready) ?? others[0];
+    if (own?.leaving && successor !== undefined) return await node.transferLeadership(successor.id);
     const unreached = [...this.#moved(), ...this.#missing()];
     if (unreached.length > 0) return void await node.changeMembership(unreached);
-    const change = nextSeats(seats, status.id);
+    const change = nextVoterChange(raftPeers, status.id);
     if (change === undefined) {
-      if (seats.every(({ ready }) => ready)) this.#settled = this.#options.state().members;
+      if (raftPeers.every(({ ready }) => ready)) this.#settled = this.#options.state().members;
       return;
     }
-    const changes = changesOf(change, seats, new Map(status.config.addresses));
+    const changes = changesOf(change, raftPeers, new Map(status.config.addresses));
     if (changes.length > 0) {
       await node.changeMembership(changes, { expectedConfigIndex: status.configIndex });
     }
@@ -145,7 +145,7 @@ export class Votes {
       .map(({ id, addr }) => ({ type: "addLearner", id: raftId(id, cluster), address: addr }));
   }
 
-  #seats(): readonly Seat[] {
+  #raftPeers(): readonly RaftPeer[] {
     const { node, state } = this.#options;
     const { config, commitIndex, peers, id: own } = node.status;
     const matches = new Map(peers.map(({ id, match }) => [id, match]));
@@ -156,7 +156,7 @@ export class Votes {
         id,
         votes: config.voters.includes(id),
         stays: heard && record.leaving === undefined,
-        ready: id === own || (matches.get(id) ?? 0) + LAG >= commitIndex,
+        ready: id === own || (matches.get(id) ?? 0) + MAX_LAG_ENTRIES >= commitIndex,
         leaving: record?.leaving !== undefined,
         gone: record === undefined,
         zone: record?.zone,
@@ -166,11 +166,11 @@ export class Votes {
 }
 
 function changesOf(
-  { promote, demote, remove }: SeatChange,
-  seats: readonly Seat[],
+  { promote, demote, remove }: VoterChange,
+  raftPeers: readonly RaftPeer[],
   addrs: ReadonlyMap<string, string>,
 ): Parameters<RaftNode["changeMembership"]>[0] {
-  const isGone = (id: string) => seats.find((seat) => seat.id === id)?.gone === true;
+  const isGone = (id: string) => raftPeers.find((peer) => peer.id === id)?.gone === true;
   return [
     ...promote.map((id) => ({ type: "addVoter", id, address: addrs.get(id)! }) as const),
     ...demote.map((id) =>

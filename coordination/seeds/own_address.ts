@@ -25,21 +25,21 @@ export async function assertOwnAddress(
   addr: string,
   { start, clock, newTransport }: OwnAddressOptions,
 ): Promise<void> {
-  const answers = await Promise.all(Array.from({ length: CONNECTIONS }, async () => {
+  const responses = await Promise.all(Array.from({ length: CONNECTIONS }, async () => {
     const protocols = new Protocols(newTransport());
-    const asking = new Rpc({
+    const rpc = new Rpc({
       transport: protocols.transport("cluster"),
       clock,
       handle: () => Promise.resolve(),
     });
-    const answer = await asking.request(addr, { type: "who" }, { timeoutMs: TIMEOUT_MS }).catch(
+    const response = await rpc.request(addr, { type: "who" }, { timeoutMs: TIMEOUT_MS }).catch(
       () => start,
     );
-    asking.close();
+    rpc.close();
     protocols.close().catch(() => {});
-    return answer;
+    return response;
   }));
-  if (answers.every((answer) => answer === start)) return;
+  if (responses.every((response) => response === start)) return;
   throw new Error(
     `${addr} is answered by another process: give each worker a port of its own, or correct advertiseAddr`,
   );

@@ -23,7 +23,7 @@ export interface SeedListOptions {
   /** Finds all `ip:port` of a `name:port`. @default {the system's resolver} */
   readonly resolve?: (seed: string, options: DiscoverOptions) => Promise<readonly string[]>;
   /** Whether this member has a quorum, in which case it refreshes less often. */
-  readonly works: () => boolean;
+  readonly hasQuorum: () => boolean;
   readonly listed: (seeds: Seeds) => void;
 }
 
@@ -61,7 +61,7 @@ export class SeedList {
   }
 
   async #list(): Promise<void> {
-    const { clock, logger, seeds, discovery, addr, works, listed, resolve = bySystem } =
+    const { clock, logger, seeds, discovery, addr, hasQuorum, listed, resolve = bySystem } =
       this.#options;
     const abort = new AbortController();
     const { signal } = abort;
@@ -72,8 +72,8 @@ export class SeedList {
     this.#cancel = () => abort.abort();
     const failing = new Set<string>();
     const onFailure = ({ source, error }: DiscoveryFailure) => {
-      const isNews = !this.#failing.has(source) && !failing.has(source) && !this.#stopped;
-      if (isNews) logger.warn("could not look for members; trying again", { source, error });
+      const isChange = !this.#failing.has(source) && !failing.has(source) && !this.#stopped;
+      if (isChange) logger.warn("could not look for members; trying again", { source, error });
       failing.add(source);
     };
     const ask = (source: string, act: () => Promise<unknown>) =>
@@ -90,7 +90,7 @@ export class SeedList {
     cancel();
     if (this.#stopped) return;
     this.#failing = failing;
-    this.#cancel = clock.setTimer(works() ? WORKING_MS : SEARCHING_MS, () => void this.#list());
+    this.#cancel = clock.setTimer(hasQuorum() ? WORKING_MS : SEARCHING_MS, () => void this.#list());
     listed(this.#seeds());
   }
 
@@ -120,7 +120,7 @@ export class SeedList {
     const { seeds, discovery, minClusterSize } = this.#options;
     const unknown = seeds.find((seed) => this.#isName(seed) && !this.#resolved.has(seed));
     if (unknown !== undefined) {
-      return `nobody answers at ${unknown}. In Kubernetes: a headless Service with publishNotReadyAddresses, or discovery`;
+      return `cannot resolve ${unknown}. In Kubernetes: a headless Service with publishNotReadyAddresses, or discovery`;
     }
     if (discovery !== undefined && this.#discovered === undefined) {
       return `waits for the first answer of ${discovery.source}`;

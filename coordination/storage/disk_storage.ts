@@ -20,7 +20,7 @@ interface MemberFile extends MemberIdentity {
 const FILE = "member.json";
 
 /** Options of {@link DiskStorage}. */
-export interface DiskStoresOptions {
+export interface DiskStorageOptions {
   /** A directory for this member only. Created if missing. */
   readonly directory: string;
   readonly name: string;
@@ -32,12 +32,12 @@ export interface DiskStoresOptions {
 /** Member storage in a directory. */
 export class DiskStorage implements MemberStorage {
   readonly durable = true;
-  readonly #options: DiskStoresOptions;
+  readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
   #lock: DirectoryLock | undefined;
   #file: MemberFile | undefined;
 
-  constructor(options: DiskStoresOptions) {
+  constructor(options: DiskStorageOptions) {
     this.#options = options;
     this.#files = options.files ?? nodeFileSystem;
   }
@@ -66,31 +66,31 @@ export class DiskStorage implements MemberStorage {
     }
   }
 
-  async remember(memory: MemberIdentity): Promise<void> {
+  async save(identity: MemberIdentity): Promise<void> {
     const log = this.#file?.log;
-    await this.#write({ ...memory, format: 1, ...(log !== undefined && { log }) });
+    await this.#write({ ...identity, format: 1, ...(log !== undefined && { log }) });
   }
 
-  async fresh(memory: MemberIdentity): Promise<RaftStores> {
+  async fresh(identity: MemberIdentity): Promise<RaftStores> {
     const { directory } = this.#options;
     const before = this.#file?.log;
-    const { cluster = "", raftId: nodeId = "" } = memory;
+    const { cluster = "", raftId: nodeId = "" } = identity;
     // The number increases, so that the remains of an abandoned folder are never read as a log.
     const folder = `log-${Number(before?.folder.slice(4) ?? 0) + 1}`;
     await this.#removeAll(`${directory}/${folder}`);
-    await this.#write({ ...memory, format: 1, log: { folder, cluster, nodeId } });
+    await this.#write({ ...identity, format: 1, log: { folder, cluster, nodeId } });
     if (before !== undefined) {
       await this.#removeAll(`${directory}/${before.folder}`).catch(() => {});
     }
-    return this.again();
+    return this.reopen();
   }
 
-  async show(state: State): Promise<void> {
+  async dumpState(state: State): Promise<void> {
     const bytes = new TextEncoder().encode(`${JSON.stringify(state, null, 2)}\n`);
     await writeAtomically(this.#files, this.#options.directory, { name: "state.json", bytes });
   }
 
-  again(): RaftStores {
+  reopen(): RaftStores {
     const { folder, cluster, nodeId } = this.#file!.log!;
     const directory = `${this.#options.directory}/${folder}`;
     const files = this.#files;
@@ -134,7 +134,9 @@ function read(bytes: Uint8Array, path: string): MemberFile {
     );
   }
   if (typeof file?.life !== "number" || typeof file.name !== "string") {
-    throw new Error(`Cannot read ${path} as it is damaged: delete the directory to begin anew`);
+    throw new Error(
+      `Cannot read ${path} as it is damaged: delete the directory to start a new cluster`,
+    );
   }
   return file as MemberFile;
 }

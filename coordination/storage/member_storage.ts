@@ -26,13 +26,13 @@ export interface MemberStorage {
    */
   open(): Promise<MemberIdentity | undefined>;
   /** Saves the identity. */
-  remember(memory: MemberIdentity): Promise<void>;
+  save(identity: MemberIdentity): Promise<void>;
   /** Replaces the Raft stores with empty ones. */
-  fresh(memory: MemberIdentity): Promise<RaftStores>;
+  fresh(identity: MemberIdentity): Promise<RaftStores>;
   /** Writes a human-readable state, which is never read back. */
-  show(state: State): Promise<void>;
+  dumpState(state: State): Promise<void>;
   /** Reopens the latest Raft stores after they were closed. */
-  again(): RaftStores;
+  reopen(): RaftStores;
   /**
    * Preserves the current stores across `fresh()`. Persistent members wait for each other instead.
    *
@@ -59,7 +59,7 @@ export class MemoryStorage implements MemberStorage {
     return Promise.resolve(undefined);
   }
 
-  remember(): Promise<void> {
+  save(): Promise<void> {
     return Promise.resolve();
   }
 
@@ -69,11 +69,11 @@ export class MemoryStorage implements MemberStorage {
     return Promise.resolve({ log: this.#log, snapshots: this.#snapshots });
   }
 
-  show(): Promise<void> {
+  dumpState(): Promise<void> {
     return Promise.resolve();
   }
 
-  again(): RaftStores {
+  reopen(): RaftStores {
     this.#log = new MemoryLogStore(this.#log);
     this.#snapshots = new MemorySnapshotStore(this.#snapshots);
     return { log: this.#log, snapshots: this.#snapshots };

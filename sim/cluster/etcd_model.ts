@@ -8,9 +8,9 @@ import type { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import {
   type Change,
   EtcdError,
-  type Found,
   type KeyValue,
   type Range,
+  type RangeResult,
   sameValue,
   type Swap,
   type Watch,
@@ -124,7 +124,7 @@ export class EtcdModel {
     return promise.finally(cancel);
   }
 
-  #range({ key, revision = this.revision }: Range): Found {
+  #range({ key, revision = this.revision }: Range): RangeResult {
     if (revision < this.#compacted) throw new EtcdError("compacted", "etcd has compacted");
     if (revision > this.revision) throw new EtcdError("future", "etcd has gone back");
     const entries = [...this.#history[revision]!.entries].filter(([one]) => isIn(key, one));

@@ -19,7 +19,7 @@ export class PersistentStorage implements MemberStorage {
     return Promise.resolve(this.#memory);
   }
 
-  remember(memory: MemberIdentity): Promise<void> {
+  save(memory: MemberIdentity): Promise<void> {
     this.#memory = memory;
     return Promise.resolve();
   }
@@ -31,11 +31,11 @@ export class PersistentStorage implements MemberStorage {
     return Promise.resolve({ log: this.#log, snapshots: this.#snapshots });
   }
 
-  show(): Promise<void> {
+  dumpState(): Promise<void> {
     return Promise.resolve();
   }
 
-  again(): RaftStores {
+  reopen(): RaftStores {
     this.#log = new MemoryLogStore(this.#log);
     this.#snapshots = new MemorySnapshotStore(this.#snapshots);
     return { log: this.#log, snapshots: this.#snapshots };

@@ -11,25 +11,25 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Leases
   {
     name: "belief-from-the-answer",
-    what: "A member believes in its session from when the answer came, not from when it asked.",
+    what: "A member counts its lease from the response, not from the request.",
     patches: [{
       file: "coordination/controller/session.ts",
-      search: "this.#lease.renewed(answer.number, asked);",
-      replace: "this.#lease.renewed(answer.number, this.#now());",
+      search: "this.#lease.renewed(response.number, sentAt);",
+      replace: "this.#lease.renewed(response.number, this.#now());",
     }],
   },
   {
     name: "belief-beyond-the-lease",
-    what: "A member believes in its session for longer than the lease.",
+    what: "A member uses its lease after it has expired.",
     patches: [{
       file: "coordination/core/lease.ts",
-      search: "const BELIEF = 0.9;",
-      replace: "const BELIEF = 1.3;",
+      search: "const USABLE_FRACTION = 0.9;",
+      replace: "const USABLE_FRACTION = 1.3;",
     }],
   },
   {
     name: "wall-clock-ignored",
-    what: "A machine that slept still believes in its session.",
+    what: "A machine that slept keeps an expired lease.",
     patches: [{
       file: "coordination/core/lease.ts",
       search: "return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;",
@@ -38,7 +38,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "monotonic-clock-ignored",
-    what: "A member whose wall clock was set back still believes in its session.",
+    what: "A member whose wall clock was set back keeps an expired lease.",
     patches: [{
       file: "coordination/core/lease.ts",
       search: "return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;",
@@ -64,8 +64,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A controller ends sessions after a quarter of a lease.",
     patches: [{
       file: "coordination/core/session_expiry.ts",
-      search: "heard.silentMs >=",
-      replace: "4 * heard.silentMs >=",
+      search: "timer.elapsedMs >=",
+      replace: "4 * timer.elapsedMs >=",
     }],
   },
   {
@@ -73,7 +73,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A session is renewed though its end is under way.",
     patches: [{
       file: "coordination/core/session_expiry.ts",
-      search: "if (heard.ending) return false;",
+      search: "if (timer.expired) return false;",
       replace: "",
     }],
   },
@@ -82,13 +82,13 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A process gets the session of the one before it.",
     patches: [{
       file: "coordination/core/controller_term.ts",
-      search: "record.session.start !== asker.start",
+      search: "record.session.start !== requester.start",
       replace: "false",
     }],
   },
   {
     name: "session-outlives-its-cluster",
-    what: "What was led in a lost cluster is led on in the one that follows it.",
+    what: "Leaderships survive a re-bootstrap.",
     patches: [{
       file: "coordination/core/reduce.ts",
       search: '...(state.cluster !== "" && {',
@@ -97,7 +97,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "restart-keeps-copies",
-    what: "A process that starts without its data counts as a holder.",
+    what: "A process that starts without its data counts as in sync.",
     patches: [{
       file: "coordination/core/reduce_members.ts",
       search: "before.lastStart !== undefined && before.lastStart !== start",
@@ -106,7 +106,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "living-member-removed",
-    what: "A member can be taken out while it has a session.",
+    what: "A member can be evicted while it has a session.",
     patches: [{
       file: "coordination/core/reduce.ts",
       search: "if (member.session !== undefined) return alive;",
@@ -116,20 +116,20 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Releases
   {
     name: "release-before-the-end",
-    what: "A leadership is handed on while the application still works under it.",
+    what: "A leadership is handed off while the application still works under it.",
     patches: [{
       file: "coordination/leaderships.ts",
       search: "if (ending === undefined) {",
       replace: "if (ending !== null) {",
     }, {
       file: "coordination/leaderships.ts",
-      search: "if (given.asked || this.#ending.has(partition)) continue;",
-      replace: "if (given.asked) continue;",
+      search: "if (given.requested || this.#ending.has(partition)) continue;",
+      replace: "if (given.requested) continue;",
     }],
   },
   {
     name: "release-while-leading",
-    what: "A member believes in a leadership that it gives up until the others have it.",
+    what: "A member keeps leading a partition after releasing it.",
     patches: [{
       file: "coordination/leaderships.ts",
       search: "if (leadership !== undefined) this.#end(partition, leadership);",
@@ -138,21 +138,21 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "single-release-forgotten",
-    what: "Who gives up one leadership alone does not tell.",
+    what: "The release of a single leadership is never sent.",
     patches: [{
       file: "coordination/leaderships.ts",
       search: "if (tokens.length > 0) this.#options.release(tokens);",
       replace: "if (tokens.length > 1) this.#options.release(tokens);",
     }],
   },
-  // Founding
+  // Bootstrap
   {
     name: "silence-is-absence",
-    what: "A cluster is founded though a seed is silent, not gone.",
+    what: "A cluster is bootstrapped while a seed is only unreachable.",
     patches: [{
       file: "coordination/core/bootstrap/bootstrap.ts",
-      search: "!has(addr) && !(most && this.#replies.get(addr)?.refused)",
-      replace: "!has(addr) && !most",
+      search: "!responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused)",
+      replace: "!responded(addr) && !majorityResponds",
     }],
   },
   {
@@ -166,7 +166,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "oldest-state-survives",
-    what: "Who has the oldest state goes on with what is left of a cluster.",
+    what: "The member with the oldest state re-bootstraps the cluster.",
     patches: [{
       file: "coordination/core/bootstrap/evidence.ts",
       search: "? order > 0",
@@ -175,7 +175,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "everybody-founds",
-    what: "Nobody lets another one begin the cluster.",
+    what: "Every member bootstraps, whatever its rank.",
     patches: [{
       file: "coordination/core/bootstrap/bootstrap.ts",
       search: "const before = hellos.find((one) => isBefore(one, own));",
@@ -195,7 +195,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "failure-counts",
-    what: "A copy counts as whole though its hook failed.",
+    what: "A replica counts as in sync though its hook failed.",
     patches: [{
       file: "cluster/core/hook_queue.ts",
       search: "if (!succeeded) {",
@@ -204,7 +204,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "two-beginnings",
-    what: "Of two members that begin a partition at the same time both count.",
+    what: "Two concurrent initializations of a partition both succeed.",
     patches: [{
       file: "coordination/core/draft.ts",
       search: "const behind = begins",
@@ -217,7 +217,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "copied-from-the-silent",
-    what: "A partition begins anew while whoever has its data is down.",
+    what: "A partition restarts empty while its replicas are down.",
     patches: [{
       file: "cluster/handoff/assignments.ts",
       search: "from.length === 0 && sources?.begins === false;",
@@ -231,16 +231,16 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Planning
   {
     name: "never-balanced",
-    what: "Nothing moves but to repair.",
+    what: "Only repairs move replicas.",
     patches: [{
-      file: "coordination/core/control.ts",
+      file: "coordination/core/rebalancer.ts",
       search: "const mayBalance = nowMs >= this.deadline &&",
       replace: "const mayBalance = nowMs < 0 &&",
     }],
   },
   {
     name: "no-share-may-hold",
-    what: "Who has no share is given partitions.",
+    what: "A member with weight 0 is assigned partitions.",
     patches: [{
       file: "coordination/core/planning.ts",
       search: 'weight: member.leaving === "for-good" ? 0 : member.weight,',
@@ -249,10 +249,10 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "lost-while-one-is-left",
-    what: "A partition is given up while somebody has everything, but is silent.",
+    what: "A partition is declared lost while an in-sync replica is only unreachable.",
     trips: "it is given up though",
     patches: [{
-      file: "coordination/core/control.ts",
+      file: "coordination/core/rebalancer.ts",
       search: "for (const partition of lost) {",
       replace: "const live = new Set(holders.map(({ id }) => id));\n" +
         "    const gone = state.partitions.flatMap(({ synced }, id) =>\n" +
@@ -292,7 +292,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Events
   {
     name: "silent-death",
-    what: "Nobody is told that a member is down.",
+    what: "No event reports that a member is down.",
     patches: [{
       file: "cluster/observe/events.ts",
       search: 'else if (was.live && !member.live) tell("down", { member });',

@@ -1,14 +1,14 @@
 /**
- * Simulates {@link Founding} cores under restarts, network partitions and disk loss. Raft is
+ * Simulates {@link Bootstrap} cores under restarts, network partitions and disk loss. Raft is
  * abstracted: a cluster has a quorum while a majority of its voters keeps its state and reaches one
  * of them both ways, and configuration changes are atomic.
  *
  * @module
  */
 import { Streams } from "../../../kit/pure/prng.ts";
-import { Founding } from "./bootstrap.ts";
-import type { FoundingEffect, FoundingInput, Own } from "./contract.ts";
-import { type ClusterKnowledge, type Hello, isAfter, nextId, type Position } from "./hello.ts";
+import { Bootstrap } from "./bootstrap.ts";
+import type { BootstrapEffect, BootstrapInput, LocalStatus } from "./contract.ts";
+import { type ClusterSummary, type Hello, isAfter, nextId, type Position } from "./hello.ts";
 import { type MemberId, memberId } from "../state.ts";
 
 /** How the members of a world are started. */
@@ -34,16 +34,16 @@ interface Slot {
   up: boolean;
   life: number;
   start: number;
-  core: Founding | undefined;
+  core: Bootstrap | undefined;
   /** State that is lost with its storage. */
   cluster: string | undefined;
   only: string | undefined;
-  votes: ClusterKnowledge["voters"];
+  votes: ClusterSummary["voters"];
   position: Position;
 }
 
 /** One world. */
-export class FoundingWorld {
+export class BootstrapWorld {
   readonly #random: () => number;
   readonly #kind: WorldKind;
   readonly #slots: readonly Slot[];
@@ -162,7 +162,7 @@ export class FoundingWorld {
     if (slot.up) return;
     slot.up = true;
     slot.start = ++this.#starts;
-    slot.core = new Founding(this.#own(slot), this.nowMs);
+    slot.core = new Bootstrap(this.#own(slot), this.nowMs);
     this.#step(slot, { type: "seeds", addrs: slot.seeds, partial: false });
   }
 
@@ -182,7 +182,7 @@ export class FoundingWorld {
     });
   }
 
-  #own(slot: Slot): Own {
+  #own(slot: Slot): LocalStatus {
     const { name, life, addr, cluster, only, votes, position } = slot;
     const works = this.#works(slot);
     const members = this.#slots.filter((other) =>
@@ -201,11 +201,11 @@ export class FoundingWorld {
         ...(only !== undefined && { only }),
       },
       memberAddrs: new Set(members.map((member) => member.addr)),
-      calls: true,
+      probesSeeds: true,
     };
   }
 
-  #step(slot: Slot, input: FoundingInput): void {
+  #step(slot: Slot, input: BootstrapInput): void {
     slot.core!.step({ type: "own", own: this.#own(slot) }, this.nowMs);
     for (const effect of slot.core!.step(input, this.nowMs)) {
       if (slot.core === undefined) return;
@@ -213,7 +213,7 @@ export class FoundingWorld {
     }
   }
 
-  #perform(slot: Slot, effect: FoundingEffect): void {
+  #perform(slot: Slot, effect: BootstrapEffect): void {
     if (effect.type === "ask") {
       for (const addr of effect.addrs) this.#ask(slot, addr, effect.round);
     } else if (effect.type === "found") {
@@ -239,25 +239,25 @@ export class FoundingWorld {
     const { core } = slot;
     const other = this.#slots.find((one) => one.addr === addr);
     const way = () => this.#random() * this.#latencyMs;
-    const back = (input: FoundingInput) => {
+    const back = (input: BootstrapInput) => {
       if (other !== undefined && this.#cut.has(`${other.addr} ${slot.addr}`)) return;
       this.#at(way(), () => {
         if (slot.core === core && core !== undefined) this.#step(slot, input);
       });
     };
-    const question = core!.hello(this.nowMs);
+    const request = core!.hello(this.nowMs);
     this.#at(way(), () => {
       if (other === undefined || this.#cut.has(`${slot.addr} ${addr}`)) return;
       if (other.core === undefined) {
         return back({ type: "failed", round, addr, refused: true });
       }
-      this.#step(other, { type: "hello", hello: question });
+      this.#step(other, { type: "hello", hello: request });
       if (other.core === undefined) return;
-      const isOurs = this.#works(other) && question.cluster?.id === other.cluster;
+      const isOurs = this.#works(other) && request.cluster?.id === other.cluster;
       const members = this.#clusters.get(other.cluster ?? "")?.members;
       const hello: Hello = {
         ...other.core.hello(this.nowMs),
-        ...(isOurs && { knowsYou: members!.has(memberId(question.name, question.life)) }),
+        ...(isOurs && { knowsYou: members!.has(memberId(request.name, request.life)) }),
       };
       back({ type: "answer", round, addr, hello });
     });

@@ -9,19 +9,26 @@
  * @module
  */
 import {
-  FOUNDING_TIMES,
-  type FoundingEffect,
-  type FoundingInput,
-  type Own,
-  type Waiting,
+  BOOTSTRAP_TIMES,
+  type BootstrapEffect,
+  type BootstrapInput,
+  type LocalStatus,
+  type WaitReason,
 } from "./contract.ts";
-import { isBefore, isLost, lifeToOutlive, Listing, waitingFor, workingOf } from "./evidence.ts";
+import {
+  DiscoveryHistory,
+  incarnationToExceed,
+  isBefore,
+  isLost,
+  waitingFor,
+  withQuorum,
+} from "./evidence.ts";
 import { belongsTo, type Hello, isAfter } from "./hello.ts";
 import { memberId } from "../state.ts";
 
 /** The latest probe result for an address. */
 interface Reply {
-  readonly askedMs: number;
+  readonly sentMs: number;
   readonly round: number;
   readonly hello: Hello | undefined;
   readonly refused: boolean;
@@ -32,9 +39,9 @@ interface Reply {
  * The bootstrap state machine of one member. Once it has a leader, it keeps probing for members
  * that have none.
  */
-export class Founding {
+export class Bootstrap {
   readonly #startedMs: number;
-  #own: Own;
+  #local: LocalStatus;
   /** The last round that a previous incarnation sent. */
   #roundBefore = 0;
   #seeds: readonly string[] = [];
@@ -45,14 +52,14 @@ export class Founding {
   readonly #rounds = new Map<number, number>();
   readonly #replies = new Map<string, Reply>();
   /** Since when this member is eligible to bootstrap. All peers must respond again after that. */
-  #firstMs: number | undefined;
-  readonly #listing = new Listing();
+  #eligibleSinceMs: number | undefined;
+  readonly #listing = new DiscoveryHistory();
   #obstacle: string | undefined;
   readonly #askers = new Map<string, { readonly hello: Hello; readonly atMs: number }>();
-  #waiting: readonly Waiting[] = [];
+  #waiting: readonly WaitReason[] = [];
 
-  constructor(own: Own, nowMs: number) {
-    this.#own = own;
+  constructor(own: LocalStatus, nowMs: number) {
+    this.#local = own;
     this.#startedMs = nowMs;
     this.#nextMs = nowMs;
   }
@@ -63,19 +70,19 @@ export class Founding {
   }
 
   /** Why there is no cluster yet. */
-  get waiting(): readonly Waiting[] {
+  get waiting(): readonly WaitReason[] {
     return this.#waiting;
   }
 
   /** This member's hello. */
   hello(nowMs: number): Hello {
-    const askers = this.#lately(nowMs, FOUNDING_TIMES.askersMs)
+    const askers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)
       .map(({ name, life, addr }) => [memberId(name, life), addr] as const);
-    return { ...this.#own.hello, seeds: this.#seeds, askers };
+    return { ...this.#local.hello, seeds: this.#seeds, askers };
   }
 
   /** Processes one input. */
-  step(input: FoundingInput, nowMs: number): readonly FoundingEffect[] {
+  step(input: BootstrapInput, nowMs: number): readonly BootstrapEffect[] {
     switch (input.type) {
       case "seeds":
         this.#seeds = input.addrs;
@@ -84,11 +91,11 @@ export class Founding {
         this.#listing.add(input, nowMs);
         return [];
       case "own":
-        if (input.own.hello.life !== this.#own.hello.life) this.#roundBefore = this.#round;
-        this.#own = input.own;
+        if (input.own.hello.life !== this.#local.hello.life) this.#roundBefore = this.#round;
+        this.#local = input.own;
         return [];
       case "hello":
-        if (input.hello.start === this.#own.hello.start) return [];
+        if (input.hello.start === this.#local.hello.start) return [];
         this.#askers.delete(input.hello.addr);
         this.#askers.set(input.hello.addr, { hello: input.hello, atMs: nowMs });
         return this.#decide(nowMs);
@@ -107,69 +114,71 @@ export class Founding {
         return [];
       case "timeout":
         if (nowMs < this.#nextMs) return [];
-        return [...this.#decide(nowMs), ...this.#ask(nowMs)];
+        return [...this.#decide(nowMs), ...this.#startRound(nowMs)];
       default:
         input satisfies never;
         return [];
     }
   }
 
-  #replied(round: number, addr: string, reply: Omit<Reply, "askedMs" | "round">): void {
-    const askedMs = this.#rounds.get(round);
-    if (askedMs === undefined || askedMs < (this.#replies.get(addr)?.askedMs ?? 0)) return;
-    this.#replies.set(addr, { ...reply, askedMs, round });
+  #replied(round: number, addr: string, reply: Omit<Reply, "sentMs" | "round">): void {
+    const sentMs = this.#rounds.get(round);
+    if (sentMs === undefined || sentMs < (this.#replies.get(addr)?.sentMs ?? 0)) return;
+    this.#replies.set(addr, { ...reply, sentMs, round });
   }
 
   /** Responses to probes sent since the given time. */
-  answers(sinceMs: number): readonly Hello[] {
+  responses(sinceMs: number): readonly Hello[] {
     return [...this.#replies.values()]
-      .flatMap(({ askedMs, hello }) => hello !== undefined && askedMs >= sinceMs ? hello : []);
+      .flatMap(({ sentMs, hello }) => hello !== undefined && sentMs >= sinceMs ? hello : []);
   }
 
   /** Hellos received within the given time, one per address. */
-  #lately(nowMs: number, withinMs: number): readonly Hello[] {
+  #recentProbes(nowMs: number, withinMs: number): readonly Hello[] {
     for (const [addr, { atMs }] of this.#askers) {
-      if (nowMs - atMs >= FOUNDING_TIMES.askersMs) this.#askers.delete(addr);
+      if (nowMs - atMs >= BOOTSTRAP_TIMES.proberTtlMs) this.#askers.delete(addr);
     }
     return [...this.#askers.values()].filter(({ atMs }) => nowMs - atMs < withinMs)
       .map(({ hello }) => hello);
   }
 
   /** Starts a probe round. */
-  #ask(nowMs: number): readonly FoundingEffect[] {
-    const patientMs = this.#startedMs + FOUNDING_TIMES.patienceMs;
+  #startRound(nowMs: number): readonly BootstrapEffect[] {
+    const earliestMs = this.#startedMs + BOOTSTRAP_TIMES.initialDelayMs;
     this.#nextMs = Math.min(
-      nowMs + FOUNDING_TIMES.roundMs,
-      nowMs < patientMs ? patientMs : Infinity,
+      nowMs + BOOTSTRAP_TIMES.roundMs,
+      nowMs < earliestMs ? earliestMs : Infinity,
     );
-    const { hello, memberAddrs, calls } = this.#own;
+    const { hello, memberAddrs, probesSeeds } = this.#local;
     const works = hello.cluster?.works === true;
     const voters = [...hello.cluster?.voters ?? [], ...hello.cluster?.outgoing ?? []];
-    const addrs = works ? calls ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : [] : [
-      ...new Set([
-        ...this.#circle(nowMs),
-        ...voters.map(([, addr]) => addr),
-      ]),
-    ];
+    const addrs = works
+      ? probesSeeds ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
+      : [
+        ...new Set([
+          ...this.#requiredAddrs(nowMs),
+          ...voters.map(([, addr]) => addr),
+        ]),
+      ];
     this.#rounds.set(++this.#round, nowMs);
     for (const [round, atMs] of this.#rounds) {
-      if (nowMs - atMs >= FOUNDING_TIMES.freshMs) this.#rounds.delete(round);
+      if (nowMs - atMs >= BOOTSTRAP_TIMES.responseTtlMs) this.#rounds.delete(round);
     }
-    for (const [addr, { askedMs }] of this.#replies) {
-      if (nowMs - askedMs >= FOUNDING_TIMES.freshMs) this.#replies.delete(addr);
+    for (const [addr, { sentMs }] of this.#replies) {
+      if (nowMs - sentMs >= BOOTSTRAP_TIMES.responseTtlMs) this.#replies.delete(addr);
     }
     return addrs.length === 0 ? [] : [{ type: "ask", round: this.#round, addrs }];
   }
 
   /** Addresses that must respond before a bootstrap: the seeds and all that a hello names. */
-  #circle(nowMs: number): readonly string[] {
+  #requiredAddrs(nowMs: number): readonly string[] {
     const hellos = [
-      ...this.answers(nowMs - FOUNDING_TIMES.freshMs),
-      ...this.#lately(nowMs, FOUNDING_TIMES.askersMs),
+      ...this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs),
+      ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs),
     ];
     return [
       ...new Set([
-        this.#own.hello.addr,
+        this.#local.hello.addr,
         ...this.#seeds,
         ...hellos.flatMap((
           { addr, seeds, askers },
@@ -178,20 +187,20 @@ export class Founding {
     ];
   }
 
-  #decide(nowMs: number): readonly FoundingEffect[] {
-    const { hello: own } = this.#own;
+  #decide(nowMs: number): readonly BootstrapEffect[] {
+    const { hello: own } = this.#local;
     if (own.cluster?.works === true) {
       this.#waiting = [];
-      this.#firstMs = undefined;
+      this.#eligibleSinceMs = undefined;
       return [];
     }
-    const answers = this.answers(nowMs - FOUNDING_TIMES.freshMs)
+    const responses = this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs)
       .filter(({ start }) => start !== own.start);
-    const callers = this.#lately(nowMs, FOUNDING_TIMES.callsMs);
-    const hellos = [...answers, ...callers];
+    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);
+    const hellos = [...responses, ...probers];
     const cluster = own.cluster?.id;
-    const working = workingOf([own, ...hellos], (id) => this.#isLost(id, hellos, nowMs));
-    if (cluster !== undefined && this.#isOut(cluster)) return [{ type: "out", cluster }];
+    const working = withQuorum([own, ...hellos], (id) => this.#isLost(id, hellos, nowMs));
+    if (cluster !== undefined && this.#isEvicted(cluster)) return [{ type: "out", cluster }];
     const ids = [...new Set(working.map((one) => one.cluster!.id))];
     if (ids.length > 1) {
       this.#waiting = [{
@@ -207,41 +216,46 @@ export class Founding {
         this.#round < 2 && this.#seeds.some((addr) => !this.#replies.has(addr)) &&
         nowMs < this.#nextMs
       ) return [];
-      const may = cluster === undefined
+      const mayJoin = cluster === undefined
         ? own.only === undefined || own.only === to || isAfter(to, own.only)
         : to !== cluster && (isAfter(to, cluster) || this.#isLost(cluster, hellos, nowMs));
-      this.#waiting = may || to === cluster ? [] : this.#left(cluster ?? own.only!, answers);
-      return may ? [{ type: "join", cluster: to, addrs: working.map(({ addr }) => addr) }] : [];
+      this.#waiting = mayJoin || to === cluster
+        ? []
+        : this.#waitingFor(cluster ?? own.only!, responses);
+      return mayJoin ? [{ type: "join", cluster: to, addrs: working.map(({ addr }) => addr) }] : [];
     }
-    const life = lifeToOutlive(own, hellos);
-    return life === undefined ? this.#found(nowMs, answers, callers) : [{ type: "outlive", life }];
+    const life = incarnationToExceed(own, hellos);
+    return life === undefined
+      ? this.#tryBootstrap(nowMs, responses, probers)
+      : [{ type: "outlive", life }];
   }
 
   /** Whether a peer denied that the current incarnation is a member. */
-  #isOut(cluster: string): boolean {
+  #isEvicted(cluster: string): boolean {
     return [...this.#replies.values()].some(({ round, hello }) =>
       round > this.#roundBefore && hello?.cluster?.id === cluster && hello.knowsYou === false
     );
   }
 
   /** Bootstraps a cluster if this member ranks first and no required peer is unreachable. */
-  #found(
+  #tryBootstrap(
     nowMs: number,
-    answers: readonly Hello[],
-    callers: readonly Hello[],
-  ): readonly FoundingEffect[] {
-    const { hello: own } = this.#own;
-    const hellos = [...answers, ...callers];
-    const circle = this.#circle(nowMs);
+    responses: readonly Hello[],
+    probers: readonly Hello[],
+  ): readonly BootstrapEffect[] {
+    const { hello: own } = this.#local;
+    const hellos = [...responses, ...probers];
+    const requiredAddrs = this.#requiredAddrs(nowMs);
     const disk = own.disk || hellos.some((one) => one.disk);
     const isSeed = this.#seeds.some((addr) =>
       addr === own.addr || this.#replies.get(addr)?.hello?.start === own.start
     );
-    const has = (addr: string) => addr === own.addr || this.#replies.get(addr)?.hello !== undefined;
-    const most = !disk && (isSeed || own.cluster !== undefined) &&
-      circle.filter(has).length > circle.length / 2;
-    const silent = circle.filter((addr) =>
-      !has(addr) && !(most && this.#replies.get(addr)?.refused)
+    const responded = (addr: string) =>
+      addr === own.addr || this.#replies.get(addr)?.hello !== undefined;
+    const majorityResponds = !disk && (isSeed || own.cluster !== undefined) &&
+      requiredAddrs.filter(responded).length > requiredAddrs.length / 2;
+    const unreachable = requiredAddrs.filter((addr) =>
+      !responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused)
     );
     const others = [own, ...hellos].map(belongsTo)
       .filter((id) => id !== undefined && !this.#isLost(id, hellos, nowMs)) as readonly string[];
@@ -249,41 +263,41 @@ export class Founding {
       own.minClusterSize,
       ...hellos.map(({ minClusterSize }) => minClusterSize),
     );
-    const seen = [...new Set([own, ...answers].map(({ addr }) => addr))];
+    const seen = [...new Set([own, ...responses].map(({ addr }) => addr))];
     const before = hellos.find((one) => isBefore(one, own));
     this.#waiting = [
       ...this.#obstacle === undefined ? [] : [{ type: "seeds", obstacle: this.#obstacle } as const],
-      ...silent.map((addr) =>
+      ...unreachable.map((addr) =>
         ({ type: "silent", addr, why: this.#replies.get(addr)?.why }) as const
       ),
-      ...others.slice(0, 1).flatMap((id) => this.#left(id, hellos)),
+      ...others.slice(0, 1).flatMap((id) => this.#waitingFor(id, hellos)),
       ...(this.#partial || own.minClusterSize > 1) && seen.length < needed
         ? [{ type: "few", seen, needed } as const]
         : [],
       ...before === undefined ? [] : [{ type: "first", addr: before.addr } as const],
     ];
-    if (this.#waiting.length > 0 || nowMs - this.#startedMs < FOUNDING_TIMES.patienceMs) {
-      this.#firstMs = undefined;
+    if (this.#waiting.length > 0 || nowMs - this.#startedMs < BOOTSTRAP_TIMES.initialDelayMs) {
+      this.#eligibleSinceMs = undefined;
       return [];
     }
-    if (this.#firstMs === undefined) { // probe again: the network may have partitioned
-      this.#firstMs = nowMs;
-      return this.#ask(nowMs);
+    if (this.#eligibleSinceMs === undefined) { // probe again: the network may have partitioned
+      this.#eligibleSinceMs = nowMs;
+      return this.#startRound(nowMs);
     }
-    const since = this.#firstMs;
-    const isOld = (addr: string) => (this.#replies.get(addr)?.askedMs ?? -Infinity) < since;
-    if (circle.some((addr) => addr !== own.addr && isOld(addr))) return [];
+    const since = this.#eligibleSinceMs;
+    const isOld = (addr: string) => (this.#replies.get(addr)?.sentMs ?? -Infinity) < since;
+    if (requiredAddrs.some((addr) => addr !== own.addr && isOld(addr))) return [];
     return [{ type: "found", from: own.cluster?.id }];
   }
 
-  #left(id: string, hellos: readonly Hello[]): readonly Waiting[] {
-    return [waitingFor(id, [this.#own.hello, ...hellos])];
+  #waitingFor(id: string, hellos: readonly Hello[]): readonly WaitReason[] {
+    return [waitingFor(id, [this.#local.hello, ...hellos])];
   }
 
   #isLost(id: string, hellos: readonly Hello[], nowMs: number): boolean {
     return isLost(
       id,
-      [{ ...this.#own.hello, askers: [] }, ...hellos],
+      [{ ...this.#local.hello, askers: [] }, ...hellos],
       (addr) => this.#replies.get(addr)?.refused === true || this.#listing.lacks(addr, nowMs),
     );
   }

@@ -1,18 +1,18 @@
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { describe, it } from "node:test";
-import { FoundingWorld } from "./_harness.ts";
-import { Founding } from "./bootstrap.ts";
-import type { Own } from "./contract.ts";
-import type { ClusterKnowledge, Hello } from "./hello.ts";
+import { BootstrapWorld } from "./_harness.ts";
+import { Bootstrap } from "./bootstrap.ts";
+import type { LocalStatus } from "./contract.ts";
+import type { ClusterSummary, Hello } from "./hello.ts";
 
-function failures(seeds: number, kind: ConstructorParameters<typeof FoundingWorld>[1]): string[] {
+function failures(seeds: number, kind: ConstructorParameters<typeof BootstrapWorld>[1]): string[] {
   return Array.from({ length: seeds }, (_, seed) => {
-    const wrong = new FoundingWorld(seed, kind).play();
+    const wrong = new BootstrapWorld(seed, kind).play();
     return wrong === undefined ? [] : [`seed ${seed}: ${wrong}`];
   }).flat();
 }
 
-describe("Founding", () => {
+describe("Bootstrap", () => {
   for (const seeds of ["same", "lists"] as const) {
     it(`members that start in any order become one cluster (${seeds})`, () => {
       assertEquals(failures(25, { seeds, disks: false, faults: false }), []);
@@ -31,7 +31,7 @@ describe("Founding", () => {
 
   it("members that start together form a cluster soon after the initial delay", () => {
     const times = Array.from({ length: 40 }, (_, seed) => {
-      const world = new FoundingWorld(seed, { seeds: "same", disks: false, faults: false });
+      const world = new BootstrapWorld(seed, { seeds: "same", disks: false, faults: false });
       world.play();
       return world.settledMs;
     });
@@ -40,7 +40,7 @@ describe("Founding", () => {
 
   it("a member that rejoined ignores responses to its previous incarnation", () => {
     const cluster = { id: "1.1", voters: [], position: [1, 1, 1], works: false } as const;
-    const own = (life: number): Own => ({
+    const own = (life: number): LocalStatus => ({
       hello: {
         name: "a",
         life,
@@ -52,7 +52,7 @@ describe("Founding", () => {
         cluster,
       },
       memberAddrs: new Set(),
-      calls: true,
+      probesSeeds: true,
     });
     const denial = {
       ...own(1).hello,
@@ -64,21 +64,21 @@ describe("Founding", () => {
       cluster: { ...cluster, works: true },
       knowsYou: false,
     };
-    const one = new Founding(own(1), 0);
+    const one = new Bootstrap(own(1), 0);
     one.step({ type: "seeds", addrs: ["b:1", "c:1"], partial: false }, 0);
     one.step({ type: "timeout" }, 0);
     const out = [{ type: "out", cluster: "1.1" } as const];
-    const answer = { type: "answer", hello: denial } as const;
-    assertEquals(one.step({ ...answer, round: 1, addr: "b:1" }, 10), out);
+    const response = { type: "answer", hello: denial } as const;
+    assertEquals(one.step({ ...response, round: 1, addr: "b:1" }, 10), out);
     one.step({ type: "own", own: own(2) }, 20);
-    assertEquals(one.step({ ...answer, round: 1, addr: "c:1" }, 30), []);
+    assertEquals(one.step({ ...response, round: 1, addr: "c:1" }, 30), []);
     one.step({ type: "timeout" }, 500);
-    assertEquals(one.step({ ...answer, round: 2, addr: "b:1" }, 510), out);
+    assertEquals(one.step({ ...response, round: 2, addr: "b:1" }, 510), out);
   });
 });
 
 describe("survivors of a lost cluster join one with a quorum", () => {
-  const hello = (name: string, life: number, cluster: ClusterKnowledge): Hello => ({
+  const hello = (name: string, life: number, cluster: ClusterSummary): Hello => ({
     name,
     life,
     start: name,
@@ -91,9 +91,9 @@ describe("survivors of a lost cluster join one with a quorum", () => {
     cluster,
   });
   const cases = [
-    ["though its voter came back with a lower life", "1.1", "2.1", 4],
-    ["of the same founding", "1.2-x", "1.2-y", 6],
-    ["of an earlier founding", "1.3", "1.2", 6],
+    ["though its voter came back with a lower incarnation", "1.1", "2.1", 4],
+    ["of the same bootstrap generation", "1.2-x", "1.2-y", 6],
+    ["of an earlier bootstrap generation", "1.3", "1.2", 6],
   ] as const;
   for (const [what, lost, working, life] of cases) {
     it(what, () => {
@@ -105,7 +105,7 @@ describe("survivors of a lost cluster join one with a quorum", () => {
         position,
         works: true,
       });
-      const one = new Founding({ hello: own, memberAddrs: new Set(), calls: true }, 0);
+      const one = new Bootstrap({ hello: own, memberAddrs: new Set(), probesSeeds: true }, 0);
       assertEquals(one.step({ type: "hello", hello: other }, 0), [{
         type: "join",
         cluster: working,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ClusterKnowledge, Hello } from "./hello.ts";
+import type { ClusterSummary, Hello } from "./hello.ts";
 
 /** The seeds of a member at one moment. */
 export interface Seeds {
@@ -17,18 +17,18 @@ export interface Seeds {
 }
 
 /** The local member's bootstrap state. */
-export interface Own {
+export interface LocalStatus {
   readonly hello: Omit<Hello, "askers" | "seeds" | "knowsYou">;
   /** Addresses of its cluster's members, which need no probes while it has a leader. */
   readonly memberAddrs: ReadonlySet<string>;
   /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
-  readonly calls: boolean;
+  readonly probesSeeds: boolean;
 }
 
 /** Inputs of the state machine. */
-export type FoundingInput =
+export type BootstrapInput =
   | { readonly type: "seeds" } & Seeds
-  | { readonly type: "own"; readonly own: Own }
+  | { readonly type: "own"; readonly own: LocalStatus }
   /** A peer sent a probe. */
   | { readonly type: "hello"; readonly hello: Hello }
   | {
@@ -51,7 +51,7 @@ export type FoundingInput =
   | { readonly type: "timeout" };
 
 /** Effects of the state machine. */
-export type FoundingEffect =
+export type BootstrapEffect =
   | { readonly type: "ask"; readonly round: number; readonly addrs: readonly string[] }
   | { readonly type: "join"; readonly cluster: string; readonly addrs: readonly string[] }
   /** Bootstrap a one-member cluster. `from` is the lost cluster whose state it inherits. */
@@ -62,7 +62,7 @@ export type FoundingEffect =
   | { readonly type: "out"; readonly cluster: string };
 
 /** What blocks the bootstrap or join. */
-export type Waiting =
+export type WaitReason =
   | { readonly type: "silent"; readonly addr: string; readonly why: string | undefined }
   | { readonly type: "few"; readonly seen: readonly string[]; readonly needed: number }
   | { readonly type: "first"; readonly addr: string }
@@ -71,7 +71,7 @@ export type Waiting =
     readonly type: "noMajority";
     readonly cluster: string;
     /** Voters that do not answer. */
-    readonly missing: ClusterKnowledge["voters"];
+    readonly missing: ClusterSummary["voters"];
     /** The responding member with the newest state. */
     readonly newest: string;
   }
@@ -80,17 +80,17 @@ export type Waiting =
   | { readonly type: "two"; readonly clusters: readonly (readonly [id: string, addr: string])[] };
 
 /** All times in milliseconds. */
-export const FOUNDING_TIMES = Object.freeze({
+export const BOOTSTRAP_TIMES = Object.freeze({
   /** Interval between probe rounds. */
   roundMs: 500,
   /** Minimum uptime before a bootstrap, since peers may be starting at the same time. */
-  patienceMs: 1_000,
+  initialDelayMs: 1_000,
   /** How long the sender of a probe is listed in hellos. */
-  askersMs: 5_000,
+  proberTtlMs: 5_000,
   /** How long a received probe describes its sender: two rounds plus a margin. */
-  callsMs: 1_500,
+  probeTtlMs: 1_500,
   /** How long a response is valid, from when the probe was sent. */
-  freshMs: 2_000,
+  responseTtlMs: 2_000,
   /** An address that discovery has not listed for this long is gone. */
   unlistedMs: 10_000,
 });

@@ -4,30 +4,30 @@
  * @module
  */
 import { compareNames } from "../../../kit/pure/names.ts";
-import { FOUNDING_TIMES, type Seeds, type Waiting } from "./contract.ts";
-import { belongsTo, comparePositions, type Hello, isAfter, NOWHERE } from "./hello.ts";
+import { BOOTSTRAP_TIMES, type Seeds, type WaitReason } from "./contract.ts";
+import { belongsTo, comparePositions, type Hello, isAfter, NO_POSITION } from "./hello.ts";
 import { incarnationOf, type MemberId, memberId, nameOf } from "../state.ts";
 
-type Speaker = Omit<Hello, "askers" | "seeds">;
+type Sender = Omit<Hello, "askers" | "seeds">;
 
 /** Whether `a` outranks `b` for a bootstrap: by newest state, then by name. */
-export function isBefore(a: Speaker, b: Speaker): boolean {
+export function isBefore(a: Sender, b: Sender): boolean {
   const order = comparePositions(
-    a.cluster?.position ?? NOWHERE,
-    b.cluster?.position ?? NOWHERE,
+    a.cluster?.position ?? NO_POSITION,
+    b.cluster?.position ?? NO_POSITION,
   );
   return order !== 0
     ? order > 0
     : compareNames(memberId(a.name, a.life), memberId(b.name, b.life)) < 0;
 }
 
-function newest(id: string, hellos: readonly Speaker[]): Speaker | undefined {
+function newest(id: string, hellos: readonly Sender[]): Sender | undefined {
   const members = hellos.filter(({ cluster }) => cluster?.id === id);
   return members.length === 0 ? undefined : members.reduce((a, b) => isBefore(b, a) ? b : a);
 }
 
 /** Explains the wait for a cluster without a leader. @param hellos The local one first. */
-export function waitingFor(cluster: string, hellos: readonly Speaker[]): Waiting {
+export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReason {
   const known = newest(cluster, hellos);
   const [first, second] = hellos.filter((one) => belongsTo(one) === cluster);
   // If another cluster has a quorum, advising recover() would create a second one.
@@ -40,7 +40,7 @@ export function waitingFor(cluster: string, hellos: readonly Speaker[]): Waiting
       ...(first && first !== hellos[0] && { of: first.name }),
     };
   }
-  const here = new Set(hellos.map(({ name, life }) => memberId(name, life)));
+  const here = new Set(hellos.map(({ name, life: incarnation }) => memberId(name, incarnation)));
   const missing = known.cluster!.voters.filter(([member]) => !here.has(member));
   return { type: "noMajority", cluster, missing, newest: known.name };
 }
@@ -59,15 +59,15 @@ export function isLost(
 ): boolean {
   const known = newest(id, hellos)?.cluster;
   if (known === undefined || hellos.some(({ disk }) => disk)) return false;
-  const here = hellos.map(({ name, life }) => memberId(name, life));
-  const lives = new Map<string, number>();
+  const here = hellos.map(({ name, life: incarnation }) => memberId(name, incarnation));
+  const incarnations = new Map<string, number>();
   for (const member of [...here, ...hellos.flatMap(({ askers }) => askers.map(([one]) => one))]) {
     const name = nameOf(member);
-    lives.set(name, Math.max(lives.get(name) ?? 0, incarnationOf(member)));
+    incarnations.set(name, Math.max(incarnations.get(name) ?? 0, incarnationOf(member)));
   }
   // A port at which another member answers is as good as closed.
   const isGone = ([member, addr]: readonly [MemberId, string]) =>
-    (lives.get(nameOf(member)) ?? 0) > incarnationOf(member) ||
+    (incarnations.get(nameOf(member)) ?? 0) > incarnationOf(member) ||
     (!here.includes(member) &&
       (isVacant(addr) || hellos.some((one) => one.addr === addr)));
   const outgoing = known.outgoing ?? [];
@@ -79,10 +79,10 @@ export function isLost(
  * Members whose cluster has a quorum. Excludes superseded clusters, whose members briefly still
  * claim one.
  */
-export function workingOf(
-  hellos: readonly Speaker[],
+export function withQuorum(
+  hellos: readonly Sender[],
   isLost: (id: string) => boolean,
-): readonly Speaker[] {
+): readonly Sender[] {
   const ids = [...new Set(hellos.flatMap(({ cluster }) => cluster?.id ?? []))];
   const current = ids.filter((id) => !ids.some((later) => isAfter(later, id) && !isLost(later)));
   return hellos.filter(({ cluster }) => cluster?.works === true && current.includes(cluster.id));
@@ -92,15 +92,15 @@ export function workingOf(
  * The incarnation of the voter that a restarted member replaces, unless its own is higher. Only a
  * higher one shows peers that the voter is gone.
  */
-export function lifeToOutlive(own: Speaker, hellos: readonly Speaker[]): number | undefined {
+export function incarnationToExceed(own: Sender, hellos: readonly Sender[]): number | undefined {
   if (own.cluster !== undefined) return undefined;
   return hellos.flatMap(({ cluster }) => [...cluster?.voters ?? [], ...cluster?.outgoing ?? []])
     .flatMap(([member]) => nameOf(member) === own.name ? incarnationOf(member) : [])
-    .find((life) => life >= own.life && Number.isSafeInteger(life + 1));
+    .find((incarnation) => incarnation >= own.life && Number.isSafeInteger(incarnation + 1));
 }
 
 /** Tracks discovery results. Only consecutive complete lists prove that an address is gone. */
-export class Listing {
+export class DiscoveryHistory {
   readonly #listedMs = new Map<string, number>();
   #completeSinceMs = Infinity;
   #latestMs = -Infinity;
@@ -113,13 +113,13 @@ export class Listing {
     this.#latestMs = nowMs;
     for (const addr of addrs) this.#listedMs.set(addr, nowMs);
     for (const [addr, atMs] of this.#listedMs) {
-      if (nowMs - atMs >= FOUNDING_TIMES.unlistedMs) this.#listedMs.delete(addr);
+      if (nowMs - atMs >= BOOTSTRAP_TIMES.unlistedMs) this.#listedMs.delete(addr);
     }
   }
 
   /** Whether recent lists have omitted an address for long enough. */
   lacks(addr: string, nowMs: number): boolean {
-    const { unlistedMs } = FOUNDING_TIMES;
+    const { unlistedMs } = BOOTSTRAP_TIMES;
     return !this.#listedMs.has(addr) && this.#latestMs - this.#completeSinceMs >= unlistedMs &&
       nowMs - this.#latestMs < unlistedMs;
   }

@@ -9,13 +9,13 @@ import type { MemberId } from "../state.ts";
 export type Position = readonly [base: number, term: number, index: number];
 
 /** A member's knowledge of its cluster. */
-export interface ClusterKnowledge {
+export interface ClusterSummary {
   /** The cluster id, such as `7f3a.1`, or `7f3a.2-91c0` after a re-bootstrap. */
   readonly id: string;
   /** The voters and their last known addresses. */
   readonly voters: readonly (readonly [member: MemberId, addr: string])[];
   /** During joint consensus: the previous voters, whose majority is also needed. */
-  readonly outgoing?: ClusterKnowledge["voters"];
+  readonly outgoing?: ClusterSummary["voters"];
   readonly position: Position;
   /** Whether the member is in contact with a leader. */
   readonly works: boolean;
@@ -37,7 +37,7 @@ export interface Hello {
   readonly minClusterSize: number;
   /** Whether the sender persists its state. */
   readonly disk: boolean;
-  readonly cluster?: ClusterKnowledge;
+  readonly cluster?: ClusterSummary;
   /** The cluster that evicted the sender. It joins no other. */
   readonly only?: string;
   /**
@@ -58,7 +58,7 @@ export function comparePositions(a: Position, b: Position): number {
 }
 
 /** The position of a member without state. */
-export const NOWHERE: Position = Object.freeze([0, 0, 0] as const);
+export const NO_POSITION: Position = Object.freeze([0, 0, 0] as const);
 
 /** Whether `id` descends from `before` by re-bootstrap. */
 export function isAfter(id: string, before: string): boolean {
@@ -92,15 +92,15 @@ export function readHello(value: unknown): Hello | undefined {
     numbers.every((number) => Number.isSafeInteger(number) && (number as number) >= 0) &&
     isList(it.seeds, (seed) => typeof seed === "string") && isList(it.askers, isPair) &&
     typeof it.disk === "boolean" && (it.only === undefined || typeof it.only === "string") &&
-    (it.cluster === undefined || isKnowledge(it.cluster));
+    (it.cluster === undefined || isClusterSummary(it.cluster));
   return fits ? it as unknown as Hello : undefined;
 }
 
 /** Longer lists are malformed. */
-const MOST = 10_000;
+const MAX_LIST_LENGTH = 10_000;
 
 function isList(value: unknown, fits: (one: unknown) => boolean): boolean {
-  return Array.isArray(value) && value.length <= MOST && value.every(fits);
+  return Array.isArray(value) && value.length <= MAX_LIST_LENGTH && value.every(fits);
 }
 
 function isPair(value: unknown): boolean {
@@ -108,8 +108,8 @@ function isPair(value: unknown): boolean {
     value.every((text) => typeof text === "string") && String(value[0]).includes("~");
 }
 
-function isKnowledge(value: unknown): boolean {
-  const it = value as Partial<Record<keyof ClusterKnowledge, unknown>> | null;
+function isClusterSummary(value: unknown): boolean {
+  const it = value as Partial<Record<keyof ClusterSummary, unknown>> | null;
   return typeof it === "object" && it !== null && typeof it.id === "string" &&
     typeof it.works === "boolean" && isList(it.voters, isPair) &&
     isList(it.outgoing ?? [], isPair) &&

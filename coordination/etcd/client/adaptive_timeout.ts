@@ -1,10 +1,10 @@
 /** A timeout that follows observed latency, since a slow etcd is better than none. */
-export class Patience {
-  readonly #most: number;
+export class AdaptiveTimeout {
+  readonly #maxFactor: number;
   #factor: number = 1;
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(maxFactor: number) {
+    this.#maxFactor = maxFactor;
   }
 
   /** The multiplier of the base timeout. */
@@ -23,6 +23,6 @@ export class Patience {
   }
 
   #set(factor: number): void {
-    this.#factor = Math.min(this.#most, factor);
+    this.#factor = Math.min(this.#maxFactor, factor);
   }
 }

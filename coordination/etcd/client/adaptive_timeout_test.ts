@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { Patience } from "./adaptive_timeout.ts";
+import { AdaptiveTimeout } from "./adaptive_timeout.ts";
 
-describe("Patience", () => {
+describe("AdaptiveTimeout", () => {
   it("grows up to a limit while responses are slow, and shrinks when they are fast", () => {
-    const patience = new Patience(8);
+    const patience = new AdaptiveTimeout(8);
     for (let calls = 0; calls < 20; calls++) {
       patience.answered(1.5);
       assert(patience.factor > 1.5);

@@ -6,7 +6,7 @@
 import { EtcdError, type EtcdFailure } from "./key_value.ts";
 
 // Matched by message: etcd uses one code for several causes, and none when it cancels a watch.
-const KNOWN: readonly (readonly [said: RegExp, reason: EtcdFailure, meaning: string])[] = [
+const KNOWN: readonly (readonly [detail: RegExp, reason: EtcdFailure, meaning: string])[] = [
   [/has been compacted/, "compacted", "has compacted its history"],
   [/future revision/, "future", "has gone back to an earlier revision"],
   [
@@ -23,8 +23,12 @@ const KNOWN: readonly (readonly [said: RegExp, reason: EtcdFailure, meaning: str
     "refused",
     "has users, and then takes no certificate with a common name: use one without, and 'username'",
   ],
-  [/too large|larger than max/, "refused", "takes too little: set --max-request-bytes to 1572864"],
-  [/too many operations/, "refused", "takes too little: set --max-txn-ops to 128"],
+  [
+    /too large|larger than max/,
+    "refused",
+    "has too low a request limit: set --max-request-bytes to 1572864",
+  ],
+  [/too many operations/, "refused", "has too low a request limit: set --max-txn-ops to 128"],
   [
     /bad certificate/,
     "refused",
@@ -37,30 +41,30 @@ const NO_ETCD =
   "does not answer as etcd does: it must be a client URL of etcd 3.4 or later, with enable-grpc-gateway";
 
 /** Converts an error response. */
-export function refusalOf(endpoint: string, status: number, said: string): EtcdError {
-  const quoted = said.replace(/\p{C}+/gu, " ").trim().slice(0, 160);
-  const mayPass = status >= 500 || [408, 429, 499].includes(status);
-  const known = KNOWN.find(([pattern]) => pattern.test(said));
-  const reason = known?.[1] ?? (mayPass ? "away" : "refused");
-  const meaning = known?.[2] ?? (mayPass ? "cannot answer now" : NO_ETCD);
+export function responseError(endpoint: string, status: number, detail: string): EtcdError {
+  const quoted = detail.replace(/\p{C}+/gu, " ").trim().slice(0, 160);
+  const isTransient = status >= 500 || [408, 429, 499].includes(status);
+  const known = KNOWN.find(([pattern]) => pattern.test(detail));
+  const reason = known?.[1] ?? (isTransient ? "away" : "refused");
+  const meaning = known?.[2] ?? (isTransient ? "cannot answer now" : NO_ETCD);
   return new EtcdError(reason, `etcd at ${endpoint} ${meaning} (${quoted || status})`);
 }
 
 /** Converts a network error. */
-export function silenceOf(endpoint: string, error: unknown): EtcdError {
+export function networkError(endpoint: string, error: unknown): EtcdError {
   const { code = "", message } = error as Error & { readonly code?: string };
-  const said = `${code} ${message}`;
-  if (/cert|issuer|signature|unknown.ca|\bPEM\b|_OSSL_|private.?key/i.test(said)) {
+  const detail = `${code} ${message}`;
+  if (/cert|issuer|signature|unknown.ca|\bPEM\b|_OSSL_|private.?key/i.test(detail)) {
     return new EtcdError(
       "refused",
       `etcd at ${endpoint} and this member do not trust each other: check 'ca', 'cert', 'key' and 'serverName' in 'tls' (${
-        said.trim().slice(0, 160)
+        detail.trim().slice(0, 160)
       })`,
     );
   }
-  const remedy = /ECONNRESET|EPROTO|EPIPE|HPE_|SSL|hang up/.test(said)
+  const remedy = /ECONNRESET|EPROTO|EPIPE|HPE_|SSL|hang up/.test(detail)
     ? "it may have stopped, or want another scheme (http, https) or a certificate in 'tls'"
-    : said.includes("silent for")
+    : detail.includes("silent for")
     ? "it may be cut off, overloaded or on a slow disk, or 'endpoints' is wrong"
     : "start it, or correct 'endpoints'";
   return new EtcdError(
@@ -72,11 +76,11 @@ export function silenceOf(endpoint: string, error: unknown): EtcdError {
 /**
  * Merges the errors of all endpoints, naming each cause once. The result is transient if any is.
  */
-export function together(errors: readonly EtcdError[]): EtcdError {
+export function mergeErrors(errors: readonly EtcdError[]): EtcdError {
   const parts = errors.map(({ message }) => message).sort()
     .map((message) => /^etcd at (\S+) (.*)$/s.exec(message)!);
   const lines = [...Map.groupBy(parts, ([, , cause]) => cause)]
     .map(([cause, all]) => `etcd at ${all.map(([, endpoint]) => endpoint).join(", ")} ${cause}`);
-  const mayPass = errors.some(({ reason }) => reason === "away");
-  return new EtcdError(mayPass ? "away" : "refused", lines.join("; "));
+  const isTransient = errors.some(({ reason }) => reason === "away");
+  return new EtcdError(isTransient ? "away" : "refused", lines.join("; "));
 }

@@ -7,17 +7,17 @@
 import { Buffer } from "node:buffer";
 import { Durations } from "../../../kit/pure/durations.ts";
 import type { ClientTlsOptions } from "../../../transport/http2.ts";
-import { refusalOf, silenceOf, together } from "./failures.ts";
+import { mergeErrors, networkError, responseError } from "./failures.ts";
 import {
   type Change,
   EtcdError,
-  type Found,
   type KeyValue,
   type Range,
+  type RangeResult,
   type Swap,
   type Watch,
 } from "./key_value.ts";
-import { Patience } from "./adaptive_timeout.ts";
+import { AdaptiveTimeout } from "./adaptive_timeout.ts";
 import { post } from "./post.ts";
 
 /** Options of {@link Gateway}. */
@@ -39,11 +39,11 @@ interface Pair {
   readonly mod_revision: string;
 }
 
-interface Answer {
+interface GatewayResponse {
   readonly header: { readonly revision?: string; readonly raft_term?: string };
   readonly kvs?: readonly Pair[];
   readonly succeeded?: boolean;
-  readonly responses?: readonly { readonly response_range?: Answer }[];
+  readonly responses?: readonly { readonly response_range?: GatewayResponse }[];
   readonly token?: string;
   readonly events?: readonly { readonly type?: "DELETE"; readonly kv: Pair }[];
   readonly canceled?: boolean;
@@ -63,16 +63,16 @@ export class Gateway implements KeyValue {
   /** Empty: none is needed. */
   #token: string | undefined;
   #raftTerm = 0;
-  readonly #reads: Patience = new Patience(3);
+  readonly #reads: AdaptiveTimeout = new AdaptiveTimeout(3);
   /** With a slow disk only these are slow. */
-  readonly #writes: Patience = new Patience(8);
+  readonly #writes: AdaptiveTimeout = new AdaptiveTimeout(8);
 
   constructor(options: GatewayOptions) {
     this.#options = options;
     this.#endpoint = options.endpoints[0]!;
   }
 
-  async range({ key, revision }: Range, signal: AbortSignal): Promise<Found> {
+  async range({ key, revision }: Range, signal: AbortSignal): Promise<RangeResult> {
     const { header, kvs = [] } = await this.#call("range", { ...keysOf(key), revision }, signal);
     return { revision: Number(header.revision), entries: new Map(kvs.map(entryOf)) };
   }
@@ -104,7 +104,9 @@ export class Gateway implements KeyValue {
       signal,
       () =>
         this.#post(endpoint, "watch", body, signal, ({ events = [], canceled, cancel_reason }) => {
-          if (canceled) throw refusalOf(endpoint, 503, cancel_reason ?? "it has been compacted");
+          if (canceled) {
+            throw responseError(endpoint, 503, cancel_reason ?? "it has been compacted");
+          }
           // The revision in the header is etcd's latest, also when older events follow.
           for (const [revision, all] of Map.groupBy(events, ({ kv }) => Number(kv.mod_revision))) {
             const changes = all.map(({ type, kv }): Change =>
@@ -118,35 +120,35 @@ export class Gateway implements KeyValue {
   }
 
   /** Tries each endpoint at most once. */
-  async #call(op: string, body: object, signal: AbortSignal): Promise<Answer> {
+  async #call(op: string, body: object, signal: AbortSignal): Promise<GatewayResponse> {
     const { endpoints, notice } = this.#options;
     const first = endpoints.indexOf(this.#endpoint);
     const errors: EtcdError[] = [];
     for (const endpoint of [...endpoints.slice(first), ...endpoints.slice(0, first)]) {
       try {
         const ask = () => this.#post(endpoint, `kv/${op}`, body, signal);
-        const answer = await this.#asUser(endpoint, signal, ask);
+        const response = await this.#asUser(endpoint, signal, ask);
         if (errors.length > 0 && this.#endpoint !== endpoint) {
           this.#endpoint = endpoint;
-          notice?.(`goes on with ${endpoint}, as ${errors[0]!.message}`);
+          notice?.(`failed over to ${endpoint}, as ${errors[0]!.message}`);
         }
-        return answer;
+        return response;
       } catch (error) {
         const isLocal = error instanceof EtcdError && /away|refused|login/.test(error.reason);
         if (!isLocal) throw error;
         errors.push(error);
       }
     }
-    this.#patienceOf(op).failed();
-    throw together(errors);
+    this.#timeoutOf(op).failed();
+    throw mergeErrors(errors);
   }
 
   /** Authenticates first if needed, and again if the token has expired. */
   async #asUser(
     endpoint: string,
     signal: AbortSignal,
-    ask: () => Promise<Answer>,
-  ): Promise<Answer> {
+    ask: () => Promise<GatewayResponse>,
+  ): Promise<GatewayResponse> {
     const { username: name, password } = this.#options;
     if (name === undefined) return await ask();
     try {
@@ -155,8 +157,8 @@ export class Gateway implements KeyValue {
       if ((error as EtcdError).reason !== "login") throw error;
     }
     try {
-      const answer = await this.#post(endpoint, "auth/authenticate", { name, password }, signal);
-      this.#token = answer.token ?? "";
+      const response = await this.#post(endpoint, "auth/authenticate", { name, password }, signal);
+      this.#token = response.token ?? "";
     } catch (error) {
       if (!String(error).includes("authentication is not enabled")) throw error;
       this.#token = "";
@@ -169,42 +171,42 @@ export class Gateway implements KeyValue {
     path: string,
     request: object,
     signal: AbortSignal,
-    each?: (answer: Answer) => void,
-  ): Promise<Answer> {
+    each?: (response: GatewayResponse) => void,
+  ): Promise<GatewayResponse> {
     const { tls, timeoutMs } = this.#options;
     const op = path.split("/").at(-1)!;
     const isLogin = op === "authenticate";
     const body = JSON.stringify(request);
     const usualMs = timeoutMs + (isLogin ? LOGIN_MS : body.length / BYTES_PER_MS);
     const beganMs = performance.now();
-    let answer: Answer | undefined;
+    let response: GatewayResponse | undefined;
     try {
       const status = await post(`${endpoint}/v3/${path}`, {
         body,
         token: isLogin ? "" : this.#token ?? "",
         tls,
-        timeoutMs: Math.floor(usualMs * this.#patienceOf(op).factor),
+        timeoutMs: Math.floor(usualMs * this.#timeoutOf(op).factor),
         endless: each !== undefined,
         signal,
         line: (text, status) => {
-          const isFirst = answer === undefined;
-          answer = answerOf(endpoint, text, status);
+          const isFirst = response === undefined;
+          response = parseResponse(endpoint, text, status);
           if (isFirst) this.#count(op, beganMs);
-          this.#heardTerm(Number(answer.header.raft_term ?? 0));
-          each?.(answer);
+          this.#observeTerm(Number(response.header.raft_term ?? 0));
+          each?.(response);
         },
       });
-      if (answer === undefined) throw refusalOf(endpoint, status === 200 ? 503 : status, "");
-      if (!each) this.#patienceOf(op).answered((performance.now() - beganMs) / usualMs);
-      return answer;
+      if (response === undefined) throw responseError(endpoint, status === 200 ? 503 : status, "");
+      if (!each) this.#timeoutOf(op).answered((performance.now() - beganMs) / usualMs);
+      return response;
     } catch (error) {
       signal.throwIfAborted();
-      if (answer === undefined) this.#count(op, beganMs);
-      throw error instanceof EtcdError ? error : silenceOf(endpoint, error);
+      if (response === undefined) this.#count(op, beganMs);
+      throw error instanceof EtcdError ? error : networkError(endpoint, error);
     }
   }
 
-  #patienceOf(op: string): Patience {
+  #timeoutOf(op: string): AdaptiveTimeout {
     return op === "txn" ? this.#writes : this.#reads;
   }
 
@@ -213,7 +215,7 @@ export class Gateway implements KeyValue {
     this.operations.get(op)!.add(performance.now() - beganMs);
   }
 
-  #heardTerm(term: number): void {
+  #observeTerm(term: number): void {
     if (!(term > this.#raftTerm)) return;
     if (this.#raftTerm > 0) this.#options.notice?.(`etcd has elected a leader (term ${term})`);
     this.#raftTerm = term;
@@ -221,17 +223,17 @@ export class Gateway implements KeyValue {
 }
 
 /** A watch has results and errors one level deeper. */
-function answerOf(endpoint: string, text: string, status: number): Answer {
+function parseResponse(endpoint: string, text: string, status: number): GatewayResponse {
   let line;
   try {
     line = JSON.parse(text);
   } catch {
     // Some refusals are plain text.
   }
-  const answer = line?.result ?? line;
-  if (status === 200 && answer?.header instanceof Object) return answer;
-  const said = line?.error?.message ?? line?.message ?? text;
-  throw refusalOf(endpoint, line?.error?.message === undefined ? status : 503, String(said));
+  const response = line?.result ?? line;
+  if (status === 200 && response?.header instanceof Object) return response;
+  const detail = line?.error?.message ?? line?.message ?? text;
+  throw responseError(endpoint, line?.error?.message === undefined ? status : 503, String(detail));
 }
 
 function base64(value: string | Uint8Array): string {

@@ -44,19 +44,19 @@ async function contract(etcd: KeyValue, compact: () => unknown): Promise<void> {
   assertEquals([...entries.get(key)!], [...two]);
   const at = (revision: number) => etcd.range({ key: "/a/", revision }, never());
   assertEquals((await at(start + 1)).entries.size, 2);
-  const heard: string[] = [];
+  const onUpdate: string[] = [];
   const stop = new AbortController();
   const watch = (signal: AbortSignal) =>
     etcd.watch({
       key: "/a/",
       fromRevision: start + 1,
       changed: (now, changes) => {
-        heard.push(`${now - start}: ${changes.map(([key, value]) => `${key}=${value?.[0]}`)}`);
+        onUpdate.push(`${now - start}: ${changes.map(([key, value]) => `${key}=${value?.[0]}`)}`);
         if (now === revision) stop.abort(new Error("enough"));
       },
     }, signal);
   await assertRejects(() => watch(stop.signal), Error, "enough");
-  assertEquals(heard, ["1: /a/é=1,/a/b=1", "2: /a/é=2,/a/b=undefined"]);
+  assertEquals(onUpdate, ["1: /a/é=1,/a/b=1", "2: /a/é=2,/a/b=undefined"]);
   await compact();
   assertMatch(await failure(at(start + 1)), /^compacted/);
   assertMatch(await failure(watch(never())), /^compacted/);
@@ -93,7 +93,7 @@ describe("Gateway", needsEtcd(), () => {
     const own = gateway([wrong.url, ...etcd.endpoints], { notice: (text) => notices.push(text) });
     await contract(own, () => etcd.compact());
     assertEquals([notices.length, own.operations.get("txn")!.stats.count], [1, 5]);
-    assertMatch(notices[0]!, /goes on with .* does not answer as etcd does/);
+    assertMatch(notices[0]!, /failed over to .* does not answer as etcd does/);
   });
 
   it("times out on missing and partial responses, and never mistakes them for an empty etcd", async () => {

@@ -17,7 +17,7 @@ export interface Range {
 }
 
 /** What was read. */
-export interface Found {
+export interface RangeResult {
   /** The latest revision of the whole etcd. */
   readonly revision: number;
   readonly entries: ReadonlyMap<string, Uint8Array>;
@@ -44,7 +44,7 @@ export interface Watch {
 
 /** An etcd. Calls reject with an {@link EtcdError}, or with the reason of their signal. */
 export interface KeyValue {
-  range(range: Range, signal: AbortSignal): Promise<Found>;
+  range(range: Range, signal: AbortSignal): Promise<RangeResult>;
   /**
    * @returns Whether this call or an identical earlier one applied. After a rejection the outcome
    * is unknown.
@@ -59,8 +59,8 @@ export interface KeyValue {
 /**
  * etcd's default transaction limits (128 operations, 1.5 MiB), less a margin for the compared key.
  */
-export const MOST_CHANGES = 120;
-export const MOST_SWAP_BYTES: number = 1_500 * 1024;
+export const MAX_CHANGES = 120;
+export const MAX_SWAP_BYTES: number = 1_500 * 1024;
 
 /**
  * - `away`: no response or no quorum; may be transient.

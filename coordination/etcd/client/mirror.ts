@@ -14,11 +14,11 @@ export interface MirrorOptions {
   /** The key prefix, ending with `/`. */
   readonly prefix: string;
   /** A key that changes with every write, so that reading it verifies the cache. */
-  readonly pulseKey: string;
+  readonly heartbeatKey: string;
   /** A watch that is idle for this long is verified. */
   readonly quietMs: number;
   /** Called when the cache was updated or verified. */
-  readonly heard: () => void;
+  readonly onUpdate: () => void;
   /** Called when an attempt fails, before the retry. */
   readonly failed: (error: EtcdError) => void;
   /** Called for etcd events that need no action. */
@@ -33,7 +33,7 @@ export class Mirror {
   readonly #options: MirrorOptions;
   #entries = new Map<string, Uint8Array>();
   #revision = 0;
-  #heardMs = -Infinity;
+  #lastContactMs = -Infinity;
   #mayResume = false;
   #problem: EtcdError | undefined;
   #round = new AbortController();
@@ -49,8 +49,8 @@ export class Mirror {
   }
 
   /** When the cache was last updated or verified. */
-  get heardMs(): number {
-    return this.#heardMs;
+  get lastContactMs(): number {
+    return this.#lastContactMs;
   }
 
   /** The latest error since then. */
@@ -98,9 +98,9 @@ export class Mirror {
    */
   async #resumes(signal: AbortSignal): Promise<boolean> {
     const { clock, notice } = this.#options;
-    if (!this.#mayResume || clock.now() - this.#heardMs > RESUME_WITHIN_MS) return false;
+    if (!this.#mayResume || clock.now() - this.#lastContactMs > RESUME_WITHIN_MS) return false;
     try {
-      const isSame = await this.#isRight({ revision: this.#revision }, signal);
+      const isSame = await this.#isCurrent({ revision: this.#revision }, signal);
       this.#mayResume = false; // until the new watch has shown that it works
       return isSame;
     } catch (error) {
@@ -112,8 +112,8 @@ export class Mirror {
     }
   }
 
-  async #isRight(at: { readonly revision?: number }, signal: AbortSignal): Promise<boolean> {
-    const { etcd, pulseKey: key } = this.#options;
+  async #isCurrent(at: { readonly revision?: number }, signal: AbortSignal): Promise<boolean> {
+    const { etcd, heartbeatKey: key } = this.#options;
     const { entries } = await etcd.range({ key, ...at }, signal);
     signal.throwIfAborted();
     return sameValue(entries.get(key), this.#entries.get(key));
@@ -126,7 +126,7 @@ export class Mirror {
     );
     signal.throwIfAborted();
     this.#entries = new Map(entries);
-    this.#heard(revision, []);
+    this.#onUpdate(revision, []);
   }
 
   /** A broken watch is not an error yet, since another endpoint may respond. */
@@ -134,7 +134,7 @@ export class Mirror {
     await this.#options.etcd.watch({
       key: this.#options.prefix,
       fromRevision: this.#revision + 1,
-      changed: (revision, changes) => this.#heard(revision, changes),
+      changed: (revision, changes) => this.#onUpdate(revision, changes),
     }, signal).catch((error) => {
       if (error?.reason !== "away" && error?.reason !== "compacted") throw error;
     });
@@ -146,22 +146,22 @@ export class Mirror {
     const beganMs = clock.now();
     for (;;) {
       const revision = this.#revision;
-      await pause(clock, Math.max(beganMs, this.#heardMs) + quietMs - clock.now(), signal);
+      await pause(clock, Math.max(beganMs, this.#lastContactMs) + quietMs - clock.now(), signal);
       if (revision !== this.#revision) continue;
-      if (await this.#isRight({}, signal)) this.#heard(this.#revision, []);
+      if (await this.#isCurrent({}, signal)) this.#onUpdate(this.#revision, []);
       else if (revision === this.#revision) return;
     }
   }
 
-  #heard(revision: number, changes: readonly Change[]): void {
+  #onUpdate(revision: number, changes: readonly Change[]): void {
     for (const [key, value] of changes) {
       if (value === undefined) this.#entries.delete(key);
       else this.#entries.set(key, value);
     }
     this.#revision = revision;
-    this.#heardMs = this.#options.clock.now();
+    this.#lastContactMs = this.#options.clock.now();
     this.#mayResume = true;
     this.#problem = undefined;
-    this.#options.heard();
+    this.#options.onUpdate();
   }
 }

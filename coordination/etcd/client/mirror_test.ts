@@ -17,9 +17,9 @@ async function shown(happen: (model: EtcdModel, write: (value: number) => void) 
     etcd: model.client("a", process),
     clock: process.clock,
     prefix: "/",
-    pulseKey: "/pulse",
+    heartbeatKey: "/pulse",
     quietMs: 1_000,
-    heard: () => values.add(mirror.entries.get("/pulse")![0]!),
+    onUpdate: () => values.add(mirror.entries.get("/pulse")![0]!),
     failed: () => {},
   });
   write(1);

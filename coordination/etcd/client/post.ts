@@ -24,7 +24,7 @@ export interface PostOptions {
 }
 
 /** Several times what a cluster can have in etcd. */
-const MOST_LINE_LENGTH = 64 * 1024 * 1024;
+const MAX_LINE_LENGTH = 64 * 1024 * 1024;
 
 /** Resolves with the status when the response ends. */
 export function post(url: string, options: PostOptions): Promise<number> {
@@ -72,7 +72,7 @@ export function post(url: string, options: PostOptions): Promise<number> {
         lines[0] = rest + lines[0];
         rest = lines.pop()!;
         try {
-          if (rest.length > MOST_LINE_LENGTH) throw new Error("the answer is too long");
+          if (rest.length > MAX_LINE_LENGTH) throw new Error("the answer is too long");
           for (const text of lines) if (text !== "" && !isOver) line(text, status);
         } catch (error) {
           fail(error);

@@ -24,8 +24,8 @@ export interface Document {
 export type Position = Pick<State, "cluster" | "version">;
 
 /** Seconds since 2020 leave room for a million commands each. */
-const BEGINNING_MS = 1_577_836_800_000;
-const MOST_GAPS = 64;
+const VERSION_EPOCH_MS = 1_577_836_800_000;
+const MAX_GAPS = 64;
 /** For this long, a new cluster yields to an older one whose members still run. */
 const YOUNG_MS = 60_000;
 
@@ -41,7 +41,7 @@ export function rootOf(cluster: string): string {
  * `follows`: the document includes the known state. `lost`: it lacks part of it. `foreign`: it
  * belongs to another cluster.
  */
-export function standingOf(
+export function compareHistory(
   known: Position,
   stored: Document | undefined,
 ): "follows" | "lost" | "foreign" {
@@ -66,7 +66,7 @@ export function givesWay(foreign: string, to: string, wallMs: number): boolean {
 }
 
 /** Input of {@link firstDocument}. */
-export interface Beginning {
+export interface TermStart {
   readonly stored: Document | undefined;
   /** The newest state that a member knows and etcd has lost. */
   readonly lost: State | undefined;
@@ -79,32 +79,32 @@ export interface Beginning {
 }
 
 /** What a new controller writes first. */
-export function firstDocument({ stored, lost, wallMs, draw, ...shape }: Beginning): Document {
+export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStart): Document {
   const before = stored?.state ?? NO_STATE;
-  const byClock = Math.floor((wallMs - BEGINNING_MS) / 1_000) * 2 ** 20;
+  const byClock = Math.floor((wallMs - VERSION_EPOCH_MS) / 1_000) * 2 ** 20;
   const base = Math.max(byClock, before.version, lost?.version ?? 0) +
     Math.floor((1 + draw) * 2 ** 18);
   if (stored !== undefined && lost === undefined) {
     return {
       ...stored,
       state: Object.freeze({ ...before, version: base }),
-      gaps: [...stored.gaps, [before.version, base] as const].slice(-MOST_GAPS),
+      gaps: [...stored.gaps, [before.version, base] as const].slice(-MAX_GAPS),
     };
   }
-  const founded = (from: State, cluster: string): Document => ({
+  const bootstrapped = (from: State, cluster: string): Document => ({
     state: reduce(from, { type: "found", cluster, base, ...shape }, 1).state,
     gaps: [[0, base]],
   });
   if (lost === undefined) {
-    return founded(NO_STATE, `${hex(wallMs / 1_000, 9)}${hex(draw * 2 ** 24, 6)}.1`);
+    return bootstrapped(NO_STATE, `${hex(wallMs / 1_000, 9)}${hex(draw * 2 ** 24, 6)}.1`);
   }
   if (stored !== undefined && rootOf(before.cluster) !== rootOf(lost.cluster)) {
-    return { ...founded(lost, nextId(lost.cluster)), replaced: rootOf(before.cluster) };
+    return { ...bootstrapped(lost, nextId(lost.cluster)), replaced: rootOf(before.cluster) };
   }
   const later = isAfter(before.cluster, lost.cluster) ? before : lost;
   return {
     ...stored,
-    ...founded(before.version > lost.version ? before : lost, nextId(later.cluster)),
+    ...bootstrapped(before.version > lost.version ? before : lost, nextId(later.cluster)),
   };
 }
 

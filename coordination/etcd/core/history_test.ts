@@ -1,11 +1,17 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { type Beginning, type Document, firstDocument, givesWay, standingOf } from "./history.ts";
+import {
+  compareHistory,
+  type Document,
+  firstDocument,
+  givesWay,
+  type TermStart,
+} from "./history.ts";
 
 const NOW_MS = Date.UTC(2030, 0, 1);
 const usual = { partitions: 1, hash: "xxh64", wallMs: NOW_MS, draw: 0 };
-const begin = (what: Partial<Beginning>) =>
+const begin = (what: Partial<TermStart>) =>
   firstDocument({ stored: undefined, lost: undefined, ...usual, ...what });
 const changed = ({ state, ...rest }: Document): Document => ({
   ...rest,
@@ -28,11 +34,11 @@ describe("the history of a cluster in etcd", () => {
         const backup = cut % all.length;
         const stored = [0, ...after].reduce(step, all[backup]!);
         for (const [at, { state }] of all.entries()) {
-          assertEquals(standingOf(state, stored), at <= backup ? "follows" : "lost");
+          assertEquals(compareHistory(state, stored), at <= backup ? "follows" : "lost");
         }
         const mended = begin({ stored, lost: all.at(-1)!.state, wallMs: NOW_MS - 60_000 });
         for (const { state } of [...all, stored]) {
-          assertEquals(standingOf(state, mended), "follows");
+          assertEquals(compareHistory(state, mended), "follows");
           assert(mended.state.base > state.version && mended.state.anew);
         }
       }),
@@ -43,7 +49,7 @@ describe("the history of a cluster in etcd", () => {
   it("lets only a younger cluster give way, and only in its first minute", () => {
     const [old, young] = [begin({}), begin({ wallMs: NOW_MS + 5_000 })];
     const [a, b] = [old.state.cluster, young.state.cluster];
-    assertEquals(standingOf(old.state, young), "foreign");
+    assertEquals(compareHistory(old.state, young), "foreign");
     assertEquals(
       [
         givesWay(b, a, NOW_MS + 9_000),
@@ -53,7 +59,7 @@ describe("the history of a cluster in etcd", () => {
       [true, false, false],
     );
     const mended = begin({ stored: young, lost: old.state });
-    assertEquals([old, young].map(({ state }) => standingOf(state, mended)), [
+    assertEquals([old, young].map(({ state }) => compareHistory(state, mended)), [
       "follows",
       "follows",
     ]);

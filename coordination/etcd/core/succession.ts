@@ -6,9 +6,9 @@
  */
 
 /** A member's observation at one tick. */
-export interface Sight {
+export interface Observation {
   /** Whether etcd answers. */
-  readonly answers: boolean;
+  readonly available: boolean;
   /**
    * Whether a response from etcd is overdue. Timers pause but do not reset, or a slow etcd would
    * prevent every election.
@@ -37,10 +37,10 @@ export type Step = "wait" | "take" | "poll";
 /** Follows the key for one member. */
 export class Succession {
   readonly #leaseMs: number;
-  #last: Sight | undefined;
+  #last: Observation | undefined;
   #holderSinceMs = 0;
   #beatMs = 0;
-  #lookedMs = 0;
+  #lastTickMs = 0;
   #notBeforeMs = -Infinity;
   #polledMs = -Infinity;
   #wasAway = false;
@@ -54,21 +54,21 @@ export class Succession {
     this.#notBeforeMs = untilMs;
   }
 
-  look(sight: Sight, nowMs: number): Step {
-    const { answers, slow, holder, beat, lost, role, others, reachedMs } = sight;
+  tick(observation: Observation, nowMs: number): Step {
+    const { available, slow, holder, beat, lost, role, others, reachedMs } = observation;
     const last = this.#last;
-    this.#last = sight;
-    this.#wasAway ||= !answers;
+    this.#last = observation;
+    this.#wasAway ||= !available;
     // Time in which etcd did not respond does not count against the holder.
     if (slow) {
-      this.#beatMs += nowMs - this.#lookedMs;
-      this.#holderSinceMs += nowMs - this.#lookedMs;
+      this.#beatMs += nowMs - this.#lastTickMs;
+      this.#holderSinceMs += nowMs - this.#lastTickMs;
     }
-    this.#lookedMs = nowMs;
-    if (!last?.answers || holder !== last.holder || lost !== last.lost) {
+    this.#lastTickMs = nowMs;
+    if (!last?.available || holder !== last.holder || lost !== last.lost) {
       this.#holderSinceMs = this.#beatMs = nowMs;
     } else if (beat !== last.beat) this.#beatMs = nowMs;
-    if (!answers || slow || nowMs < this.#notBeforeMs) return "wait";
+    if (!available || slow || nowMs < this.#notBeforeMs) return "wait";
     const halfMs = this.#leaseMs / 2;
     // A new member yields: its secret may be wrong, or etcd may have lost the existing members.
     const yieldsMs = role === "new"

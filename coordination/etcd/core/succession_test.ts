@@ -1,13 +1,14 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { type Sight, Succession } from "./succession.ts";
+import { type Observation, Succession } from "./succession.ts";
 
 /** When an unresponsive holder is replaced, with a 5 s lease and four ticks a second. */
-function takenMs(sight: (nowMs: number) => Partial<Sight>): number | undefined {
+function takenMs(observation: (nowMs: number) => Partial<Observation>): number | undefined {
   const succession = new Succession(5_000);
-  const usual = { answers: true, slow: false, holder: "a", beat: 1, lost: false, others: true };
-  return Array.from({ length: 100 }, (_, look) => look * 250).find((nowMs) =>
-    succession.look({ ...usual, role: "member", reachedMs: 0, ...sight(nowMs) }, nowMs) === "take"
+  const usual = { available: true, slow: false, holder: "a", beat: 1, lost: false, others: true };
+  return Array.from({ length: 100 }, (_, tick) => tick * 250).find((nowMs) =>
+    succession.tick({ ...usual, role: "member", reachedMs: 0, ...observation(nowMs) }, nowMs) ===
+      "take"
   );
 }
 
@@ -18,7 +19,7 @@ describe("Succession", () => {
   });
 
   it("restarts its timer after an etcd outage", () => {
-    assertEquals(takenMs((ms) => ({ answers: ms < 2_000 || ms >= 9_000 })), 11_500);
+    assertEquals(takenMs((ms) => ({ available: ms < 2_000 || ms >= 9_000 })), 11_500);
   });
 
   it("completes although every etcd response is slow", () => {

@@ -12,7 +12,7 @@ export interface Layout {
 }
 
 /** One member's announcement. */
-export interface Facts extends Profile, Layout {
+export interface Announcement extends Profile, Layout {
   /** It is shutting down and gets no assignments. */
   readonly leaving: boolean;
   /** Hexadecimal bitmap of its complete replicas. Only used if `copies` is set. */
@@ -20,20 +20,20 @@ export interface Facts extends Profile, Layout {
 }
 
 /** Encodes a set of partitions as a bitmap. */
-export function digitsOf(partitions: ReadonlySet<number>, count: number): string {
+export function encodeBitmap(partitions: ReadonlySet<number>, count: number): string {
   const digits = new Array<number>(Math.ceil(count / 4)).fill(0);
   for (const partition of partitions) digits[partition >> 2]! |= 1 << (partition & 3);
   return digits.map((digit) => digit.toString(16)).join("");
 }
 
 /** Whether a member's replica of a partition is complete. */
-export function isWhole({ copies, whole }: Facts, partition: number): boolean {
+export function isComplete({ copies, whole }: Announcement, partition: number): boolean {
   return !copies || (parseInt(whole[partition >> 2] ?? "0", 16) >> (partition & 3) & 1) === 1;
 }
 
 /** Parses a received announcement. Returns `undefined` if it is malformed. */
-export function readFacts(text: string | undefined): Facts | undefined {
-  let it: Partial<Record<keyof Facts, unknown>> | null;
+export function parseAnnouncement(text: string | undefined): Announcement | undefined {
+  let it: Partial<Record<keyof Announcement, unknown>> | null;
   try {
     it = JSON.parse(text ?? "");
   } catch {
@@ -46,18 +46,18 @@ export function readFacts(text: string | undefined): Facts | undefined {
     [copies, durable, leaving].every((one) => typeof one === "boolean") &&
     typeof weight === "number" && weight >= 0 && weight <= 1_000 &&
     isIn(replicas, 7) && isIn(minReplicas, 7) && isIn(partitions, 4_096) &&
-    hasTexts(services) && hasTexts(metadata);
+    isStringRecord(services) && isStringRecord(metadata);
   if (!fits) return undefined;
   const profile = { addr, weight, services, metadata, replicas, minReplicas, copies, durable };
   const rest = { partitions, hash, leaving, whole, ...(zone !== undefined && { zone }) };
-  return Object.freeze({ ...profile, ...rest }) as Facts;
+  return Object.freeze({ ...profile, ...rest }) as Announcement;
 }
 
-function isIn(value: unknown, most: number): boolean {
-  return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= most;
+function isIn(value: unknown, max: number): boolean {
+  return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= max;
 }
 
-function hasTexts(value: unknown): boolean {
+function isStringRecord(value: unknown): boolean {
   return typeof value === "object" && value !== null &&
     Object.values(value).every((one) => typeof one === "string");
 }

@@ -1,8 +1,8 @@
-import { type Facts, type Layout, readFacts } from "./announcement.ts";
-import type { Known } from "./state.ts";
+import { type Announcement, type Layout, parseAnnouncement } from "./announcement.ts";
+import type { KnownMember } from "./state.ts";
 
 /** A member as the gossip layer reports it. */
-export interface Heard {
+export interface GossipPeer {
   readonly name: string;
   /** Whether the failure detector considers it down. */
   readonly down: boolean;
@@ -12,9 +12,9 @@ export interface Heard {
 
 /** What is remembered of a member. */
 interface Remembered {
-  readonly facts: Facts;
+  readonly announcement: Announcement;
   /** Since when it is unreachable, if it is. */
-  readonly silentMs: number | undefined;
+  readonly downSinceMs: number | undefined;
   readonly offlineMs: number | undefined;
 }
 
@@ -23,7 +23,7 @@ export class Roster {
   readonly #evictAfterMs: number;
   #records = new Map<string, Remembered>();
   /** Members that are ignored because their partitioning differs. */
-  strangers: readonly string[] = [];
+  incompatible: readonly string[] = [];
 
   /** @param evictAfterMs How long an unreachable member stays. */
   constructor(evictAfterMs: number) {
@@ -32,8 +32,8 @@ export class Roster {
 
   /** When the next eviction is due, or `Infinity`. */
   deadline(nowMs: number): number {
-    const ends = [...this.#records.values()].map(({ silentMs = Infinity }) =>
-      silentMs + this.#evictAfterMs
+    const ends = [...this.#records.values()].map(({ downSinceMs = Infinity }) =>
+      downSinceMs + this.#evictAfterMs
     );
     return Math.min(Infinity, ...ends.filter((ms) => ms > nowMs));
   }
@@ -44,28 +44,28 @@ export class Roster {
    * @param all Peers that have not left, sorted by name.
    * @param nowMs Monotonic.
    */
-  update(all: readonly Heard[], layout: Layout, nowMs: number): readonly Known[] {
+  update(all: readonly GossipPeer[], layout: Layout, nowMs: number): readonly KnownMember[] {
     const records = new Map<string, Remembered>();
-    const strangers: string[] = [];
-    const members = all.flatMap(({ name, down, text }): readonly Known[] => {
+    const incompatible: string[] = [];
+    const members = all.flatMap(({ name, down, text }): readonly KnownMember[] => {
       const before = this.#records.get(name);
-      const said = readFacts(text);
-      const facts = said ?? before?.facts;
-      if (facts === undefined) return [];
-      if (facts.partitions !== layout.partitions || facts.hash !== layout.hash) {
-        strangers.push(name);
+      const announced = parseAnnouncement(text);
+      const announcement = announced ?? before?.announcement;
+      if (announcement === undefined) return [];
+      if (announcement.partitions !== layout.partitions || announcement.hash !== layout.hash) {
+        incompatible.push(name);
         return [];
       }
-      const live = said !== undefined && !down; // a new incarnation has no announcement at first
-      const since = before?.silentMs;
+      const live = announced !== undefined && !down; // a new incarnation has no announcement at first
+      const since = before?.downSinceMs;
       const offlineMs = since === undefined ? before?.offlineMs : nowMs - since;
-      const silentMs = live ? undefined : since ?? nowMs;
-      records.set(name, { facts, silentMs, offlineMs });
-      if (silentMs === undefined) return [{ name, live, facts, offlineMs }];
-      return nowMs - silentMs < this.#evictAfterMs ? [{ name, live, facts }] : [];
+      const downSinceMs = live ? undefined : since ?? nowMs;
+      records.set(name, { announcement, downSinceMs, offlineMs });
+      if (downSinceMs === undefined) return [{ name, live, announcement, offlineMs }];
+      return nowMs - downSinceMs < this.#evictAfterMs ? [{ name, live, announcement }] : [];
     });
     this.#records = records;
-    this.strangers = strangers;
+    this.incompatible = incompatible;
     return members;
   }
 }

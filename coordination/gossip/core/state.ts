@@ -16,26 +16,26 @@ import {
   type Replica,
   type State,
 } from "../../core/state.ts";
-import { type Facts, isWhole, type Layout } from "./announcement.ts";
+import { type Announcement, isComplete, type Layout } from "./announcement.ts";
 import { tableOf } from "./table.ts";
 
 /** The session of this member, in its own view; all others have the next number. */
 export const OWN_SESSION = 1;
 
 /** A member, as this one knows it. */
-export interface Known {
+export interface KnownMember {
   readonly name: string;
   /** Whether it is reachable. */
   readonly live: boolean;
-  readonly facts: Facts;
+  readonly announcement: Announcement;
   /** How long it was offline before it returned. */
   readonly offlineMs?: number | undefined;
 }
 
 /** What a state is made from. */
-export interface Seen {
+export interface StateInput {
   /** Sorted by name, this one included. Their layout is that of the cluster. */
-  readonly members: readonly Known[];
+  readonly members: readonly KnownMember[];
   readonly departed: readonly Departed[];
   readonly layout: Layout;
   /** Wall time. */
@@ -43,17 +43,17 @@ export interface Seen {
 }
 
 /** Distinct versions per second. */
-const MARKS = 2 ** 20;
+const VERSIONS_PER_SECOND = 2 ** 20;
 
 /** A member's id. This strategy does not track incarnations. */
 export const idOf = (name: string): MemberId => memberId(name, 0);
 
 /** Builds one member's successive states. */
-export class States {
+export class StateBuilder {
   readonly #self: string;
   #state: State = NO_STATE;
   #seen = "";
-  #table: { readonly takers: string; readonly rows: readonly (readonly string[])[] } | undefined;
+  #table: { readonly eligible: string; readonly rows: readonly (readonly string[])[] } | undefined;
 
   /** @param self The local member's name. */
   constructor(self: string) {
@@ -61,8 +61,10 @@ export class States {
   }
 
   /** The state now; the same object while nothing changes. */
-  of({ members, departed, layout, nowMs }: Seen): State {
-    const seen = JSON.stringify(members.map(({ name, live, facts }) => [name, live, facts]));
+  of({ members, departed, layout, nowMs }: StateInput): State {
+    const seen = JSON.stringify(
+      members.map(({ name, live, announcement }) => [name, live, announcement]),
+    );
     if (seen === this.#seen) return this.#state;
     this.#seen = seen;
     const before = this.#state;
@@ -84,8 +86,8 @@ export class States {
     });
   }
 
-  #recordOf({ name, live, facts, offlineMs }: Known): MemberRecord {
-    const { whole: _, leaving, partitions: __, hash: ___, ...profile } = facts;
+  #recordOf({ name, live, announcement, offlineMs }: KnownMember): MemberRecord {
+    const { whole: _, leaving, partitions: __, hash: ___, ...profile } = announcement;
     const number = this.#sessionOf(name);
     return Object.freeze({
       ...profile,
@@ -103,18 +105,20 @@ export class States {
 
   /** A new replica is in sync once its member announces that. Until then the old replicas stay. */
   #partitions(
-    members: readonly Known[],
+    members: readonly KnownMember[],
     { partitions }: Layout,
     version: number,
   ): readonly PartitionRecord[] {
     const live = members.filter((member) => member.live);
-    const facts = new Map(live.map((member) => [member.name, member.facts]));
+    const announcement = new Map(live.map((member) => [member.name, member.announcement]));
     return this.#tableOf(live, partitions).map((row, partition) => {
-      const behind = row.filter((name) => !isWhole(facts.get(name)!, partition));
+      const behind = row.filter((name) => !isComplete(announcement.get(name)!, partition));
       const synced = row.filter((name) => !behind.includes(name));
       if (behind.length > 0) {
-        for (const { name, facts } of live) {
-          if (facts.copies && isWhole(facts, partition) && !row.includes(name)) synced.push(name);
+        for (const { name, announcement } of live) {
+          if (announcement.copies && isComplete(announcement, partition) && !row.includes(name)) {
+            synced.push(name);
+          }
         }
       }
       const before = this.#state.partitions[partition];
@@ -144,12 +148,19 @@ export class States {
     });
   }
 
-  #tableOf(live: readonly Known[], partitions: number): readonly (readonly string[])[] {
-    const takers = live.filter(({ facts }) => facts.weight > 0 && !facts.leaving)
-      .map(({ name, facts: { zone, weight, replicas } }) => ({ name, zone, weight, replicas }));
-    const key = JSON.stringify(takers);
-    if (this.#table?.takers !== key) {
-      this.#table = { takers: key, rows: tableOf(takers, partitions) };
+  #tableOf(live: readonly KnownMember[], partitions: number): readonly (readonly string[])[] {
+    const eligible = live.filter(({ announcement }) =>
+      announcement.weight > 0 && !announcement.leaving
+    )
+      .map(({ name, announcement: { zone, weight, replicas } }) => ({
+        name,
+        zone,
+        weight,
+        replicas,
+      }));
+    const key = JSON.stringify(eligible);
+    if (this.#table?.eligible !== key) {
+      this.#table = { eligible: key, rows: tableOf(eligible, partitions) };
     }
     return this.#table.rows;
   }
@@ -157,9 +168,11 @@ export class States {
 
 /** Increases, and is equal on two members only if their views are. */
 function versionOf(seen: string, before: number, nowMs: number): number {
-  const mark = Number(stringKey(seen) % BigInt(MARKS));
-  const version = Math.floor(nowMs / 1_000) * MARKS + mark;
-  return version > before ? version : (Math.floor(before / MARKS) + 1) * MARKS + mark;
+  const mark = Number(stringKey(seen) % BigInt(VERSIONS_PER_SECOND));
+  const version = Math.floor(nowMs / 1_000) * VERSIONS_PER_SECOND + mark;
+  return version > before
+    ? version
+    : (Math.floor(before / VERSIONS_PER_SECOND) + 1) * VERSIONS_PER_SECOND + mark;
 }
 
 /** Reuses the previous object if it is equal, for comparisons by identity. */

@@ -1,9 +1,9 @@
 import { plan } from "../../placement/mod.ts";
 import { rendezvous } from "../../../shard/rendezvous.ts";
-import type { Facts } from "./announcement.ts";
+import type { Announcement } from "./announcement.ts";
 
 /** A member that can be assigned replicas. */
-export interface Taker extends Pick<Facts, "weight" | "replicas"> {
+export interface EligibleMember extends Pick<Announcement, "weight" | "replicas"> {
   readonly name: string;
   readonly zone: string | undefined;
 }
@@ -18,7 +18,7 @@ export interface Taker extends Pick<Facts, "weight" | "replicas"> {
  * @param members In any order, each with a weight.
  */
 export function tableOf(
-  members: readonly Taker[],
+  members: readonly EligibleMember[],
   partitions: number,
 ): readonly (readonly string[])[] {
   if (members.length === 0) return new Array<readonly string[]>(partitions).fill([]);
@@ -29,8 +29,8 @@ export function tableOf(
     ...(zone !== undefined && { zone }),
   }));
   const order = rendezvous().place(nodes);
-  const today = Array.from({ length: partitions }, (_, partition) => ({
+  const current = Array.from({ length: partitions }, (_, partition) => ({
     replicas: order.owners(`partition-${partition}`, replicas, { atMost: true, spreadZones: true }),
   }));
-  return plan({ members: nodes, partitions, replicas, today }).replicas;
+  return plan({ members: nodes, partitions, replicas, current }).replicas;
 }

@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { digitsOf, isWhole, readFacts } from "./announcement.ts";
-import { tableOf, type Taker } from "./table.ts";
+import { encodeBitmap, isComplete, parseAnnouncement } from "./announcement.ts";
+import { type EligibleMember, tableOf } from "./table.ts";
 
 const SEED = 20261221;
 
@@ -13,7 +13,7 @@ const members = fc.array(
     replicas: fc.integer({ min: 1, max: 4 }),
   }),
   { minLength: 1, maxLength: 9 },
-).map((list) => list.map((one, i): Taker => ({ name: `m${i}`, ...one })));
+).map((list) => list.map((one, i): EligibleMember => ({ name: `m${i}`, ...one })));
 
 describe("the partition table without consensus", () => {
   it("depends on the members alone, not on their order", () => {
@@ -55,7 +55,7 @@ describe("the partition table without consensus", () => {
 });
 
 describe("an announcement", () => {
-  const facts = {
+  const announcement = {
     addr: "10.0.0.1:7946",
     weight: 1,
     services: {},
@@ -67,13 +67,15 @@ describe("an announcement", () => {
     partitions: 10,
     hash: "xxh64",
     leaving: false,
-    whole: digitsOf(new Set([0, 5, 9]), 10),
+    whole: encodeBitmap(new Set([0, 5, 9]), 10),
   };
 
   it("round-trips, including its complete partitions", () => {
-    const read = readFacts(JSON.stringify({ ...facts, session: "not theirs to say" }))!;
-    assertEquals(read, facts);
-    assertEquals([...Array(12).keys()].filter((id) => isWhole(read, id)), [0, 5, 9]);
+    const read = parseAnnouncement(
+      JSON.stringify({ ...announcement, session: "not theirs to say" }),
+    )!;
+    assertEquals(read, announcement);
+    assertEquals([...Array(12).keys()].filter((id) => isComplete(read, id)), [0, 5, 9]);
   });
 
   it("is ignored if malformed", () => {
@@ -81,8 +83,10 @@ describe("an announcement", () => {
     const fields = [["weight", -1], ["weight", "1"], ["weight", 1e9], ["replicas", 0]] as const;
     const more = [["services", null], ["metadata", { a: 1 }], ["partitions", 1e9]] as const;
     const changed = [...fields, ...more, ["whole", 1], ["zone", 1], ["copies", 1]].map(
-      ([name, value]) => JSON.stringify({ ...facts, [name as string]: value }),
+      ([name, value]) => JSON.stringify({ ...announcement, [name as string]: value }),
     );
-    for (const text of [...wrong, ...changed]) assertEquals(readFacts(text), undefined, text);
+    for (const text of [...wrong, ...changed]) {
+      assertEquals(parseAnnouncement(text), undefined, text);
+    }
   });
 });

@@ -33,7 +33,7 @@ class EtcdFaults implements Workload {
     return this.#world.time.nowMs < endMs ? "etcd is in trouble" : undefined;
   }
 
-  /** What promises more than safety needs a healthy cluster to begin with. */
+  /** Liveness checks, which must start from a healthy cluster. */
   async finish(): Promise<string | undefined> {
     await this.#wait(2 * TIMES.leaseMs);
     await this.#settled();
@@ -93,7 +93,7 @@ class EtcdFaults implements Workload {
     return out && `${out.name} has no session, though only ${lone.name} is cut off`;
   }
 
-  /** etcd loses data while one member is started anew, stands still, or is late to reach it. */
+  /** etcd loses data while one member restarts, is paused, or is late to reach it. */
   async #loss(): Promise<string | undefined> {
     const world = this.#world;
     const { model } = this;
@@ -158,17 +158,17 @@ export const scenario: Scenario = {
       "return await this.key.verify();",
       "return true;",
     ]),
-    bug("etcd-unfenced", "The controller goes on after a write that etcd turned down.", [
+    bug("etcd-unfenced", "The controller continues after a failed compare-and-swap.", [
       "controller_key.ts",
       "changes }, signal)) this.end();",
       "changes }, signal)) break;",
     ]),
-    bug("etcd-outage-is-silence", "Time without etcd counts as silence of the members.", [
+    bug("etcd-outage-is-silence", "An etcd outage expires sessions.", [
       "term.ts",
       "now: () => key.answeredMs",
       "now: () => clock.now()",
     ]),
-    bug("etcd-backup-believed", "Members go by a state that is older than their own.", [
+    bug("etcd-backup-believed", "Members adopt a state that is older than their own.", [
       "core/history.ts",
       'if (known.version > version) return "lost";',
       "",
@@ -178,9 +178,9 @@ export const scenario: Scenario = {
       "return agreeing > 0 &&",
       "return agreeing < 0 &&",
     ]),
-    bug("etcd-silent-watch", "A watch that has fallen silent is trusted.", [
+    bug("etcd-silent-watch", "A watch that has stalled is trusted.", [
       "client/mirror.ts",
-      "if (await this.#isRight({}, signal))",
+      "if (await this.#isCurrent({}, signal))",
       "if (!signal.aborted)",
     ]),
   ],

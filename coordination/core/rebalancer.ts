@@ -4,7 +4,7 @@
  * @module
  */
 import type { Assign, Lead, PartitionChange } from "./commands.ts";
-import { type Move as Copy, nextMoves, type Plan } from "../placement/mod.ts";
+import { type Move as Transfer, nextMoves, type Plan } from "../placement/mod.ts";
 import {
   canHostReplicas,
   elected,
@@ -12,7 +12,7 @@ import {
   moveOf,
   planOf,
   running,
-  sameHolders,
+  samePlacementInputs,
 } from "./planning.ts";
 import type { MemberId, MemberRecord, Move, State } from "./state.ts";
 
@@ -20,8 +20,8 @@ import type { MemberId, MemberRecord, Move, State } from "./state.ts";
 export const BALANCE_DELAY_MS = 1_000;
 
 /** Makes the placement decisions of one controller term. */
-export class Control {
-  readonly #calmMs: number;
+export class Rebalancer {
+  readonly #leasesExpiredMs: number;
   readonly #delayMs: number;
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
@@ -37,7 +37,7 @@ export class Control {
    */
   constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
     this.#delayMs = delayMs;
-    this.#calmMs = nowMs + leaseMs;
+    this.#leasesExpiredMs = nowMs + leaseMs;
   }
 
   /** When a command may become due without a state change. */
@@ -64,14 +64,14 @@ export class Control {
    */
   next(state: State, nowMs: number, wallMs: number): Assign | undefined {
     if (state.anew === true) {
-      return nowMs < this.#calmMs ? undefined : { ...assign(wallMs, []), calm: true };
+      return nowMs < this.#leasesExpiredMs ? undefined : { ...assign(wallMs, []), calm: true };
     }
     // `rebalance()` commits a pause that has already expired.
     const isRequested = this.#members.length > 0 && state.pausedUntilMs !== this.#pausedUntilMs &&
       (state.pausedUntilMs ?? 0) <= wallMs;
     this.#pausedUntilMs = state.pausedUntilMs;
     if (state.members !== this.#members) {
-      const grew = !sameHolders(this.#members, state.members);
+      const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
       if (grew) this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
     }
@@ -101,7 +101,7 @@ export class Control {
   planned(state: State): readonly Move[] {
     const ids = idsByName(state.members);
     const { repairs, moves } = this.#planOf(state);
-    return [...repairs, ...moves].map((copy) => moveOf(copy, ids));
+    return [...repairs, ...moves].map((transfer) => moveOf(transfer, ids));
   }
 
   /** Marks new members that have received their planned replicas, or all of them during a pause. */
@@ -133,16 +133,16 @@ export class Control {
     const ids = idsByName(state.members);
     const members = new Map(state.members.map((member) => [member.id, member]));
     // Moves off a draining member are never delayed.
-    const drains = ({ from }: Copy) =>
+    const drains = ({ from }: Transfer) =>
       from !== undefined && !canHostReplicas(members.get(ids.get(from)!)!);
-    const copies = [...repairs, ...moves.filter((copy) => mayBalance || drains(copy))];
+    const transfers = [...repairs, ...moves.filter((transfer) => mayBalance || drains(transfer))];
     const changes = new Map<number, PartitionChange>();
     const change = (partition: number, what: Omit<PartitionChange, "partition" | "on">) => {
       const before = changes.get(partition) ??
         { partition, on: state.partitions[partition]!.number };
       changes.set(partition, { ...before, ...what });
     };
-    const isCopied = (partition: number, to: string) =>
+    const needsTransfer = (partition: number, to: string) =>
       state.partitions[partition]!.data === true || members.get(ids.get(to)!)!.copies;
 
     for (const partition of lost) {
@@ -153,22 +153,22 @@ export class Control {
       change(partition, { lost: true, synced: [], behind: target });
     }
     // Replicas without data are assigned at once. Transfers have a concurrency limit.
-    const dear: Copy[] = [];
-    for (const copy of copies) {
-      const { partition, to } = copy;
+    const withData: Transfer[] = [];
+    for (const transfer of transfers) {
+      const { partition, to } = transfer;
       if (changes.get(partition)?.lost) continue;
-      if (isCopied(partition, to)) dear.push(copy);
+      if (needsTransfer(partition, to)) withData.push(transfer);
       else {
         const record = state.partitions[partition]!;
         const synced = changes.get(partition)?.synced ?? record.synced.map(({ member }) => member);
         change(partition, { synced: [...synced, ids.get(to)!] });
       }
     }
-    const begun = [
-      ...dear.filter(({ sources }) => sources.length === 0),
-      ...nextMoves(dear.filter(({ sources }) => sources.length > 0), running(state)),
+    const started = [
+      ...withData.filter(({ sources }) => sources.length === 0),
+      ...nextMoves(withData.filter(({ sources }) => sources.length > 0), running(state)),
     ];
-    for (const { partition, to } of begun) {
+    for (const { partition, to } of started) {
       const record = state.partitions[partition]!;
       const behind = changes.get(partition)?.behind ?? record.behind.map(({ member }) => member);
       change(partition, { behind: [...behind, ids.get(to)!] });
@@ -184,13 +184,13 @@ export class Control {
         behind: without(record.behind, ids.get(member)!),
       });
     }
-    handOver(state, { replicas, ids, mayBalance }, change);
+    requestHandoffs(state, { replicas, ids, mayBalance }, change);
     // Replanning picks other, equivalent moves, so later plans record only those that start.
-    const waits = new Set(isMoving(state) ? dear : []);
-    for (const copy of begun) waits.delete(copy);
-    const fresh = unnoted(
+    const waits = new Set(isMoving(state) ? withData : []);
+    for (const transfer of started) waits.delete(transfer);
+    const fresh = unrecorded(
       state,
-      copies.filter((copy) => !waits.has(copy)).map((copy) => moveOf(copy, ids)),
+      transfers.filter((transfer) => !waits.has(transfer)).map((transfer) => moveOf(transfer, ids)),
     );
     if (changes.size > 0) {
       return {
@@ -198,14 +198,14 @@ export class Control {
         ...(fresh.length > 0 && { moves: fresh }),
       };
     }
-    const idle = copies.length === 0 && surplus.length === 0 &&
+    const idle = transfers.length === 0 && surplus.length === 0 &&
       state.partitions.every(({ behind }) => behind.length === 0);
     return idle && isMoving(state) ? { ...assign(wallMs, []), settled: true } : undefined;
   }
 }
 
 /** Requests leader handoffs toward the plan, without delay if the leader is draining. */
-function handOver(
+function requestHandoffs(
   state: State,
   { replicas, ids, mayBalance }: {
     readonly replicas: Plan["replicas"];
@@ -214,14 +214,14 @@ function handOver(
   },
   change: (partition: number, what: { readonly next: MemberId }) => void,
 ): void {
-  const able = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
+  const eligible = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
   const pinned = new Map(state.pinned);
   state.partitions.forEach(({ leader, next, synced }, partition) => {
     if (leader === undefined) return;
-    const isUrgent = !able.has(leader.member);
+    const isUrgent = !eligible.has(leader.member);
     if (!mayBalance && !isUrgent) return;
     const fits = (id: MemberId | undefined): id is MemberId =>
-      id !== undefined && able.has(id) && synced.some(({ member }) => member === id);
+      id !== undefined && eligible.has(id) && synced.some(({ member }) => member === id);
     const planned = replicas[partition]!.map((name) => ids.get(name));
     if (!isUrgent && pinned.get(partition) === leader.member && planned.includes(leader.member)) {
       return;
@@ -237,7 +237,7 @@ function handOver(
 }
 
 /** Partitions with store data whose in-sync set is unknown. */
-export function doubtful({ partitions }: State): readonly number[] {
+export function partitionsInRecovery({ partitions }: State): readonly number[] {
   return partitions.flatMap(({ stored, doubt, synced }, id) =>
     stored !== undefined && (doubt === true || synced.length === 0) ? [id] : []
   );
@@ -253,7 +253,7 @@ export function isMoving({ rebalance }: State): boolean {
 }
 
 /** Moves that the current rebalance has not recorded yet. */
-function unnoted(state: State, moves: readonly Move[]): readonly Move[] {
+function unrecorded(state: State, moves: readonly Move[]): readonly Move[] {
   if (!isMoving(state) || moves.length === 0) return moves;
   const known = Map.groupBy(state.rebalance!.moves, ({ partition }) => partition);
   return moves.filter(({ partition, to }) => !known.get(partition)?.some((one) => one.to === to));

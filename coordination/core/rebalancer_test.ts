@@ -2,11 +2,11 @@ import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log } from "./_harness.ts";
-import { BALANCE_DELAY_MS, Control } from "./control.ts";
+import { BALANCE_DELAY_MS, Rebalancer } from "./rebalancer.ts";
 import type { State } from "./state.ts";
 
 /** Runs the controller, completing all transfers and handoffs, until it is idle. */
-function settle(log: Log, control: Control, nowMs: number): number {
+function settle(log: Log, control: Rebalancer, nowMs: number): number {
   for (let steps = 0; steps < 1_000; steps++) {
     const command = control.next(log.state, nowMs, nowMs);
     let any = command !== undefined && log.do(command).done;
@@ -33,17 +33,17 @@ function shares(
   ]]));
 }
 
-describe("Control", () => {
+describe("Rebalancer", () => {
   it("gives the first member everything at once", () => {
-    const log = new Log().found(8);
+    const log = new Log().bootstrap(8);
     log.join("a~1");
-    settle(log, new Control(), 0);
+    settle(log, new Rebalancer(), 0);
     assertEquals(shares(log.state), { a: [8, 8] });
   });
 
   it("spreads replicas and leaders evenly, a delay after the last join", () => {
-    const log = new Log().found(12);
-    const control = new Control();
+    const log = new Log().bootstrap(12);
+    const control = new Rebalancer();
     log.join("a~1", { replicas: 2 });
     settle(log, control, 0);
     for (const id of ["b~1", "c~1", "d~1"]) log.join(id, { replicas: 2 });
@@ -56,8 +56,8 @@ describe("Control", () => {
   });
 
   it("names new leaders for a session that ends, evenly, in the same command", () => {
-    const log = new Log().found(12);
-    const control = new Control();
+    const log = new Log().bootstrap(12);
+    const control = new Rebalancer();
     const a = log.join("a~1");
     log.join("b~1");
     log.join("c~1");
@@ -70,8 +70,8 @@ describe("Control", () => {
   });
 
   it("moves everything off a member that leaves, at once", () => {
-    const log = new Log().found(12);
-    const control = new Control();
+    const log = new Log().bootstrap(12);
+    const control = new Rebalancer();
     for (const id of ["a~1", "b~1", "c~1"]) log.join(id, { replicas: 2 });
     settle(log, control, 0);
     settle(log, control, BALANCE_DELAY_MS);
@@ -83,8 +83,8 @@ describe("Control", () => {
   });
 
   it("a member that will return keeps its replicas and hands off its leaderships", () => {
-    const log = new Log().found(12);
-    const control = new Control();
+    const log = new Log().bootstrap(12);
+    const control = new Rebalancer();
     for (const id of ["a~1", "b~1", "c~1"]) log.join(id);
     settle(log, control, 0);
     settle(log, control, BALANCE_DELAY_MS);
@@ -104,8 +104,8 @@ describe("Control", () => {
         fc.array(step, { maxLength: 14 }),
         fc.integer({ min: 1, max: 3 }),
         (all, replicas) => {
-          const log = new Log().found(6);
-          const control = new Control();
+          const log = new Log().bootstrap(6);
+          const control = new Rebalancer();
           let now = 0;
           let life = 0;
           for (const { what, who, copies } of all) {
