@@ -77,7 +77,7 @@ export class GossipJoin {
         this.#waitFor(
           `${
             listed(seeds, ", ")
-          }, where no member responds: start one, or call recover() to start without them`,
+          }, where no member responds: start one, or continue without them with recover()`,
         );
         await abortable(Promise.race([heard(), this.#alone.promise]), signal);
       }

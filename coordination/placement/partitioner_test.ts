@@ -57,7 +57,7 @@ describe("partitioner()", () => {
   it("an unknown hash is refused", () => {
     assertThrows(() => partitioner(64, "sha1" as never), TypeError, "'xxh64' or 'md5'");
     for (const count of [0, 1.5, 4_097, NaN]) assertThrows(() => partitioner(count), RangeError);
-    assertThrows(() => partitioner(64)(7 as never), TypeError, "a text or bytes");
+    assertThrows(() => partitioner(64)(7 as never), TypeError, "a string or bytes");
   });
 
   it("keys are spread evenly: chi-squared within the 99.9 % bound", () => {

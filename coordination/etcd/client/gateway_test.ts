@@ -44,19 +44,19 @@ async function contract(etcd: KeyValue, compact: () => unknown): Promise<void> {
   assertEquals([...entries.get(key)!], [...two]);
   const at = (revision: number) => etcd.range({ key: "/a/", revision }, never());
   assertEquals((await at(start + 1)).entries.size, 2);
-  const onUpdate: string[] = [];
+  const events: string[] = [];
   const stop = new AbortController();
   const watch = (signal: AbortSignal) =>
     etcd.watch({
       key: "/a/",
       fromRevision: start + 1,
       changed: (now, changes) => {
-        onUpdate.push(`${now - start}: ${changes.map(([key, value]) => `${key}=${value?.[0]}`)}`);
+        events.push(`${now - start}: ${changes.map(([key, value]) => `${key}=${value?.[0]}`)}`);
         if (now === revision) stop.abort(new Error("enough"));
       },
     }, signal);
   await assertRejects(() => watch(stop.signal), Error, "enough");
-  assertEquals(onUpdate, ["1: /a/é=1,/a/b=1", "2: /a/é=2,/a/b=undefined"]);
+  assertEquals(events, ["1: /a/é=1,/a/b=1", "2: /a/é=2,/a/b=undefined"]);
   await compact();
   assertMatch(await failure(at(start + 1)), /^compacted/);
   assertMatch(await failure(watch(never())), /^compacted/);
