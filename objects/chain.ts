@@ -6,6 +6,7 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import { processWide } from "../kit/process_wide.ts";
 
 /** The call chain of a running handler. */
 export interface Chain {
@@ -14,4 +15,7 @@ export interface Chain {
 }
 
 /** The chain of the running code. */
-export const chains: AsyncLocalStorage<Chain> = new AsyncLocalStorage();
+export const chains: AsyncLocalStorage<Chain> = processWide(
+  "call-chains",
+  () => new AsyncLocalStorage(),
+);

@@ -72,7 +72,9 @@ export function encodeError(error: unknown): EncodedError {
 function summaryOf(error: unknown): readonly string[] {
   const { name = "Error", message = error } = Object(error) as Partial<Error>;
   const summary = [name, message].map((part) => String(part).slice(0, MAX_LENGTH));
-  return error instanceof ClusterError ? [...summary, error.reason] : summary;
+  // By name, as the error may come from another copy of the package.
+  const reason = name === "ClusterError" && (error as ClusterError).reason;
+  return typeof reason === "string" ? [...summary, reason] : summary;
 }
 
 function detailsOf(error: unknown, nestedErrors: { remaining: number }): Details {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { processWide } from "../../kit/process_wide.ts";
 import type { Handler as RequestHandler } from "../_guard.ts";
 import type { BunServer, SocketListener } from "./env.ts";
 import { handshakeHeaders } from "./handshake.ts";
@@ -23,7 +24,10 @@ interface BunSocket {
 type Handler = (socket: BunSocket, ...rest: unknown[]) => unknown;
 
 /** Requests whose upgrade waits for the handler's response, with the listener that accepted each. */
-const deferred = new WeakMap<Request, { listener?: SocketListener }>();
+const deferred = processWide(
+  "deferred-upgrades",
+  () => new WeakMap<Request, { listener?: SocketListener }>(),
+);
 
 /** Wraps a handler so that the upgrade follows its response, and has its headers. Bun sends the 101 as soon as it is told to upgrade. */
 export function deferringUpgrades(handler: RequestHandler): RequestHandler {
@@ -106,7 +110,7 @@ export function websocket<H extends object>(yours?: H): H & { message(...of: unk
     return (yours as Record<string, Handler> | undefined)?.[name]?.(socket, ...rest);
   };
   return {
-    // Beyond it Bun drops messages; a gate closes a slow client before.
+    // Beyond it Bun drops messages; a gateway closes a slow client before.
     backpressureLimit: 128 * 1024 * 1024,
     ...yours as H,
     open: shared("open", (listener, socket) => {

@@ -25,7 +25,7 @@ export interface SocketListener {
 export type Accept = (listener: SocketListener) => Response;
 
 /** Where an `env` has its {@link Accept}, if it brings its own. */
-export const ACCEPT: unique symbol = Symbol("accept");
+export const ACCEPT: unique symbol = Symbol.for("@ck/cluster/accept");
 
 /** What is used of `Bun.serve`. */
 export interface BunServer {
