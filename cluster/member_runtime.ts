@@ -145,7 +145,7 @@ export class MemberRuntime implements DataContext {
     // The leader of a name decides about its lock or job, also where the program has none.
     this.rpc.serve("jobs", async (question) => {
       const { jobServiceOf } = await import("../jobs/job_service.ts");
-      return await jobServiceOf(this).answer(question);
+      return await jobServiceOf(this).handle(question);
     });
     this.#health = this.health;
   }

@@ -7,7 +7,7 @@ import type { Schedule } from "./core/schedule.ts";
 const ACTION = "schedule a job";
 const schedules = new WeakMap<Plan, Schedule>();
 
-/** The instants of a plan. @throws {TypeError} When its expression or its time zone is none. */
+/** Parses a plan. @throws {TypeError} When its expression or time zone is invalid. */
 export function scheduleOf(plan: Plan): Schedule {
   let schedule = schedules.get(plan);
   if (schedule === undefined) schedules.set(plan, schedule = parse(plan));

@@ -3,37 +3,44 @@ import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { detached } from "../kit/context.ts";
 import { guardedAbortController } from "../kit/guard.ts";
-import type { ArbiterOptions } from "./scheduler.ts";
-import type { AnyTurn, Ending, Reply } from "./core/grant.ts";
+import type { SchedulerOptions } from "./scheduler.ts";
+import type { AnyGrant, GrantOutcome, Reply } from "./core/grant.ts";
 
-/** Names the data of a partition: another text when what was stored may be gone. */
-export function epochOf({ state }: MemberContext, partition: number): string {
+/** Names the kinds of grants in messages. */
+export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = Object.freeze({
+  lock: "lock",
+  duty: "singleton task",
+  job: "job",
+});
+
+/** Identifies a partition's data. Changes whenever stored data may have been lost. */
+export function dataGenerationOf({ state }: MemberContext, partition: number): string {
   return `${state.cluster} ${state.partitions[partition]?.lost}`;
 }
 
-/** A turn that this member took. */
-export class Hold {
+/** A grant that this member has accepted. */
+export class HeldGrant {
   readonly held: Held;
-  readonly turn: AnyTurn;
+  readonly grant: AnyGrant;
   readonly partition: number;
-  readonly epoch: string;
+  readonly dataGeneration: string;
   readonly #context: MemberContext;
-  readonly #begunMs: number;
+  readonly #startedMs: number;
   readonly #abort: AbortController;
-  readonly #asking = new Set<() => void>();
-  #end: { readonly outcome: Ending; readonly atMs: number } | undefined;
-  /** Whether a leader has been told of its end. */
-  isTold: boolean = false;
+  readonly #pendingReplies = new Set<() => void>();
+  #end: { readonly outcome: GrantOutcome; readonly atMs: number } | undefined;
+  /** Whether its end has been reported to a leader. */
+  isReported: boolean = false;
 
-  constructor(context: MemberContext, partition: number, turn: AnyTurn) {
-    const { kind, name, token } = turn;
+  constructor(context: MemberContext, partition: number, grant: AnyGrant) {
+    const { kind, name, token } = grant;
     this.#context = context;
-    this.#begunMs = context.clock.now();
-    this.turn = turn;
+    this.#startedMs = context.clock.now();
+    this.grant = grant;
     this.partition = partition;
-    this.epoch = epochOf(context, partition);
+    this.dataGeneration = dataGenerationOf(context, partition);
     this.#abort = guardedAbortController((error) =>
-      context.logger.error(`an abort listener of a ${kind} failed`, { name, error })
+      context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, { name, error })
     );
     this.held = Object.freeze({ token, signal: this.#abort.signal });
   }
@@ -48,106 +55,106 @@ export class Hold {
   }
 
   /** The work has settled. */
-  end(outcome: Ending, reason: Error): void {
+  end(outcome: GrantOutcome, reason: Error): void {
     this.#end = { outcome, atMs: this.#context.clock.now() };
     this.abort(reason);
-    this.answerNow();
+    this.flushReplies();
   }
 
-  /** How it ends, or after a lease that it has not. */
+  /** Resolves with the outcome, or with `busy` after one lease. */
   reply(): Promise<Reply> {
-    if (this.hasEnded) return Promise.resolve(this.#replyNow());
+    if (this.hasEnded) return Promise.resolve(this.#currentReply());
     const { clock, local } = this.#context;
     return new Promise((resolve) => {
-      const answer = () => {
+      const reply = () => {
         cancel();
-        this.#asking.delete(answer);
-        resolve(this.#replyNow());
+        this.#pendingReplies.delete(reply);
+        resolve(this.#currentReply());
       };
-      const cancel = clock.setTimer(local.leaseMs, answer);
-      this.#asking.add(answer);
+      const cancel = clock.setTimer(local.leaseMs, reply);
+      this.#pendingReplies.add(reply);
     });
   }
 
-  /** Lets nobody wait for a reply. */
-  answerNow(): void {
-    for (const answer of this.#asking) answer();
+  /** Sends all pending replies now. */
+  flushReplies(): void {
+    for (const reply of this.#pendingReplies) reply();
   }
 
-  #replyNow(): Reply {
+  #currentReply(): Reply {
     const nowMs = this.#context.clock.now();
     const { outcome = "busy", atMs = nowMs } = this.#end ?? {};
-    this.isTold = this.hasEnded;
-    return { outcome, agoMs: Math.floor(nowMs - atMs), tookMs: Math.floor(atMs - this.#begunMs) };
+    this.isReported = this.hasEnded;
+    return { outcome, agoMs: Math.floor(nowMs - atMs), tookMs: Math.floor(atMs - this.#startedMs) };
   }
 }
 
-/** A machine that slept shows it only by its wall clock, which no timer follows. */
-const LOOK_MS = 100;
+/** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
+const CHECK_INTERVAL_MS = 100;
 const LOCK_LOST =
   "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";
 
-/** The turns under way on this member. Aborts each before its session can be over. */
-export class Holds {
+/** The grants that this member holds. Aborts each before its session can expire. */
+export class Grants {
   readonly #context: MemberContext;
-  readonly #warn: ArbiterOptions["warn"];
-  readonly #holds = new Set<Hold>();
-  /** One for all: the stack of an error costs more than a lock. */
+  readonly #warn: SchedulerOptions["warn"];
+  readonly #grants = new Set<HeldGrant>();
+  /** Shared, as capturing a stack trace costs more than a lock. */
   readonly #ended = new ClusterError("gone", "The work has ended");
   #cancel: (() => void) | undefined;
 
-  constructor(context: MemberContext, warn: ArbiterOptions["warn"]) {
+  constructor(context: MemberContext, warn: SchedulerOptions["warn"]) {
     this.#warn = warn;
     this.#context = context;
   }
 
   get size(): number {
-    return this.#holds.size;
+    return this.#grants.size;
   }
 
-  /** Whether a session is this member's, and lives for certain. */
-  lives(session: number): boolean {
+  /** Whether a session is this member's, and its lease is valid. */
+  holdsLease(session: number): boolean {
     const { local } = this.#context;
     return local.session === session && local.holdsLease;
   }
 
-  take(partition: number, turn: AnyTurn): Hold {
-    const hold = new Hold(this.#context, partition, turn);
-    this.#holds.add(hold);
+  take(partition: number, grant: AnyGrant): HeldGrant {
+    const hold = new HeldGrant(this.#context, partition, grant);
+    this.#grants.add(hold);
     this.#watch();
     return hold;
   }
 
-  release(hold: Hold, outcome: Ending): void {
+  release(hold: HeldGrant, outcome: GrantOutcome): void {
     this.#check(hold); // work that blocked the thread ends before any timer fires
-    this.#holds.delete(hold);
+    this.#grants.delete(hold);
     hold.end(outcome, this.#ended);
   }
 
-  /** Aborts what another member may be given soon. */
+  /** Aborts the grants that may soon go to another member. */
   update(): void {
-    for (const hold of this.#holds) this.#check(hold);
+    for (const hold of this.#grants) this.#check(hold);
   }
 
   close(reason: Error): void {
     this.#cancel?.();
-    for (const hold of this.#holds) {
+    for (const hold of this.#grants) {
       if (!hold.held.signal.aborted) this.#lose(hold, reason);
-      hold.answerNow();
+      hold.flushReplies();
     }
   }
 
-  #check(hold: Hold): void {
+  #check(hold: HeldGrant): void {
     if (hold.held.signal.aborted) return;
-    if (!this.lives(hold.turn.session)) {
-      this.#lose(hold, new ClusterError("gone", "This member has lost touch with the cluster"));
-    } else if (hold.epoch !== epochOf(this.#context, hold.partition)) {
-      this.#lose(hold, new ClusterError("gone", "All members that knew of this work are gone"));
+    if (!this.holdsLease(hold.grant.session)) {
+      this.#lose(hold, new ClusterError("gone", "This member's lease has expired"));
+    } else if (hold.dataGeneration !== dataGenerationOf(this.#context, hold.partition)) {
+      this.#lose(hold, new ClusterError("gone", "All replicas that recorded this work were lost"));
     }
   }
 
-  #lose(hold: Hold, reason: Error): void {
-    const { kind, name, token } = hold.turn;
+  #lose(hold: HeldGrant, reason: Error): void {
+    const { kind, name, token } = hold.grant;
     if (kind === "lock") this.#warn(LOCK_LOST, { name, token, reason: reason.message });
     hold.abort(reason);
   }
@@ -156,10 +163,10 @@ export class Holds {
     if (this.#cancel !== undefined) return;
     const { clock, local } = this.#context;
     const leftMs = Math.max(0, local.leaseExpiresMs - clock.now());
-    this.#cancel = clock.setTimer(Math.min(LOOK_MS, leftMs), () => {
+    this.#cancel = clock.setTimer(Math.min(CHECK_INTERVAL_MS, leftMs), () => {
       this.#cancel = undefined;
       this.update();
-      if ([...this.#holds].some(({ held }) => !held.signal.aborted)) this.#watch();
+      if ([...this.#grants].some(({ held }) => !held.signal.aborted)) this.#watch();
     });
   }
 }

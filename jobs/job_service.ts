@@ -1,5 +1,5 @@
 /**
- * One member's part in locks, duties and jobs: it decides for the partitions that it leads, and runs what it is given.
+ * One member's side of locks, singleton tasks and jobs.
  *
  * @module
  */
@@ -10,98 +10,100 @@ import type { DataContext } from "../store/partition_data.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
-import type { ArbiterOptions } from "./scheduler.ts";
-import { Arbiters } from "./schedulers.ts";
+import type { SchedulerOptions } from "./scheduler.ts";
+import { Schedulers } from "./schedulers.ts";
 import { watchClockSkew } from "./clock_skew.ts";
 import { scheduleWarnings } from "./core/cron_syntax.ts";
 import type { Declaration, Plan } from "./core/declarations.ts";
-import type { AnyTurn, Reply } from "./core/grant.ts";
-import { Courier } from "./lock_client.ts";
-import { type Hold, Holds } from "./grants.ts";
-import { Line, TOPIC } from "./session_rpc.ts";
+import type { AnyGrant, Reply } from "./core/grant.ts";
+import { LockClient } from "./lock_client.ts";
+import { Grants, type HeldGrant } from "./grants.ts";
+import { SessionRpc, TOPIC } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
-import { backoffMs, type LeaderRequest, pause, type Question, within } from "./messages.ts";
+import { backoffMs, type JobsRequest, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
 import { Runner, type Work } from "./runner.ts";
 
-/** Calls of one member that wait for a lock, at most. */
-const MOST_WAITERS = 10_000;
-const DRAIN_LOOK_MS = 10;
-const WARN_EVERY_MS = 60_000;
+/** Limits the calls of one member that wait for locks. */
+const MAX_WAITERS = 10_000;
+const DRAIN_POLL_MS = 10;
+const WARN_INTERVAL_MS = 60_000;
 
-/** The part of a member, which begins with the first call. */
-export function jobServiceOf(context: DataContext): Participant {
-  return context.service("jobs", () => new Participant(context));
+/** The member's job service, created on first use. */
+export function jobServiceOf(context: DataContext): JobService {
+  return context.service("jobs", () => new JobService(context));
 }
 
-/** A lock that this member has. */
-export interface Lock extends Pick<Hold, "held"> {
+/** A lock that this member holds. */
+export interface Lock extends Pick<HeldGrant, "held"> {
   readonly release: () => void;
 }
 
-/** See the module. */
-export class Participant {
+/** Schedules for the partitions that this member leads, and runs the grants that it is offered. */
+export class JobService {
   readonly #context: DataContext;
-  readonly #line: Line;
-  readonly #holds: Holds;
+  readonly #sessions: SessionRpc;
+  readonly #grants: Grants;
   readonly #runner: Runner;
-  readonly #arbiters: Arbiters;
-  readonly #couriers = new Map<number, Courier>();
-  readonly #locks = new Map<number, Hold>();
-  readonly #locksByName = new Map<string, Hold>();
+  readonly #schedulers: Schedulers;
+  readonly #clients = new Map<number, LockClient>();
+  readonly #locks = new Map<number, HeldGrant>();
+  readonly #locksByName = new Map<string, HeldGrant>();
   readonly #lockWaits: LockWaits;
   readonly #withdrawals = new Set<() => void>();
   readonly #closed = new AbortController();
-  readonly #throttle = new LogThrottle(WARN_EVERY_MS);
+  readonly #throttle = new LogThrottle(WARN_INTERVAL_MS);
   #skewWatch: Promise<void> | undefined;
   #finishing: Promise<void> | undefined;
   #lastId = 0;
   #waiters = 0;
-  #isRetired = false;
+  #isDraining = false;
   #hasCheckedPersistence = false;
 
   constructor(context: DataContext) {
     this.#context = context;
     setMaxListeners(0, this.#closed.signal);
-    this.#line = new Line(context, (question) => this.answer(question));
-    this.#holds = new Holds(context, this.#warn);
+    this.#sessions = new SessionRpc(context, (message) => this.handle(message));
+    this.#grants = new Grants(context, this.#warn);
     this.#lockWaits = new LockWaits({ context, warn: this.#warn, signal: this.#closed.signal });
-    this.#runner = new Runner(context, this.#holds);
-    this.#arbiters = new Arbiters({
+    this.#runner = new Runner(context, this.#grants);
+    this.#schedulers = new Schedulers({
       context,
-      line: this.#line,
+      sessions: this.#sessions,
       warn: this.#warn,
-      endDuties: (partition) => this.#runner.endDuties(partition),
+      stopSingletons: (partition) => this.#runner.stopSingletons(partition),
       finish: () => this.#finish(),
     });
-    context.rpc.serve(TOPIC, (question) => this.answer(question));
+    context.rpc.serve(TOPIC, (message) => this.handle(message));
     context.watchers.subscribe(() => this.#update(), () => {});
     context.drains.add(() => this.#finish());
-    // Calls are stopped before the session is given up; watchers hear of the end only after that.
+    // Calls are aborted before the session is released; watchers are notified only afterwards.
     context.calls.run("work", {}, (scope) => {
       scope.addEventListener("abort", () => this.#close());
       return new Promise(() => {});
     }).catch(() => this.#close());
   }
 
-  /** Answers a member, be it this one. `null`: ask again. */
-  async answer(asked: unknown): Promise<unknown> {
-    const question = asked as Question;
+  /** Handles a request from any member, including this one. `null` means retry. */
+  async handle(received: unknown): Promise<unknown> {
+    const message = received as JobsRequest;
     if (this.#closed.signal.aborted) return null;
-    if (question.type === "offer") return await this.#offered(question.partition, question.turn);
-    if (question.type !== "clock") return await this.#arbiters.answer(question);
+    if (message.type === "offer") return await this.#offered(message.partition, message.turn);
+    if (message.type !== "clock") return await this.#schedulers.handle(message);
     this.#watchSkew();
     return this.#context.wallMs();
   }
 
-  /** Says that this member can run a job or a duty. @returns What takes that back. */
+  /**
+   * Declares that this member can run a job or singleton task. @returns Withdraws the declaration.
+   */
   declare(partition: number, declaration: Declaration, work: Work): () => void {
-    if (this.#isRetired) return () => {};
+    if (this.#isDraining) return () => {};
     if (declaration.kind === "job") {
       this.#watchSkew();
       this.#checkPlan(declaration.name, declaration.plan);
     }
     const undo = [
-      this.#courier(partition).declare(declaration),
+      this.#client(partition).declare(declaration),
       this.#runner.add(declaration, work),
     ];
     const withdraw = () => {
@@ -114,20 +116,25 @@ export class Participant {
   /** Waits for a lock. @throws {ClusterError} `overloaded`, `noMajority`, `full`. What `signal` aborts with. */
   async lock(partition: number, name: string, signal: AbortSignal | undefined): Promise<Lock> {
     signal?.throwIfAborted();
-    if (this.#isRetired) throw new StoppedError("take a lock");
-    if (this.#waiters >= MOST_WAITERS) {
-      const message = `Cannot take a lock as ${MOST_WAITERS} calls of this member wait: ask less`;
+    if (this.#isDraining) throw new StoppedError("take a lock");
+    if (this.#waiters >= MAX_WAITERS) {
+      const message =
+        `Cannot take a lock as ${MAX_WAITERS} calls of this member are waiting: limit their concurrency`;
       throw new ClusterError("overloaded", message);
     }
     const id = ++this.#lastId;
-    const courier = this.#courier(partition);
-    const abort = () => courier.cancel(id, signal!.reason);
+    const client = this.#client(partition);
+    const abort = () => client.cancel(id, signal!.reason);
     signal?.addEventListener("abort", abort);
     this.#waiters++;
     const unwatch = this.#lockWaits.add(name, this.#locksByName.get(name));
     try {
       return await new Promise((resolve, fail) =>
-        courier.wait(id, { name, fail, grant: (turn) => resolve(this.#take(partition, id, turn)) })
+        client.wait(id, {
+          name,
+          fail,
+          granted: (grant) => resolve(this.#take(partition, id, grant)),
+        })
       );
     } finally {
       this.#waiters--;
@@ -136,55 +143,62 @@ export class Participant {
     }
   }
 
-  /** Asks whoever leads a partition. `null`: none answered within `patienceMs`, or before `signal` aborted. */
-  async askLeader<T>(
+  /**
+   * Sends a request to a partition's leader. `null`: no response within `timeoutMs`, or before
+   * `signal` aborted.
+   */
+  async requestLeader<T>(
     partition: number,
     request: LeaderRequest,
-    { patienceMs, signal }: { readonly patienceMs: number; readonly signal: AbortSignal },
+    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<T | null> {
     const context = this.#context;
-    const untilMs = context.clock.now() + patienceMs;
+    const untilMs = context.clock.now() + timeoutMs;
     for (let failures = 0; !signal.aborted && context.clock.now() < untilMs; failures++) {
       const leader = context.state.partitions[partition]?.leader;
       if (leader !== undefined) {
-        const question = { ...request, partition, reign: leader.token };
-        const answer = await this.#line.ask<T>(leader.session, question);
-        if (answer !== null && context.clock.now() < untilMs) return answer;
+        const message = { ...request, partition, reign: leader.token };
+        const response = await this.#sessions.send<T>(leader.session, message);
+        if (response !== null && context.clock.now() < untilMs) return response;
       }
-      await pause(context, backoffMs(failures), signal);
+      await sleep(context, backoffMs(failures), signal);
     }
     return null;
   }
 
-  #take(partition: number, id: number, turn: AnyTurn): Lock {
-    const hold = this.#holds.take(partition, turn);
+  #take(partition: number, id: number, grant: AnyGrant): Lock {
+    const hold = this.#grants.take(partition, grant);
     this.#locks.set(id, hold);
-    this.#locksByName.set(turn.name, hold);
+    this.#locksByName.set(grant.name, hold);
     const release = () => {
       this.#locks.delete(id);
-      if (this.#locksByName.get(turn.name) === hold) this.#locksByName.delete(turn.name);
-      this.#holds.release(hold, "done");
+      if (this.#locksByName.get(grant.name) === hold) this.#locksByName.delete(grant.name);
+      this.#grants.release(hold, "done");
     };
     return { held: hold.held, release };
   }
 
-  #offered(partition: number, turn: AnyTurn): Promise<Reply> | Reply | null {
-    if (turn.session !== this.#context.local.session) return null;
-    if (turn.kind !== "lock") return this.#runner.offered(partition, turn);
-    if (!this.#holds.lives(turn.session)) return null;
-    this.#couriers.get(partition)?.take(turn.id)?.grant(turn);
-    return this.#locks.get(turn.id)?.reply() ?? { outcome: "done" };
+  #offered(partition: number, grant: AnyGrant): Promise<Reply> | Reply | null {
+    if (grant.session !== this.#context.local.session) return null;
+    if (grant.kind !== "lock") return this.#runner.offered(partition, grant);
+    if (!this.#grants.holdsLease(grant.session)) return null;
+    this.#clients.get(partition)?.take(grant.id)?.granted(grant);
+    return this.#locks.get(grant.id)?.reply() ?? { outcome: "done" };
   }
 
-  #courier(partition: number): Courier {
-    if (!this.#couriers.has(partition)) {
-      const options = { context: this.#context, ask: this.#line.ask, signal: this.#closed.signal };
-      this.#couriers.set(partition, new Courier({ ...options, partition }));
+  #client(partition: number): LockClient {
+    if (!this.#clients.has(partition)) {
+      const options = {
+        context: this.#context,
+        send: this.#sessions.send,
+        signal: this.#closed.signal,
+      };
+      this.#clients.set(partition, new LockClient({ ...options, partition }));
     }
-    return this.#couriers.get(partition)!;
+    return this.#clients.get(partition)!;
   }
 
-  readonly #warn: ArbiterOptions["warn"] = (message, fields) => {
+  readonly #warn: SchedulerOptions["warn"] = (message, fields) => {
     const heldBack = this.#throttle.pass(message + fields.name, this.#context.clock.now());
     if (heldBack !== undefined) this.#context.logger.warn(message, { ...fields, heldBack });
   };
@@ -194,8 +208,10 @@ export class Participant {
     if (plan.missed === "skip" || this.#hasCheckedPersistence) return;
     this.#hasCheckedPersistence = true;
     const { coordination, logger, state } = this.#context;
-    const { dir, simulatedHost: place } = backendOf(coordination)!;
-    if (dir !== undefined || place !== undefined || state.members.some(({ disk }) => disk)) return;
+    const { dir, simulatedHost } = backendOf(coordination)!;
+    if (
+      dir !== undefined || simulatedHost !== undefined || state.members.some(({ disk }) => disk)
+    ) return;
     logger.warn(
       `jobs are not persisted, so a run that is due while all members are down is lost: set 'dir' in ${coordination.name}(), or accept it with missed: "skip"`,
       { name },
@@ -204,52 +220,52 @@ export class Participant {
 
   #watchSkew(): void {
     const { signal } = this.#closed;
-    const options = { context: this.#context, line: this.#line, warn: this.#warn, signal };
+    const options = { context: this.#context, sessions: this.#sessions, warn: this.#warn, signal };
     this.#skewWatch ??= watchClockSkew(options);
   }
 
   #update(): void {
     const { state, local } = this.#context;
     const own = memberOf(state, local.member);
-    if (own?.leaving !== undefined && own.session?.number === local.session) this.#retire();
-    this.#holds.update();
-    this.#arbiters.update();
-    this.#line.update();
-    for (const courier of this.#couriers.values()) courier.update();
+    if (own?.leaving !== undefined && own.session?.number === local.session) this.#stopAccepting();
+    this.#grants.update();
+    this.#schedulers.update();
+    this.#sessions.update();
+    for (const client of this.#clients.values()) client.update();
   }
 
-  /** Begins nothing more. */
-  #retire(): void {
-    this.#isRetired = true;
+  /** Withdraws all declarations and rejects all waiters. */
+  #stopAccepting(): void {
+    this.#isDraining = true;
     for (const withdraw of this.#withdrawals) withdraw();
     const stopped = new StoppedError("take a lock");
-    for (const courier of this.#couriers.values()) courier.cancelAll(stopped);
+    for (const client of this.#clients.values()) client.cancelAll(stopped);
   }
 
   #finish(): Promise<void> {
     return this.#finishing ??= this.#drain(this.#closed.signal);
   }
 
-  /** Lets runs and locks come to their end, and the leaders hear of it. */
+  /** Waits for runs and locks to end, and for their leaders to learn of it. */
   async #drain(signal: AbortSignal): Promise<void> {
     const context = this.#context;
     const { clock, local: { leaseMs } } = context;
-    this.#retire();
-    while (this.#holds.size > 0 && !signal.aborted) await pause(context, DRAIN_LOOK_MS, signal);
+    this.#stopAccepting();
+    while (this.#grants.size > 0 && !signal.aborted) await sleep(context, DRAIN_POLL_MS, signal);
     const untilMs = clock.now() + leaseMs;
-    const released = [...this.#couriers.values()].map((courier) => courier.released());
-    await within(context, leaseMs, Promise.all(released));
-    while (this.#runner.hasUntold && clock.now() < untilMs && !signal.aborted) {
-      await pause(context, DRAIN_LOOK_MS, signal);
+    const released = [...this.#clients.values()].map((client) => client.released());
+    await withTimeout(context, leaseMs, Promise.all(released));
+    while (this.#runner.hasUnreported && clock.now() < untilMs && !signal.aborted) {
+      await sleep(context, DRAIN_POLL_MS, signal);
     }
     await new Promise<void>((resolve) => context.defer(resolve));
-    await within(context, leaseMs, this.#arbiters.saved());
+    await withTimeout(context, leaseMs, this.#schedulers.saved());
   }
 
   #close(): void {
     this.#closed.abort();
-    this.#retire();
+    this.#stopAccepting();
     this.#runner.close();
-    this.#holds.close(new StoppedError("go on"));
+    this.#grants.close(new StoppedError("continue"));
   }
 }

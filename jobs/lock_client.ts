@@ -1,52 +1,62 @@
 import { memberOf } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import type { Declaration } from "./core/declarations.ts";
-import type { LockTurn } from "./core/grant.ts";
-import { epochOf } from "./grants.ts";
-import { type Ask, backoffMs, full, PATIENCE_MS, pause, unanswered } from "./messages.ts";
+import type { LockGrant } from "./core/grant.ts";
+import { dataGenerationOf } from "./grants.ts";
+import {
+  backoffMs,
+  fullError,
+  LEADER_TIMEOUT_MS,
+  leaderTimeoutError,
+  type SendRequest,
+  sleep,
+} from "./messages.ts";
 
 /** A call that waits for a lock. */
 export interface Waiter {
   readonly name: string;
-  readonly grant: (turn: LockTurn) => void;
+  readonly granted: (grant: LockGrant) => void;
   readonly fail: (error: unknown) => void;
 }
 
-/** Options of {@link Courier}. */
-export interface CourierOptions {
+/** Options of {@link LockClient}. */
+export interface LockClientOptions {
   readonly context: MemberContext;
-  readonly ask: Ask;
+  readonly send: SendRequest;
   readonly partition: number;
   /** Aborts when the member has closed. */
   readonly signal: AbortSignal;
 }
 
-/** Keeps the leader of one partition told what this member wants. One message at a time, so that waiters keep their order. */
-export class Courier {
-  readonly #options: CourierOptions;
+/**
+ * Sends this member's lock requests and declarations to the leader of one partition. One message is
+ * in flight at a time, so that waiters keep their order.
+ */
+export class LockClient {
+  readonly #options: LockClientOptions;
   readonly #declarations = new Set<Declaration>();
   readonly #waiters = new Map<number, Waiter>();
-  /** Waiters whose place is not known to be stored, and since when. */
-  #unplaced = new Map<number, number>();
+  /** Waiters whose tickets are not known to be committed, and since when. */
+  #unacknowledged = new Map<number, number>();
   readonly #cancels = new Set<number>();
   #mustDeclare = false;
   #hadJobs = false;
   #isSending = false;
-  #number = 0;
-  #reign: number | undefined;
-  /** Places in queues last as long as this is the same. */
-  #standing = "";
+  #sequence = 0;
+  #epoch: number | undefined;
+  /** Tickets stay valid while this is unchanged. */
+  #queueGeneration = "";
 
-  constructor(options: CourierOptions) {
+  constructor(options: LockClientOptions) {
     this.#options = options;
     this.update();
   }
 
-  /** Declares a job or a duty. @returns What takes that back. */
+  /** Declares a job or singleton task. @returns Withdraws the declaration. */
   declare(declaration: Declaration): () => void {
     const changed = () => {
       this.#mustDeclare = true;
-      void this.#send();
+      void this.#flush();
     };
     this.#hadJobs ||= declaration.kind === "job";
     this.#declarations.add(declaration);
@@ -54,130 +64,137 @@ export class Courier {
     return () => void (this.#declarations.delete(declaration) && changed());
   }
 
-  /** Gets a waiter a place in the queue of its lock. */
+  /** Requests a ticket for a waiter. */
   wait(id: number, waiter: Waiter): void {
     this.#waiters.set(id, waiter);
-    this.#unplaced.set(id, this.#options.context.clock.now());
-    void this.#send();
+    this.#unacknowledged.set(id, this.#options.context.clock.now());
+    void this.#flush();
   }
 
-  /** Takes a waiter out, if it still waits. */
+  /** Removes and returns a waiter, if it is still waiting. */
   take(id: number): Waiter | undefined {
     const waiter = this.#waiters.get(id);
     this.#waiters.delete(id);
-    this.#unplaced.delete(id);
+    this.#unacknowledged.delete(id);
     return waiter;
   }
 
-  /** Lets a waiter fail, if it still waits, and frees its place. */
+  /** Rejects a waiter, if it is still waiting, and cancels its ticket. */
   cancel(id: number, error: unknown): void {
     const waiter = this.take(id);
     if (waiter === undefined) return;
     waiter.fail(error);
     this.#cancels.add(id);
-    void this.#send();
+    void this.#flush();
   }
 
-  /** Lets all waiters fail. */
+  /** Rejects all waiters. */
   cancelAll(error: unknown): void {
     for (const id of this.#waiters.keys()) this.cancel(id, error);
   }
 
-  /** Resolves when no run would be lost with this session, or no leader that stays can tell. A run is stored before its member hears of it. */
+  /** Resolves when no run would be lost with this session, or no leader that stays can tell. A run is stored before its member learns of it. */
   async released(): Promise<void> {
-    const { context, ask, partition, signal } = this.#options;
+    const { context, send, partition, signal } = this.#options;
     for (let tries = 0; this.#hadJobs && context.local.holdsLease && !signal.aborted; tries++) {
       const { state, local: { session } } = context;
       const leader = state.partitions[partition]?.leader;
       if (leader === undefined || leader.session === session) return;
       if (memberOf(state, leader.member)?.leaving !== undefined) return;
-      const question = { type: "reliesOn", partition, reign: leader.token, session } as const;
-      if (await ask<boolean>(leader.session, question) === false) return;
-      await pause(context, backoffMs(tries), signal);
+      const message = { type: "reliesOn", partition, reign: leader.token, session } as const;
+      if (await send<boolean>(leader.session, message) === false) return;
+      await sleep(context, backoffMs(tries), signal);
     }
   }
 
-  /** The state of the cluster is another one. */
+  /** Call when the cluster state has changed. */
   update(): void {
     const { context, partition } = this.#options;
-    const reign = context.state.partitions[partition]?.leader?.token;
-    const standing = `${this.#session} ${epochOf(context, partition)}`;
-    if (reign === this.#reign && standing === this.#standing) return;
-    if (standing !== this.#standing) {
-      this.#unplaced = new Map([...this.#waiters.keys()].map((id) => [id, context.clock.now()]));
+    const epoch = context.state.partitions[partition]?.leader?.token;
+    const queueGeneration = `${this.#session} ${dataGenerationOf(context, partition)}`;
+    if (epoch === this.#epoch && queueGeneration === this.#queueGeneration) return;
+    if (queueGeneration !== this.#queueGeneration) {
+      this.#unacknowledged = new Map(
+        [...this.#waiters.keys()].map((id) => [id, context.clock.now()]),
+      );
     }
-    this.#reign = reign;
-    this.#standing = standing;
-    // Also for waiters alone: a leader that never used a lock looks at none until it is asked.
+    this.#epoch = epoch;
+    this.#queueGeneration = queueGeneration;
+    // Also when there are only waiters: a leader starts its job service on the first request.
     this.#mustDeclare ||= this.#declarations.size + this.#waiters.size > 0;
     // An empty list tells the leader that a member which disposed of its jobs is still running.
     this.#mustDeclare ||= this.#hadJobs && this.#declarations.size === 0;
-    void this.#send();
+    void this.#flush();
   }
 
-  /** As the state has it. The local may hear of a new one later, and nobody calls `update()` for that. */
+  /**
+   * From the committed state: `local` may learn of a new session later, without a call of
+   * `update()`.
+   */
   get #session(): number | undefined {
     const { state, local } = this.#options.context;
     return memberOf(state, local.member)?.session?.number;
   }
 
-  get #hasNews(): boolean {
-    return this.#mustDeclare || this.#unplaced.size + this.#cancels.size > 0;
+  get #hasChanges(): boolean {
+    return this.#mustDeclare || this.#unacknowledged.size + this.#cancels.size > 0;
   }
 
-  async #send(): Promise<void> {
+  async #flush(): Promise<void> {
     if (this.#isSending) return;
     this.#isSending = true;
     const { context, signal } = this.#options;
-    await undefined; // what is asked for in one go travels together
-    for (let failures = 0; this.#hasNews && !signal.aborted;) {
-      if (await this.#tell()) failures = 0;
+    await undefined; // batches the calls of this turn
+    for (let failures = 0; this.#hasChanges && !signal.aborted;) {
+      if (await this.#sendUpdate()) failures = 0;
       else {
-        this.#giveUp();
-        await pause(context, backoffMs(failures++), signal);
+        this.#expireWaiters();
+        await sleep(context, backoffMs(failures++), signal);
       }
     }
     this.#isSending = false;
   }
 
-  async #tell(): Promise<boolean> {
-    const { context, ask, partition } = this.#options;
+  async #sendUpdate(): Promise<boolean> {
+    const { context, send, partition } = this.#options;
     this.update();
     const { session } = context.local;
     const leader = context.state.partitions[partition]?.leader;
     const cancels = [...this.#cancels];
-    this.#cancels.clear(); // one try is enough: a place that is left over is given up at its turn
+    this.#cancels.clear(); // best effort: a leftover ticket is released when it is offered
     if (leader === undefined || session !== this.#session) return false;
-    const unplaced = this.#unplaced;
-    const waits = [...unplaced.keys()].map((id) => [id, this.#waiters.get(id)!.name] as const);
+    const unacknowledged = this.#unacknowledged;
+    const waits = [...unacknowledged.keys()].map((id) =>
+      [id, this.#waiters.get(id)!.name] as const
+    );
     const declares = this.#mustDeclare;
     this.#mustDeclare = false;
-    const answer = await ask<true | "full">(leader.session, {
+    const response = await send<true | "full">(leader.session, {
       type: "wishes",
       partition,
       reign: leader.token,
       session,
-      number: ++this.#number,
+      number: ++this.#sequence,
       ...(declares && { declarations: [...this.#declarations] }),
       waits,
       cancels,
     });
-    if (answer === null) {
+    if (response === null) {
       this.#mustDeclare ||= declares;
       return false;
     }
     for (const [id, name] of waits) {
-      if (answer === "full") this.cancel(id, full("take a lock", name));
-      else unplaced.delete(id);
+      if (response === "full") this.cancel(id, fullError("take a lock", name));
+      else unacknowledged.delete(id);
     }
     return true;
   }
 
-  #giveUp(): void {
+  #expireWaiters(): void {
     const nowMs = this.#options.context.clock.now();
-    for (const [id, sinceMs] of this.#unplaced) {
-      if (nowMs - sinceMs < PATIENCE_MS) break;
-      this.cancel(id, unanswered("take a lock", this.#waiters.get(id)!.name));
+    for (const [id, sinceMs] of this.#unacknowledged) {
+      if (nowMs - sinceMs < LEADER_TIMEOUT_MS) break;
+      this.cancel(id, leaderTimeoutError("take a lock", this.#waiters.get(id)!.name));
     }
   }
 }

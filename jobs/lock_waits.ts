@@ -1,6 +1,6 @@
-import type { ArbiterOptions } from "./scheduler.ts";
-import type { Hold } from "./grants.ts";
-import { pause } from "./messages.ts";
+import type { SchedulerOptions } from "./scheduler.ts";
+import type { HeldGrant } from "./grants.ts";
+import { sleep } from "./messages.ts";
 
 const CHECK_INTERVAL_MS = 1_000;
 const NESTED_AFTER_MS = 5_000;
@@ -10,13 +10,13 @@ const NESTED =
 const STALLED =
   "a call has waited over a minute for a lock: look for work that hangs, or for locks taken in different orders";
 
-type LockWaitsOptions = Pick<ArbiterOptions, "context" | "warn" | "signal">;
+type LockWaitsOptions = Pick<SchedulerOptions, "context" | "warn" | "signal">;
 
 interface Wait {
   readonly name: string;
   readonly sinceMs: number;
   /** This member's hold of the lock at the time of the call. */
-  readonly outer: Hold | undefined;
+  readonly outer: HeldGrant | undefined;
 }
 
 /**
@@ -33,7 +33,7 @@ export class LockWaits {
   }
 
   /** Watches a call. @returns Stops watching it. */
-  add(name: string, outer: Hold | undefined): () => void {
+  add(name: string, outer: HeldGrant | undefined): () => void {
     const wait = { name, outer, sinceMs: this.#options.context.clock.now() };
     this.#waits.add(wait);
     if (!this.#isChecking) void this.#check();
@@ -44,7 +44,7 @@ export class LockWaits {
     const { context, warn, signal } = this.#options;
     this.#isChecking = true;
     while (this.#waits.size > 0 && !signal.aborted) {
-      await pause(context, CHECK_INTERVAL_MS, signal);
+      await sleep(context, CHECK_INTERVAL_MS, signal);
       for (const wait of this.#waits) {
         const waitedMs = Math.round(context.clock.now() - wait.sinceMs);
         const mayBeNested = wait.outer?.hasEnded === false;

@@ -1,5 +1,6 @@
 /**
- * What members ask each other about locks, duties and jobs.
+ * The requests between members about locks, singleton tasks and jobs. They are sent as JSON, so
+ * their tags and field names are fixed; `reign` is the leader epoch.
  *
  * @module
  */
@@ -7,46 +8,52 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Claim } from "./core/claims.ts";
 import type { Declaration } from "./core/declarations.ts";
-import type { AnyTurn } from "./core/grant.ts";
+import type { AnyGrant } from "./core/grant.ts";
 
-/** What a session has to tell the leader of a partition. */
-export interface Wishes {
+/** A session's declarations and lock requests for one partition. */
+export interface SessionUpdate {
   readonly type: "wishes";
   readonly session: number;
-  /** Grows with each message: one that is late must not replace newer declarations. */
+  /** Sequence number, so that a late message cannot replace newer declarations. */
   readonly number: number;
-  /** All of this partition; left out while the leader knows them. */
+  /** All declarations for the partition; omitted while the leader knows them. */
   readonly declarations?: readonly Declaration[];
   readonly waits: readonly (readonly [id: number, name: string])[];
   readonly cancels: readonly number[];
 }
 
 export type LeaderRequest =
-  | Wishes
+  | SessionUpdate
   | { readonly type: "claim"; readonly name: string } & Claim
   | { readonly type: "reliesOn"; readonly session: number }
   | { readonly type: "stats"; readonly name: string };
 
-export type LeaderQuestion = LeaderRequest & { readonly partition: number; readonly reign: number };
+export type PartitionRequest = LeaderRequest & {
+  readonly partition: number;
+  readonly reign: number;
+};
 
-export type Question =
-  | LeaderQuestion
-  | { readonly type: "offer"; readonly partition: number; readonly turn: AnyTurn }
+export type JobsRequest =
+  | PartitionRequest
+  | { readonly type: "offer"; readonly partition: number; readonly turn: AnyGrant }
   | { readonly type: "clock" };
 
-/** Asks the member that has a session, be it this one. `null`: no answer, or none yet; ask again. Never rejects. */
-export type Ask = <T>(session: number, question: Question) => Promise<T | null>;
+/**
+ * Sends a request to the member with a session, which may be this one. `null` means retry. Never
+ * rejects.
+ */
+export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<T | null>;
 
-/** So long a leader is looked for before a call fails. */
-export const PATIENCE_MS = 30_000;
+/** How long a call tries to reach a leader. */
+export const LEADER_TIMEOUT_MS = 30_000;
 
-/** The pause after so many tries in a row have failed. */
+/** The delay after a number of consecutive failures. */
 export function backoffMs(failures: number): number {
   return Math.min(250, 5 * 2 ** failures);
 }
 
-/** Waits so long, or until `signal` aborts. */
-export function pause({ clock }: MemberContext, ms: number, signal: AbortSignal): Promise<void> {
+/** Sleeps on the member's clock. Resolves early when `signal` aborts. */
+export function sleep({ clock }: MemberContext, ms: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {
     const end = () => {
@@ -59,8 +66,8 @@ export function pause({ clock }: MemberContext, ms: number, signal: AbortSignal)
   });
 }
 
-/** What a promise gives, or `null` if it takes longer. */
-export function within<T>(
+/** The result of a promise, or `null` on timeout. */
+export function withTimeout<T>(
   { clock }: MemberContext,
   ms: number,
   promise: Promise<T>,
@@ -70,18 +77,18 @@ export function within<T>(
   });
 }
 
-/** The error of a call that no leader confirmed. */
-export function unanswered(action: string, name: string): ClusterError {
+/** The error of a call that no leader acknowledged. */
+export function leaderTimeoutError(action: string, name: string): ClusterError {
   return new ClusterError(
     "noMajority",
-    `Cannot ${action} as no leader of "${name}" confirmed it in time: see cluster.health`,
+    `Cannot ${action} as no leader of "${name}" acknowledged it in time: see cluster.health`,
   );
 }
 
-/** The error of a call for which there is no room. */
-export function full(action: string, name: string): ClusterError {
+/** The error of a call that exceeds a replica's storage limit. */
+export function fullError(action: string, name: string): ClusterError {
   return new ClusterError(
     "full",
-    `Cannot ${action} as a member that holds "${name}" is full: delete data, or add members`,
+    `Cannot ${action} as a member with a replica of "${name}" is full: delete data, or add members`,
   );
 }

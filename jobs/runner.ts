@@ -3,28 +3,28 @@ import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { detached } from "../kit/context.ts";
 import type { Declaration } from "./core/declarations.ts";
-import type { DutyTurn, Ending, Reply, RunTurn } from "./core/grant.ts";
-import type { Hold, Holds } from "./grants.ts";
-import { pause } from "./messages.ts";
+import type { GrantOutcome, Reply, RunGrant, SingletonGrant } from "./core/grant.ts";
+import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
+import { sleep } from "./messages.ts";
 
-/** The code of a job or a duty. */
+/** The code of a job or singleton task. */
 export interface Work {
-  readonly run: (held: Held, turn: DutyTurn | RunTurn) => unknown;
-  /** After this long the turn fails, whether or not `run` has settled. Default: no limit. */
+  readonly run: (held: Held, grant: SingletonGrant | RunGrant) => unknown;
+  /** After this long the grant fails, whether or not `run` has settled. Default: no limit. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** The last turn of a name that was offered here: none is begun twice. */
-interface Taken {
-  readonly turn: DutyTurn | RunTurn;
-  readonly hold: Hold;
+/** The latest grant of a name on this member, kept so that none starts twice. */
+interface Execution {
+  readonly grant: SingletonGrant | RunGrant;
+  readonly hold: HeldGrant;
   readonly ended: Promise<void>;
-  /** Ends the pause after a duty has failed. */
+  /** Ends the restart delay of a failed singleton task. */
   readonly stop: AbortController;
 }
 
-/** After a duty has thrown, its next term begins so much later. */
-const RESTART_MS = 1_000;
+/** Delay before a singleton task that threw is restarted. */
+const RESTART_DELAY_MS = 1_000;
 
 /** Named like the reason of `AbortSignal.timeout()`. */
 class RunTimeout extends Error {
@@ -35,68 +35,73 @@ class RunTimeout extends Error {
   }
 }
 
-/** Names a job or a duty among all of both kinds. */
+/** A key that is unique across jobs and singleton tasks. */
 export function keyOf({ kind, name }: Pick<Declaration, "kind" | "name">): string {
   return `${kind} ${name}`;
 }
 
-/** Runs the jobs and duties that leaders offer to this member. */
+/** Runs the jobs and singleton tasks that leaders offer to this member. */
 export class Runner {
   readonly #context: MemberContext;
-  readonly #holds: Holds;
+  readonly #grants: Grants;
   readonly #works = new Map<string, Work>();
-  readonly #taken = new Map<string, Taken>();
+  readonly #executions = new Map<string, Execution>();
   readonly #cancelTimeouts = new Set<() => void>();
 
-  constructor(context: MemberContext, holds: Holds) {
+  constructor(context: MemberContext, grants: Grants) {
     this.#context = context;
-    this.#holds = holds;
+    this.#grants = grants;
   }
 
   /** Whether a run would count as lost if this member ended now. */
-  get hasUntold(): boolean {
-    return [...this.#taken.values()].some(({ turn, hold }) =>
-      turn.kind === "job" && !hold.isTold && this.#holds.lives(turn.session)
+  get hasUnreported(): boolean {
+    return [...this.#executions.values()].some(({ grant, hold }) =>
+      grant.kind === "job" && !hold.isReported && this.#grants.holdsLease(grant.session)
     );
   }
 
-  /** Takes offers for a declaration. @returns What ends that: a duty is aborted, a run goes on. */
+  /**
+   * Accepts offers for a declaration. @returns Stops that: a singleton task is aborted, a run
+   * continues.
+   */
   add(declaration: Declaration, work: Work): () => void {
     const key = keyOf(declaration);
     this.#works.set(key, work);
     return () => {
       this.#works.delete(key);
-      const taken = this.#taken.get(key);
-      if (taken?.turn.kind === "duty") stop(taken);
+      const execution = this.#executions.get(key);
+      if (execution?.grant.kind === "duty") stop(execution);
     };
   }
 
-  /** Answers an offer to the own session. `null`: not yet. */
-  offered(partition: number, turn: DutyTurn | RunTurn): Promise<Reply> | Reply | null {
-    const key = keyOf(turn);
-    let taken = this.#taken.get(key);
-    const newer = taken?.turn.session === turn.session
-      ? turn.reign - taken.turn.reign || turn.token - taken.turn.token
+  /** Replies to an offer for this member's session. `null` means retry. */
+  offered(partition: number, grant: SingletonGrant | RunGrant): Promise<Reply> | Reply | null {
+    const key = keyOf(grant);
+    let execution = this.#executions.get(key);
+    const newer = execution?.grant.session === grant.session
+      ? grant.reign - execution.grant.reign || grant.token - execution.grant.token
       : 1;
     if (newer < 0) return { outcome: "lost" };
-    if (taken === undefined || newer !== 0) {
-      if (taken?.hold.hasEnded === false || !this.#holds.lives(turn.session)) return null;
-      const hold = this.#holds.take(partition, turn);
+    if (execution === undefined || newer !== 0) {
+      if (execution?.hold.hasEnded === false || !this.#grants.holdsLease(grant.session)) {
+        return null;
+      }
+      const hold = this.#grants.take(partition, grant);
       const stop = new AbortController();
-      const ended = this.#run(turn, hold, stop.signal)
-        .then((outcome) => this.#holds.release(hold, outcome));
-      this.#taken.set(key, taken = { turn, hold, ended, stop });
+      const ended = this.#run(grant, hold, stop.signal)
+        .then((outcome) => this.#grants.release(hold, outcome));
+      this.#executions.set(key, execution = { grant, hold, ended, stop });
     }
-    if (turn.kind === "duty" && turn.stop === true) stop(taken);
-    return taken.hold.reply();
+    if (grant.kind === "duty" && grant.stop === true) stop(execution);
+    return execution.hold.reply();
   }
 
-  /** Aborts the duties of a partition, and resolves when they have ended. */
-  endDuties(partition: number): Promise<unknown> {
-    const duties = [...this.#taken.values()]
-      .filter(({ turn, hold }) => turn.kind === "duty" && hold.partition === partition);
-    duties.forEach(stop);
-    return Promise.all(duties.map(({ ended }) => ended));
+  /** Aborts the singleton tasks of a partition, and resolves when they have ended. */
+  stopSingletons(partition: number): Promise<unknown> {
+    const singletons = [...this.#executions.values()]
+      .filter(({ grant, hold }) => grant.kind === "duty" && hold.partition === partition);
+    singletons.forEach(stop);
+    return Promise.all(singletons.map(({ ended }) => ended));
   }
 
   /** Cancels the timers, which would keep the process alive. */
@@ -104,13 +109,13 @@ export class Runner {
     for (const cancel of this.#cancelTimeouts) cancel();
   }
 
-  #call({ run, timeoutMs }: Work, held: Held, turn: DutyTurn | RunTurn): unknown {
-    const call = () => detached(async () => await run(held, turn));
+  #call({ run, timeoutMs }: Work, held: Held, grant: SingletonGrant | RunGrant): unknown {
+    const call = () => detached(async () => await run(held, grant));
     if (timeoutMs === undefined) return call();
     const { promise, resolve, reject } = Promise.withResolvers();
     const cancel = this.#context.clock.setTimer(
       timeoutMs,
-      () => reject(new RunTimeout(turn.name, timeoutMs)),
+      () => reject(new RunTimeout(grant.name, timeoutMs)),
     );
     this.#cancelTimeouts.add(cancel);
     call().then(resolve, reject);
@@ -120,32 +125,42 @@ export class Runner {
     });
   }
 
-  async #run(turn: DutyTurn | RunTurn, hold: Hold, stopped: AbortSignal): Promise<Ending> {
-    await undefined; // the turn is noted before its code can dispose of it
-    const { kind, name } = turn;
+  async #run(
+    grant: SingletonGrant | RunGrant,
+    hold: HeldGrant,
+    stopped: AbortSignal,
+  ): Promise<GrantOutcome> {
+    await undefined; // the grant is recorded before its code can dispose of it
+    const { kind, name } = grant;
     const { signal } = hold.held;
-    const work = this.#works.get(keyOf(turn));
-    if (work === undefined || signal.aborted || !this.#holds.lives(turn.session)) return "declined";
+    const work = this.#works.get(keyOf(grant));
+    if (work === undefined || signal.aborted || !this.#grants.holdsLease(grant.session)) {
+      return "declined";
+    }
     try {
-      await this.#call(work, hold.held, turn);
+      await this.#call(work, hold.held, grant);
       if (kind === "duty" && !signal.aborted) {
         await new Promise((resolve) => signal.addEventListener("abort", resolve));
       }
       return signal.aborted ? "lost" : "done";
     } catch (error) {
-      const wasAsked = signal.aborted &&
+      const isAbortError = signal.aborted &&
         (error === signal.reason || (error as Error | undefined)?.name === "AbortError");
-      if (!wasAsked) this.#context.logger.error(`a ${kind} failed`, { name, error });
+      if (!isAbortError) {
+        this.#context.logger.error(`a ${KIND_LABELS[kind]} failed`, { name, error });
+      }
       if (signal.aborted) return "lost";
       if (error instanceof RunTimeout) hold.abort(error);
-      else hold.abort(new ClusterError("gone", `The ${kind} has failed`, { cause: error }));
-      if (kind === "duty") await pause(this.#context, RESTART_MS, stopped);
+      else {hold.abort(
+          new ClusterError("gone", `The ${KIND_LABELS[kind]} has failed`, { cause: error }),
+        );}
+      if (kind === "duty") await sleep(this.#context, RESTART_DELAY_MS, stopped);
       return "failed";
     }
   }
 }
 
-function stop(taken: Taken): void {
-  taken.hold.abort(new ClusterError("gone", "This member is asked to give the duty up"));
-  taken.stop.abort();
+function stop(execution: Execution): void {
+  execution.hold.abort(new ClusterError("gone", "The singleton task was revoked from this member"));
+  execution.stop.abort();
 }

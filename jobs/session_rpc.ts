@@ -1,49 +1,52 @@
 import type { MemberContext } from "../coordination/member_context.ts";
-import type { Ask, Question } from "./messages.ts";
+import type { JobsRequest, SendRequest } from "./messages.ts";
 
-/** The context knows it, too: it loads this folder for a member that is asked and has not used it. */
+/** The member runtime also knows this topic, and loads the job service on its first request. */
 export const TOPIC = "jobs";
 
-/** Asks members by their sessions. A question ends with the session that it went to, without waiting for a timeout. */
-export class Line {
+/**
+ * RPC addressed by session. A request fails as soon as its session ends, without waiting for a
+ * timeout.
+ */
+export class SessionRpc {
   readonly #context: MemberContext;
-  readonly #answer: (question: Question) => Promise<unknown>;
-  readonly #open = new Map<number, Set<(answer: null) => void>>();
+  readonly #handle: (message: JobsRequest) => Promise<unknown>;
+  readonly #inFlight = new Map<number, Set<(response: null) => void>>();
 
-  /** @param answer Answers what this member asks itself. */
-  constructor(context: MemberContext, answer: (question: Question) => Promise<unknown>) {
+  /** @param handle Handles the requests that this member sends to itself. */
+  constructor(context: MemberContext, handle: (message: JobsRequest) => Promise<unknown>) {
     this.#context = context;
-    this.#answer = answer;
+    this.#handle = handle;
   }
 
   /** Whether a session has ended for certain. One that is newer than the state here has not. */
-  isOver(session: number): boolean {
+  hasEnded(session: number): boolean {
     return session <= this.#context.state.version && this.#addrOf(session) === undefined;
   }
 
-  readonly ask: Ask = <T>(session: number, question: Question) =>
+  readonly send: SendRequest = <T>(session: number, message: JobsRequest) =>
     new Promise<T | null>((resolve) => {
       const { local, rpc } = this.#context;
       const addr = this.#addrOf(session);
       if (addr === undefined) return resolve(null);
-      const open = this.#open.get(session) ?? new Set();
-      this.#open.set(session, open.add(resolve));
-      const settle = (answer: unknown) => {
-        open.delete(resolve);
-        resolve(answer as T | null);
+      const inFlight = this.#inFlight.get(session) ?? new Set();
+      this.#inFlight.set(session, inFlight.add(resolve));
+      const settle = (response: unknown) => {
+        inFlight.delete(resolve);
+        resolve(response as T | null);
       };
-      const asked = session === local.session
-        ? this.#answer(question)
-        : rpc.request(addr, TOPIC, question);
-      asked.then(settle, () => settle(null));
+      const pending = session === local.session
+        ? this.#handle(message)
+        : rpc.request(addr, TOPIC, message);
+      pending.then(settle, () => settle(null));
     });
 
-  /** The state of the cluster is another one. */
+  /** Call when the cluster state has changed. */
   update(): void {
-    for (const [session, open] of this.#open) {
-      if (!this.isOver(session)) continue;
-      this.#open.delete(session);
-      for (const resolve of open) resolve(null);
+    for (const [session, inFlight] of this.#inFlight) {
+      if (!this.hasEnded(session)) continue;
+      this.#inFlight.delete(session);
+      for (const resolve of inFlight) resolve(null);
     }
   }
 

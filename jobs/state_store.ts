@@ -3,30 +3,33 @@ import { groupOf, type PartitionData } from "../store/partition_data.ts";
 import type { Saved } from "./core/grant.ts";
 
 const GROUP = groupOf("jobs");
-/** So long a deletion waits for a change to travel with. */
-const FORGET_MS = 250;
+/** How long a lazy deletion waits for another write to join. */
+const DELETE_DELAY_MS = 250;
 
-/** Options of {@link Ledger}. */
-export interface LedgerOptions {
+/** Options of {@link StateStore}. */
+export interface StateStoreOptions {
   readonly context: DataContext;
   readonly partition: number;
-  readonly reign: number;
-  /** A change was refused, or nobody knows what became of it. Nothing more is written. */
+  readonly epoch: number;
+  /** Called when a write was rejected or its outcome is unknown. Nothing more is written. */
   readonly failed: (why: string) => void;
 }
 
-/** What the leader of a partition stores of locks, duties and jobs. The saves of one turn of the event loop are one change. */
-export class Ledger {
-  readonly #options: LedgerOptions;
-  readonly #unconfirmed = new Map<string, Promise<boolean>>();
+/**
+ * Persists the locks, singleton tasks and jobs of one partition. The saves of one turn of the event
+ * loop are one atomic write.
+ */
+export class StateStore {
+  readonly #options: StateStoreOptions;
+  readonly #uncommitted = new Map<string, Promise<boolean>>();
   #data: PartitionData | undefined;
   #batch: Map<string, unknown> | undefined;
   #latest: Promise<boolean> = Promise.resolve(true);
-  readonly #forgotten: string[] = [];
+  readonly #lazyDeletes: string[] = [];
   #cancel: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(options: LedgerOptions) {
+  constructor(options: StateStoreOptions) {
     this.#options = options;
   }
 
@@ -35,11 +38,14 @@ export class Ledger {
     return this.#data?.isFull === true;
   }
 
-  /** What was stored so far; `undefined`: it cannot be read here now. A partition without data stays one. */
+  /**
+   * The stored state, or `undefined` if it cannot be read now. Reading does not create a
+   * partition's data.
+   */
   async read(): Promise<Saved | undefined> {
-    const { context, partition, reign } = this.#options;
+    const { context, partition, epoch } = this.#options;
     if (!context.data.isStored(partition)) return new Map();
-    const data = this.#data = await context.data.lead(partition, reign);
+    const data = this.#data = await context.data.lead(partition, epoch);
     if (data === undefined || !await data.settled()) return undefined;
     return new Map(data.entries(GROUP).map(([key, text]) => [key, JSON.parse(text)]));
   }
@@ -47,23 +53,23 @@ export class Ledger {
   /** `undefined` deletes. */
   save(key: string, value: unknown): void {
     if (this.#batch === undefined) this.#latest = this.#write(this.#batch = new Map());
-    for (const one of this.#forgotten.splice(0)) this.#batch.set(one, undefined);
+    for (const one of this.#lazyDeletes.splice(0)) this.#batch.set(one, undefined);
     this.#batch.set(key, value);
-    this.#unconfirmed.set(key, this.#latest);
+    this.#uncommitted.set(key, this.#latest);
   }
 
-  /** Deletes with the next change: so a lock costs one change, not two. */
-  forget(key: string): void {
-    this.#forgotten.push(key);
-    this.#cancel ??= this.#options.context.clock.setTimer(FORGET_MS, () => {
+  /** Deletes with the next write, so that a lock costs one write instead of two. */
+  deleteLazily(key: string): void {
+    this.#lazyDeletes.push(key);
+    this.#cancel ??= this.#options.context.clock.setTimer(DELETE_DELAY_MS, () => {
       this.#cancel = undefined;
-      if (this.#forgotten.length > 0) this.save(this.#forgotten.pop()!, undefined);
+      if (this.#lazyDeletes.length > 0) this.save(this.#lazyDeletes.pop()!, undefined);
     });
   }
 
-  /** Whether all holders got the latest save of a key, or without a key all saves. */
-  confirmed(key?: string): Promise<boolean> | true {
-    return key === undefined ? this.#latest : this.#unconfirmed.get(key) ?? true;
+  /** Resolves to whether the latest save of a key, or by default every save, was committed. */
+  committed(key?: string): Promise<boolean> | true {
+    return key === undefined ? this.#latest : this.#uncommitted.get(key) ?? true;
   }
 
   /** Writes nothing more. */
@@ -73,9 +79,9 @@ export class Ledger {
   }
 
   async #write(batch: ReadonlyMap<string, unknown>): Promise<boolean> {
-    const { context, partition, reign, failed } = this.#options;
+    const { context, partition, epoch, failed } = this.#options;
     await new Promise<void>((resolve) => context.defer(resolve));
-    this.#data ??= await context.data.lead(partition, reign);
+    this.#data ??= await context.data.lead(partition, epoch);
     const own = this.#latest;
     this.#batch = undefined;
     if (this.#isClosed) return false;
@@ -88,7 +94,7 @@ export class Ledger {
       return false;
     }
     for (const key of batch.keys()) {
-      if (this.#unconfirmed.get(key) === own) this.#unconfirmed.delete(key);
+      if (this.#uncommitted.get(key) === own) this.#uncommitted.delete(key);
     }
     return true;
   }

@@ -1,8 +1,8 @@
-import { type Effect, type Saved, savedBelow } from "./grant.ts";
+import { type Effect, type Saved, savedWithPrefix } from "./grant.ts";
 
-/** The wish to be the only one that acts on a key, for so long. */
+/** A request to be the only one that acts on a key, for a limited time. */
 export interface Claim {
-  /** Names the call, so that its repetition hears the same. */
+  /** Identifies the call, so that a retry gets the same response. */
   readonly by: string;
   readonly ttlMs: number;
 }
@@ -12,23 +12,26 @@ export type ClaimsInput =
   | { readonly type: "time" };
 
 const PREFIX = "claim ";
-/** Claims that are over are deleted together, no more often. */
-const SWEEP_MS = 10_000;
+/** Expired claims are deleted in batches, at most this often. */
+const SWEEP_INTERVAL_MS = 10_000;
 
-/** The claims of one partition. Time is monotonic, and each leader counts it anew: a claim may last longer than asked for, never shorter. */
+/**
+ * The claims of one partition. Time is monotonic and each leader restarts the TTL, so a claim may
+ * last longer than requested, never shorter.
+ */
 export class Claims {
   readonly #claims = new Map<string, { readonly by: string; readonly untilMs: number }>();
   #sweptMs: number;
 
   constructor(saved: Saved, now: number) {
     this.#sweptMs = now;
-    for (const [name, { by, ttlMs }] of savedBelow<Claim>(saved, PREFIX)) {
+    for (const [name, { by, ttlMs }] of savedWithPrefix<Claim>(saved, PREFIX)) {
       this.#claims.set(name, { by, untilMs: now + ttlMs });
     }
   }
 
   get deadline(): number {
-    return this.#claims.size === 0 ? Infinity : this.#sweptMs + SWEEP_MS;
+    return this.#claims.size === 0 ? Infinity : this.#sweptMs + SWEEP_INTERVAL_MS;
   }
 
   /** Who has claimed a name. */
@@ -46,8 +49,8 @@ export class Claims {
 
   #sweep(now: number): readonly Effect[] {
     this.#sweptMs = now;
-    const over = [...this.#claims].filter(([, { untilMs }]) => untilMs <= now);
-    for (const [name] of over) this.#claims.delete(name);
-    return over.map(([name]) => ({ type: "save", key: PREFIX + name, value: undefined }));
+    const expired = [...this.#claims].filter(([, { untilMs }]) => untilMs <= now);
+    for (const [name] of expired) this.#claims.delete(name);
+    return expired.map(([name]) => ({ type: "save", key: PREFIX + name, value: undefined }));
   }
 }

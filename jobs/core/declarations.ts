@@ -1,6 +1,6 @@
 import { Streams } from "../../kit/pure/prng.ts";
 
-/** When a job runs, and what becomes of runs that cannot. */
+/** A job's schedule, and its policies for missed and lost runs. */
 export interface Plan {
   readonly cron: string;
   readonly timeZone: string;
@@ -8,20 +8,20 @@ export interface Plan {
   readonly retry: boolean;
 }
 
-/** What a member is ready to run. */
+/** A singleton task (tagged `duty`) or a job that a member can run. */
 export type Declaration =
   | { readonly kind: "duty"; readonly name: string }
   | { readonly kind: "job"; readonly name: string; readonly plan: Plan };
 
-/** Who is to run a job, and by which plan. */
+/** The session that runs a job, and the plan in force. */
 export interface Assignment {
   readonly session: number;
   readonly plan: Plan;
 }
 
-/** Who is to run what, by name. */
+/** The assignments of one partition, by name. */
 export interface Assignments {
-  readonly duties: ReadonlyMap<string, number>;
+  readonly singletons: ReadonlyMap<string, number>;
   readonly jobs: ReadonlyMap<string, Assignment>;
 }
 
@@ -31,22 +31,23 @@ export function isSameSchedule(a: Plan, b: Plan): boolean {
 }
 
 /**
- * Gives each name to a session that declared it: to the leader's own, else by rendezvous hashing. Where plans differ, as during a deploy,
- * that of the youngest session counts, and only sessions that declared its schedule are candidates.
+ * Assigns each name to a session that declared it: preferably the leader's, otherwise by rendezvous
+ * hashing. If plans differ, as during a rollout, the newest session's plan wins, and only sessions
+ * with its schedule are candidates.
  */
 export function assign(
   declared: readonly (readonly [session: number, declarations: readonly Declaration[]])[],
-  own: number,
+  leaderSession: number,
 ): Assignments {
-  const duties = new Map<string, number>();
+  const singletons = new Map<string, number>();
   const jobs = new Map<string, Assignment>();
   for (const [session, declarations] of declared.toSorted(([a], [b]) => b - a)) {
     for (const declaration of declarations) {
       const { name } = declaration;
-      const score = (one: number) => one === own ? 1 : new Streams(one).named(name)();
+      const score = (one: number) => one === leaderSession ? 1 : new Streams(one).named(name)();
       const better = (other = session) =>
         other !== session && score(other) > score(session) ? other : session;
-      if (declaration.kind === "duty") duties.set(name, better(duties.get(name)));
+      if (declaration.kind === "duty") singletons.set(name, better(singletons.get(name)));
       else {
         const { plan = declaration.plan, session: chosen } = jobs.get(name) ?? {};
         if (isSameSchedule(plan, declaration.plan)) {
@@ -55,5 +56,5 @@ export function assign(
       }
     }
   }
-  return { duties, jobs };
+  return { singletons, jobs };
 }

@@ -1,77 +1,81 @@
 /**
- * What locks, duties and jobs have in common: the leader of a name stores whose turn it is, offers it to that member, and asks again until
- * the answer is final. A final answer stays true, so any later leader may ask again, and a late offer does no harm.
+ * The protocol shared by locks, singleton tasks and jobs. The leader of a name stores a grant,
+ * offers it to its member, and repeats the offer until the reply is final. A final reply never
+ * changes, so a later leader may repeat the offer, and a late offer is harmless. Grants are stored
+ * and sent as JSON, so their field names are fixed.
  *
  * @module
  */
 
-/** One holding of a name, by one session. */
-export interface Turn {
+/** The right of one session to hold a name once. */
+export interface Grant {
   readonly name: string;
   readonly session: number;
   readonly token: number;
 }
 
-/** A place in the queue of a lock. */
-export interface LockTurn extends Turn {
+/** A ticket in the queue of a lock. */
+export interface LockGrant extends Grant {
   readonly kind: "lock";
-  /** Names the call within its session. */
+  /** Identifies the call within its session. */
   readonly id: number;
 }
 
-/** One term of a duty. */
-export interface DutyTurn extends Turn {
+/** One term of a singleton task. */
+export interface SingletonGrant extends Grant {
   readonly kind: "duty";
-  /** The token of the leader that gave it. Orders turns also where a partition has lost its data. */
+  /** The leader epoch that issued it. Orders grants even after a partition has lost its data. */
   readonly reign: number;
-  /** It is asked back. */
+  /** Asks the holder to stop. */
   readonly stop?: true;
 }
 
 /** One attempt at a run of a job. Instants are wall time. */
-export interface RunTurn extends Turn {
+export interface RunGrant extends Grant {
   readonly kind: "job";
-  /** As that of a {@link DutyTurn}. */
+  /** The leader epoch that issued it. */
   readonly reign: number;
   readonly dueMs: number;
   readonly attempt: number;
 }
 
-export type AnyTurn = LockTurn | DutyTurn | RunTurn;
+export type AnyGrant = LockGrant | SingletonGrant | RunGrant;
 
-/** How a turn ended. `declined`: it never began, and never will. `lost`: its session ended first. */
-export type Ending = "done" | "failed" | "declined" | "lost";
+/**
+ * How a grant ended. `declined`: it never started, and never will. `lost`: its session ended first.
+ */
+export type GrantOutcome = "done" | "failed" | "declined" | "lost";
 
-/** The answer to an offer. `busy`: it is under way. */
+/** The reply to an offer. `busy`: the work is still running. */
 export interface Reply {
-  readonly outcome: Ending | "busy";
+  readonly outcome: GrantOutcome | "busy";
   /** How long ago it ended. */
   readonly agoMs?: number;
-  /** How long it has worked. */
+  /** How long it has run. */
   readonly tookMs?: number;
 }
 
 /** An input of each core that makes offers. */
-export interface Replied<T extends Turn> extends Reply {
+export interface Replied<T extends Grant> extends Reply {
   readonly type: "replied";
-  readonly turn: T;
+  readonly grant: T;
 }
 
-/** What the cores ask for. The saves of one step are one change. */
+/** The effects of the cores. The saves of one step are atomic. */
 export type Effect =
   /** `undefined` deletes. */
   | { readonly type: "save"; readonly key: string; readonly value: unknown }
-  /** Deletes with a later change. A leader that still finds the turn hears the same answer. */
-  | { readonly type: "forget"; readonly key: string }
-  /** Offers a turn, once the latest save of the key `after` is confirmed. */
-  | { readonly type: "offer"; readonly turn: AnyTurn; readonly after: string }
+  /** Deletes with a later write. A leader that still finds the grant gets the same reply. */
+  | { readonly type: "deleteLazily"; readonly key: string }
+  /** Offers a grant once the latest save of the key `after` is committed. */
+  | { readonly type: "offer"; readonly grant: AnyGrant; readonly after: string }
   | { readonly type: "warn"; readonly name: string; readonly message: string };
 
 /** What earlier leaders saved. */
 export type Saved = ReadonlyMap<string, unknown>;
 
-/** The values whose keys begin alike, by the rest of their keys. */
-export function savedBelow<T>(saved: Saved, prefix: string): Map<string, T> {
+/** The values under a key prefix, by the rest of their keys. */
+export function savedWithPrefix<T>(saved: Saved, prefix: string): Map<string, T> {
   const found = new Map<string, T>();
   for (const [key, value] of saved) {
     if (key.startsWith(prefix)) found.set(key.slice(prefix.length), value as T);

@@ -1,20 +1,22 @@
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
-import { duesBetween, type Schedule } from "./schedule.ts";
-import { type Effect, type Replied, type RunTurn, type Saved, savedBelow } from "./grant.ts";
+import { dueTimesBetween, type Schedule } from "./schedule.ts";
+import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix } from "./grant.ts";
 
-/** What became of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
+/** The outcomes of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
 export interface JobStats {
   /** The job returned. */
   readonly done: number;
   /** The job threw, or exceeded `timeoutMs`. */
   readonly failed: number;
-  /** Its member died or was cut off before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
+  /** Its member died or was partitioned before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
   readonly lost: number;
-  /** It fell into an outage, and was not made up for. Estimated where more than 1,000 follow each other. */
+  /**
+   * It was due during an outage, and was not made up for. Estimated beyond 1,000 consecutive runs.
+   */
   readonly missed: number;
-  /** The run before was still at work. */
+  /** The previous run was still running. */
   readonly skipped: number;
-  /** It is under way, or waits for its next attempt: 0 or 1. */
+  /** It is running, or waits for its next attempt: 0 or 1. */
   readonly running: number;
 }
 
@@ -28,15 +30,15 @@ interface Disposal {
   readonly isFinal?: true;
 }
 
-/** What is stored of a job. */
+/** The stored state of a job. `turn` is its current grant. */
 interface JobRecord {
   plan: Plan;
-  /** Every run up to this instant was given to somebody or counted. Never goes back. */
+  /** Every run up to this instant was granted or counted. Never decreases. */
   handledMs: number;
   token: number;
-  turn?: RunTurn | undefined;
-  /** A run that is to be given again. */
-  again?: Pick<RunTurn, "dueMs" | "attempt"> | undefined;
+  turn?: RunGrant | undefined;
+  /** A run that must be granted again. */
+  again?: Pick<RunGrant, "dueMs" | "attempt"> | undefined;
   disposal?: Disposal | undefined;
   readonly counts: Record<Exclude<keyof JobStats, "running">, number>;
 }
@@ -45,12 +47,12 @@ export type RunsInput =
   | { readonly type: "begin" }
   | { readonly type: "assigned"; readonly jobs: ReadonlyMap<string, Assignment> }
   | { readonly type: "time" }
-  | Replied<RunTurn>;
+  | Replied<RunGrant>;
 
 /** Options of {@link Runs}. */
 export interface RunsOptions {
-  readonly reign: number;
-  /** A run that is no later than this has not fallen into an outage. */
+  readonly epoch: number;
+  /** A run that is at most this late is delayed, not missed. */
   readonly graceMs: number;
   readonly scheduleOf: (plan: Plan) => Schedule;
   /** Whether a session has reported to this leader, is alive and is not shutting down. */
@@ -62,17 +64,17 @@ const PREFIX = "job ";
 const SHUTDOWN_WINDOW_MS = 60_000;
 const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });
 const WARNINGS = Object.freeze({
-  lost: "a run of a job was lost with its member; 'retry: true' would begin it again",
-  missed: "runs of a job were missed, as no member could begin them in time",
-  skipped: "runs of a job were skipped, as the run before was still at work",
-  ahead: "a job waits, as a clock that was ahead has used up its runs; rename it to begin anew",
+  lost: "a run of a job was lost with its member; 'retry: true' would restart it",
+  missed: "runs of a job were missed, as no member could start them in time",
+  skipped: "runs of a job were skipped, as the previous run was still running",
+  ahead: "a job waits, as a clock that was ahead has used up its runs; rename it to reset it",
 });
 
 /** The jobs of one partition. `now` is wall time. */
 export class Runs {
   readonly #options: RunsOptions;
   readonly #records: Map<string, JobRecord>;
-  /** When the jobs that rest are due. */
+  /** The next due time of each idle job. */
   readonly #nextMs = new Map<string, number>();
   #assigned: ReadonlyMap<string, Assignment> = new Map();
   #deadline = Infinity;
@@ -80,7 +82,7 @@ export class Runs {
 
   constructor(saved: Saved, options: RunsOptions) {
     this.#options = options;
-    this.#records = savedBelow<JobRecord>(saved, PREFIX);
+    this.#records = savedWithPrefix<JobRecord>(saved, PREFIX);
   }
 
   get deadline(): number {
@@ -88,14 +90,14 @@ export class Runs {
   }
 
   stats(name: string): JobStats {
-    const { counts = NO_RUNS, turn, again } = this.#records.get(name) ?? {};
-    return { ...counts, running: (turn ?? again) === undefined ? 0 : 1 };
+    const { counts = NO_RUNS, turn: grant, again } = this.#records.get(name) ?? {};
+    return { ...counts, running: (grant ?? again) === undefined ? 0 : 1 };
   }
 
   /** Whether a session has a run, or may be given one. */
   reliesOn(session: number): boolean {
-    return [...this.#records].some(([name, { turn }]) =>
-      turn?.session === session || this.#assigned.get(name)?.session === session
+    return [...this.#records].some(([name, { turn: grant }]) =>
+      grant?.session === session || this.#assigned.get(name)?.session === session
     );
   }
 
@@ -103,7 +105,9 @@ export class Runs {
     this.#effects = [];
     switch (input.type) {
       case "begin":
-        for (const { turn } of this.#records.values()) if (turn !== undefined) this.#offer(turn);
+        for (const { turn: grant } of this.#records.values()) {
+          if (grant !== undefined) this.#offer(grant);
+        }
         this.#settleDisposals(now);
         break;
       case "assigned":
@@ -116,7 +120,7 @@ export class Runs {
       case "time":
         if (now < this.#deadline) break;
         this.#deadline = Infinity;
-        for (const name of [...this.#nextMs.keys()]) this.#look(name, now);
+        for (const name of [...this.#nextMs.keys()]) this.#schedule(name, now);
         this.#settleDisposals(now);
         break;
       case "replied":
@@ -169,25 +173,25 @@ export class Runs {
       this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
       this.#save(name);
     } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
-      // Another schedule has missed nothing.
+      // A new schedule has no missed runs.
       if (!isSameSchedule(plan, record.plan)) {
-        const { latestMs } = duesBetween(scheduleOf(plan), now - graceMs, now);
+        const { latestMs } = dueTimesBetween(scheduleOf(plan), now - graceMs, now);
         record.handledMs = Math.max(record.handledMs, latestMs - 1);
       }
       record.plan = plan;
       this.#nextMs.delete(name);
       this.#save(name);
     } else if (record.handledMs > now + graceMs) this.#warn(name, "ahead");
-    this.#look(name, now);
+    this.#schedule(name, now);
   }
 
-  /** Gives a run that is due, or notes when the next one is. */
-  #look(name: string, now: number): void {
+  /** Grants a run that is due, or records the next due time. */
+  #schedule(name: string, now: number): void {
     const record = this.#records.get(name)!;
     const known = this.#nextMs.get(name);
     this.#nextMs.delete(name);
     if (record.turn !== undefined || !this.#assigned.has(name)) return;
-    if (record.again !== undefined) return this.#give(name, record.again);
+    if (record.again !== undefined) return this.#issue(name, record.again);
     const { scheduleOf, graceMs } = this.#options;
     const next = scheduleOf(record.plan);
     const nextMs = known ?? next(record.handledMs);
@@ -198,53 +202,54 @@ export class Runs {
     }
     if (now - nextMs <= graceMs) {
       record.handledMs = nextMs;
-      return this.#give(name, { dueMs: nextMs, attempt: 1 });
+      return this.#issue(name, { dueMs: nextMs, attempt: 1 });
     }
-    const { count, latestMs } = duesBetween(next, record.handledMs, now);
+    const { count, latestMs } = dueTimesBetween(next, record.handledMs, now);
     const runs = record.plan.missed === "latest" || now - latestMs <= graceMs;
     record.handledMs = latestMs;
     this.#count(name, "missed", runs ? count - 1 : count);
-    if (runs) this.#give(name, { dueMs: latestMs, attempt: 1 });
-    else this.#look(name, now);
+    if (runs) this.#issue(name, { dueMs: latestMs, attempt: 1 });
+    else this.#schedule(name, now);
   }
 
-  #give(name: string, run: NonNullable<JobRecord["again"]>): void {
+  #issue(name: string, run: NonNullable<JobRecord["again"]>): void {
     const record = this.#records.get(name)!;
-    const { reign } = this.#options;
+    const { epoch } = this.#options;
     const { session } = this.#assigned.get(name)!;
-    const token = record.token = Math.max(record.token + 1, reign);
+    const token = record.token = Math.max(record.token + 1, epoch);
     record.again = undefined;
-    record.turn = { kind: "job", name, session, reign, token, ...run };
+    record.turn = { kind: "job", name, session, reign: epoch, token, ...run };
     this.#save(name);
     this.#offer(record.turn);
   }
 
-  #replied({ turn, outcome, agoMs = 0, tookMs = 0 }: Replied<RunTurn>, now: number): void {
-    const { name, dueMs, attempt } = turn;
+  #replied({ grant, outcome, agoMs = 0, tookMs = 0 }: Replied<RunGrant>, now: number): void {
+    const { name, dueMs, attempt } = grant;
     const record = this.#records.get(name)!;
     if (outcome !== "declined" && outcome !== "lost") {
-      this.#skip(turn, now - agoMs - tookMs, tookMs);
+      this.#skip(grant, now - agoMs - tookMs, tookMs);
     }
-    if (outcome === "busy") return this.#offer(turn);
+    if (outcome === "busy") return this.#offer(grant);
     record.turn = undefined;
     if (outcome === "declined") record.again = { dueMs, attempt };
     else if (outcome === "lost" && record.plan.retry) {
       record.again = { dueMs, attempt: attempt + 1 };
     } else this.#count(name, outcome, 1);
     this.#save(name);
-    this.#look(name, now);
+    this.#schedule(name, now);
   }
 
   /**
-   * Counts what fell due while a run worked. One that was only held up is taken to have begun on time: so a quick job catches up, and a slow
-   * one falls no further behind. After an outage, what was due before the run began belongs to that.
+   * Counts the runs that fell due during a run. A delayed run is treated as if it had started on
+   * time, so a fast job catches up and a slow one falls no further behind. After an outage, runs
+   * that were due before the start count as missed instead.
    */
-  #skip({ name, dueMs }: RunTurn, begunMs: number, tookMs: number): void {
+  #skip({ name, dueMs }: RunGrant, startedMs: number, tookMs: number): void {
     const record = this.#records.get(name)!;
     const next = this.#options.scheduleOf(record.plan);
-    const fromMs = begunMs - dueMs <= this.#options.graceMs ? dueMs : begunMs;
+    const fromMs = startedMs - dueMs <= this.#options.graceMs ? dueMs : startedMs;
     if (next(record.handledMs) <= fromMs) return;
-    const { count, latestMs } = duesBetween(next, record.handledMs, fromMs + tookMs);
+    const { count, latestMs } = dueTimesBetween(next, record.handledMs, fromMs + tookMs);
     record.handledMs = latestMs;
     this.#count(name, "skipped", count);
   }
@@ -266,7 +271,7 @@ export class Runs {
     this.#effects.push({ type: "save", key: PREFIX + name, value });
   }
 
-  #offer(turn: RunTurn): void {
-    this.#effects.push({ type: "offer", turn, after: PREFIX + turn.name });
+  #offer(grant: RunGrant): void {
+    this.#effects.push({ type: "offer", grant, after: PREFIX + grant.name });
   }
 }

@@ -1,27 +1,27 @@
 /** The first planned instant after another, in wall time; `Infinity`: there is none. */
 export type Schedule = (afterMs: number) => number;
 
-/** Planned instants of a span of time. */
-export interface Dues {
-  /** Exact up to {@link MOST_COUNTED}; beyond, estimated from the pace of those. */
+/** The due times within an interval. */
+export interface DueTimes {
+  /** Exact up to {@link MAX_COUNTED}; beyond, estimated from the pace of those. */
   readonly count: number;
   /** The last of them; where there is none, the start of the span. */
   readonly latestMs: number;
 }
 
-/** So many are looked at one by one: an outage of a year must not block the thread. */
-export const MOST_COUNTED = 1_000;
+/** Limits the enumeration, so that an outage of a year does not block the event loop. */
+export const MAX_COUNTED = 1_000;
 
-/** The planned instants after `afterMs`, up to and with `untilMs`. */
-export function duesBetween(next: Schedule, afterMs: number, untilMs: number): Dues {
+/** The planned instants after `afterMs`, up to and including `untilMs`. */
+export function dueTimesBetween(next: Schedule, afterMs: number, untilMs: number): DueTimes {
   let latestMs = afterMs;
-  for (let count = 0; count < MOST_COUNTED; count++) {
+  for (let count = 0; count < MAX_COUNTED; count++) {
     const dueMs = next(latestMs);
     if (dueMs > untilMs) return { count, latestMs };
     latestMs = dueMs;
   }
   const firstMs = next(afterMs);
-  const periodMs = (latestMs - firstMs) / (MOST_COUNTED - 1);
+  const periodMs = (latestMs - firstMs) / (MAX_COUNTED - 1);
   // Bisection: nothing is planned after `highMs`, up to `untilMs`.
   for (let highMs = untilMs; latestMs < highMs;) {
     const middleMs = Math.floor((latestMs + highMs) / 2);

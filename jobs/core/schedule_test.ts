@@ -1,21 +1,21 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { duesBetween, MOST_COUNTED } from "./schedule.ts";
+import { dueTimesBetween, MAX_COUNTED } from "./schedule.ts";
 
-describe("duesBetween()", () => {
-  it("finds the latest and the number of even instants, in bounded many steps", () => {
+describe("dueTimesBetween()", () => {
+  it("counts periodic due times and finds the latest, in a bounded number of steps", () => {
     const period = fc.integer({ min: 1, max: 1e7 });
     const law = fc.property(period, fc.nat(), fc.nat(), (periodMs, afterMs, spanMs) => {
       let steps = 0;
       const index = (ms: number) => Math.floor(ms / periodMs);
       const next = (ms: number) => (steps++, (index(ms) + 1) * periodMs);
       const last = index(afterMs + spanMs);
-      assertEquals(duesBetween(next, afterMs, afterMs + spanMs), {
+      assertEquals(dueTimesBetween(next, afterMs, afterMs + spanMs), {
         count: last - index(afterMs),
         latestMs: Math.max(afterMs, last * periodMs),
       });
-      assert(steps < MOST_COUNTED + 40);
+      assert(steps < MAX_COUNTED + 40);
     });
     fc.assert(law, { seed: 1, numRuns: 500 });
   });

@@ -1,75 +1,82 @@
-import { type DutyTurn, type Effect, type Replied, type Saved, savedBelow } from "./grant.ts";
+import {
+  type Effect,
+  type Replied,
+  type Saved,
+  savedWithPrefix,
+  type SingletonGrant,
+} from "./grant.ts";
 
-export type DutiesInput =
+export type SingletonsInput =
   | { readonly type: "begin" }
   | { readonly type: "assigned"; readonly sessions: ReadonlyMap<string, number> }
-  | Replied<DutyTurn>;
+  | Replied<SingletonGrant>;
 
 const PREFIX = "duty ";
 const LAST_TOKEN = "duties";
 
 /**
- * The duties of one partition. The first term that the leader gives itself has the token of the leadership and ends with it, so it needs no
- * write. Every other term is stored, and the next leader waits for it.
+ * The singleton tasks of one partition. The first term that the leader grants itself uses the
+ * leader epoch as its token and ends with the leadership, so it needs no write. Every other term is
+ * stored, and the next leader waits for it.
  */
-export class Duties {
-  readonly #reign: number;
-  readonly #own: number;
-  readonly #turns: Map<string, DutyTurn>;
-  /** Names that have had the token of the leadership. */
-  readonly #spent = new Set<string>();
+export class Singletons {
+  readonly #epoch: number;
+  readonly #leaderSession: number;
+  readonly #grants: Map<string, SingletonGrant>;
+  /** Names that have already used the leader epoch as their token. */
+  readonly #usedEpochToken = new Set<string>();
   #sessions: ReadonlyMap<string, number> = new Map();
   #lastToken: number;
 
-  /** @param own The leader's session. */
-  constructor(saved: Saved, reign: number, own: number) {
-    this.#reign = reign;
-    this.#own = own;
-    this.#turns = savedBelow<DutyTurn>(saved, PREFIX);
+  constructor(saved: Saved, epoch: number, leaderSession: number) {
+    this.#epoch = epoch;
+    this.#leaderSession = leaderSession;
+    this.#grants = savedWithPrefix<SingletonGrant>(saved, PREFIX);
     this.#lastToken = saved.get(LAST_TOKEN) as number | undefined ?? 0;
   }
 
-  step(input: DutiesInput): readonly Effect[] {
+  step(input: SingletonsInput): readonly Effect[] {
     switch (input.type) {
       case "begin":
-        return [...this.#turns.values()].map((turn) => this.#offer(turn));
+        return [...this.#grants.values()].map((grant) => this.#offer(grant));
       case "assigned":
         this.#sessions = input.sessions;
-        return [...input.sessions.keys()].flatMap((name) => this.#give(name));
+        return [...input.sessions.keys()].flatMap((name) => this.#issue(name));
       case "replied": {
-        const { turn, outcome } = input;
-        if (outcome === "busy") return [this.#offer(turn)];
-        this.#turns.delete(turn.name);
-        const forget: Effect = { type: "save", key: PREFIX + turn.name, value: undefined };
-        return [...turn.token === turn.reign ? [] : [forget], ...this.#give(turn.name)];
+        const { grant, outcome } = input;
+        if (outcome === "busy") return [this.#offer(grant)];
+        this.#grants.delete(grant.name);
+        const deletion: Effect = { type: "save", key: PREFIX + grant.name, value: undefined };
+        return [...grant.token === grant.reign ? [] : [deletion], ...this.#issue(grant.name)];
       }
     }
   }
 
-  #give(name: string): readonly Effect[] {
+  #issue(name: string): readonly Effect[] {
     const session = this.#sessions.get(name);
-    if (session === undefined || this.#turns.has(name)) return [];
-    const reign = this.#reign;
-    const needsNoWrite = session === this.#own && reign > this.#lastToken && !this.#spent.has(name);
-    if (needsNoWrite) this.#spent.add(name);
-    else this.#lastToken = Math.max(this.#lastToken, reign) + 1;
-    const token = needsNoWrite ? reign : this.#lastToken;
-    const turn: DutyTurn = { kind: "duty", name, session, reign, token };
-    this.#turns.set(name, turn);
-    if (needsNoWrite) return [this.#offer(turn)];
+    if (session === undefined || this.#grants.has(name)) return [];
+    const epoch = this.#epoch;
+    const needsNoWrite = session === this.#leaderSession && epoch > this.#lastToken &&
+      !this.#usedEpochToken.has(name);
+    if (needsNoWrite) this.#usedEpochToken.add(name);
+    else this.#lastToken = Math.max(this.#lastToken, epoch) + 1;
+    const token = needsNoWrite ? epoch : this.#lastToken;
+    const grant: SingletonGrant = { kind: "duty", name, session, reign: epoch, token };
+    this.#grants.set(name, grant);
+    if (needsNoWrite) return [this.#offer(grant)];
     return [
-      { type: "save", key: PREFIX + name, value: turn },
+      { type: "save", key: PREFIX + name, value: grant },
       { type: "save", key: LAST_TOKEN, value: token },
-      this.#offer(turn),
+      this.#offer(grant),
     ];
   }
 
-  #offer(turn: DutyTurn): Effect {
-    const stays = (this.#sessions.get(turn.name) ?? turn.session) === turn.session;
+  #offer(grant: SingletonGrant): Effect {
+    const stays = (this.#sessions.get(grant.name) ?? grant.session) === grant.session;
     return {
       type: "offer",
-      turn: stays ? turn : { ...turn, stop: true },
-      after: PREFIX + turn.name,
+      grant: stays ? grant : { ...grant, stop: true },
+      after: PREFIX + grant.name,
     };
   }
 }

@@ -23,7 +23,7 @@ export class Members {
     this.#options = options;
   }
 
-  /** Members named by the letters of a text, once partitions are spread. */
+  /** Members named by the letters of a string, once partitions are spread. */
   static async of(names: string, partitions = 8): Promise<Members> {
     const members = new Members();
     for (const name of names) await members.join(name, partitions);
@@ -75,10 +75,10 @@ export class Members {
     return sorted as [Cluster, Cluster, Cluster];
   }
 
-  /** Lets time pass until something holds, for at most so long. */
-  async until(holds: () => unknown, mostMs = 60_000): Promise<void> {
-    for (let ms = 0; !holds(); ms += 50) {
-      assert(ms < mostMs, `not within ${mostMs} ms: ${holds}\n${this.logged.join("\n")}`);
+  /** Advances virtual time until a condition holds. */
+  async until(condition: () => unknown, timeoutMs = 60_000): Promise<void> {
+    for (let ms = 0; !condition(); ms += 50) {
+      assert(ms < timeoutMs, `not within ${timeoutMs} ms: ${condition}\n${this.logged.join("\n")}`);
       await this.world.advance(50);
     }
   }

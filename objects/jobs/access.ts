@@ -1,5 +1,5 @@
 /**
- * The way from a `Cluster` to its {@link Participant}, with the checks that all public functions share.
+ * Leads from a `Cluster` to its job service, with the checks that all public functions share.
  *
  * @module
  */
@@ -7,26 +7,32 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../../cluster/internals.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
-import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Declaration } from "../../jobs/core/declarations.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
-import { full, type LeaderRequest, PATIENCE_MS, unanswered } from "../../jobs/messages.ts";
+import {
+  fullError,
+  LEADER_TIMEOUT_MS,
+  type LeaderRequest,
+  leaderTimeoutError,
+} from "../../jobs/messages.ts";
 import { keyOf, type Work } from "../../jobs/runner.ts";
 
-const MOST_NAME = 512;
+const MAX_NAME_LENGTH = 512;
 
-/** The inside of a member that can have locks, duties and jobs. */
-export function enter(cluster: Cluster, action: string): Internals {
+/** The internals of a member. @throws {ClusterError} `noAgreement` without consensus. */
+export function consensusInternals(cluster: Cluster, action: string): Internals {
   const internals = internalsOf(cluster, action);
   internals.assertConsensus(action);
   return internals;
 }
 
 export function assertName(action: string, name: string): void {
-  if (typeof name === "string" && name !== "" && name.length <= MOST_NAME && name.isWellFormed()) {
+  if (
+    typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH && name.isWellFormed()
+  ) {
     return;
   }
-  const rule = `its name must be a text of 1 to ${MOST_NAME} whole characters`;
+  const rule = `its name must be a well-formed string of 1 to ${MAX_NAME_LENGTH} characters`;
   throw new TypeError(misuse(action, rule, String(name).slice(0, 80)));
 }
 
@@ -37,20 +43,21 @@ export function assertFunction(action: string, parameter: string, value: unknown
 
 const declaredNames = (): Set<string> => new Set();
 
-/** Declares a job or a duty, now or as soon as the member has started. */
+/** Declares a job or singleton task, now or as soon as the member has started. */
 export function declare(
   cluster: Cluster,
   action: string,
   declaration: Declaration,
   work: Work,
 ): Disposable {
-  const { onStart: withEngine, running, part } = enter(cluster, action);
+  const { onStart, running, part } = consensusInternals(cluster, action);
   const { name } = declaration;
   assertName(action, name);
   try {
     running(action);
   } catch (error) {
-    if (error instanceof StoppedError) throw error;
+    // By name, as the member may come from another copy of the package.
+    if ((error as Error).name === "StoppedError") throw error;
   }
   const names = part("job names", declaredNames);
   if (names.has(keyOf(declaration))) {
@@ -59,11 +66,11 @@ export function declare(
   names.add(keyOf(declaration));
   let isDisposed = false;
   let withdraw = () => {};
-  withEngine((context) => {
-    const participant = jobServiceOf(context);
+  onStart((context) => {
+    const service = jobServiceOf(context);
     context.until(({ partitions }) => partitions.length > 0, action).then(() => {
-      if (!isDisposed) withdraw = participant.declare(cluster.partition(name), declaration, work);
-    }, () => {}); // it has closed before
+      if (!isDisposed) withdraw = service.declare(cluster.partition(name), declaration, work);
+    }, () => {}); // the member closed first
   });
   return Object.freeze({
     [Symbol.dispose]() {
@@ -75,22 +82,22 @@ export function declare(
   });
 }
 
-/** Asks the leader of a name. @throws {ClusterError} `noMajority`, `full` */
-export async function askAbout<T>(
+/** Sends a request to the leader of a name. @throws {ClusterError} `noMajority`, `full` */
+export async function requestLeaderOf<T>(
   cluster: Cluster,
   action: string,
   request: Extract<LeaderRequest, { readonly name: string }>,
-  { patienceMs = PATIENCE_MS, ...options }: CallOptions & { readonly patienceMs?: number },
+  { timeoutMs = LEADER_TIMEOUT_MS, ...options }: CallOptions & { readonly timeoutMs?: number },
 ): Promise<T> {
-  const { running, waiting } = enter(cluster, action);
+  const { running, waiting } = consensusInternals(cluster, action);
   const context = running(action);
   const partition = cluster.partition(request.name);
-  const answer = await waiting(context.calls.run(
+  const response = await waiting(context.calls.run(
     action,
     options,
-    (signal) => jobServiceOf(context).askLeader<T>(partition, request, { patienceMs, signal }),
+    (signal) => jobServiceOf(context).requestLeader<T>(partition, request, { timeoutMs, signal }),
   ));
-  if (answer === null) throw unanswered(action, request.name);
-  if (answer === "full") throw full(action, request.name);
-  return answer;
+  if (response === null) throw leaderTimeoutError(action, request.name);
+  if (response === "full") throw fullError(action, request.name);
+  return response;
 }

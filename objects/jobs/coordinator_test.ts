@@ -19,11 +19,11 @@ describe("coordinator()", () => {
     await using c = await join("c", a.self.addr);
     // The leader has made no call of its own yet.
     assertEquals(await coordinator(b.isLeader("x") ? c : b).shouldRun("x", 30_000), true);
-    const heard = new Map<number, string[]>();
+    const outcomes = new Map<number, string[]>();
     const twice = Promise.withResolvers<string[][]>();
     const note = (date: Date, what: string) => {
-      heard.set(+date, [...heard.get(+date) ?? [], what].sort());
-      const whole = [...heard.values()].filter(({ length }) => length === 3);
+      outcomes.set(+date, [...outcomes.get(+date) ?? [], what].sort());
+      const whole = [...outcomes.values()].filter(({ length }) => length === 3);
       if (whole.length === 2) twice.resolve(whole);
     };
     const tasks = [a, b, c].map((cluster) => {
@@ -46,7 +46,7 @@ describe("coordinator()", () => {
     members.crash(leader);
     assertEquals(await claim(other), false);
     await members.world.advance(35_000);
-    assertEquals(internalsOf(other, "look").running("look").data.copy(0)!.keys(), []);
+    assertEquals(internalsOf(other, "test").running("test").data.copy(0)!.keys(), []);
     assertEquals(await claim(other), true);
     await assertRejects(() => claim(other, NaN), RangeError, "'ttlMs'");
   });

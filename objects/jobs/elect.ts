@@ -2,12 +2,12 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import { assertFunction, declare } from "./access.ts";
 
-const ACTION = "stand for a duty";
+const ACTION = "declare a singleton task";
 
 /**
- * Keeps a duty running on one member at a time: on the leader of its name if that has declared it, else on another member that has. The duty is
- * this member's until `lead.signal` aborts; `duty` may return at once, or work until then. The next member begins when its promise has settled,
- * or this member's lease is over. What it throws is logged, and it is begun again after 1 s. May be called before the member starts.
+ * Keeps a singleton task running on one member at a time: on the leader of its name if that has declared it, else on another member that has. The task is
+ * this member's until `lead.signal` aborts; `task` may return at once, or work until then. The next member begins when its promise has settled,
+ * or this member's lease is over. What it throws is logged, and it is restarted after 1 s. May be called before the member starts.
  *
  * @example Usage
  * ```ts
@@ -18,7 +18,7 @@ const ACTION = "stand for a duty";
  * const coordination = memory();
  * await using cluster = await Cluster.join({ coordination });
  * let polls = false;
- * using _duty = elect(cluster, "poller", ({ signal }) => {
+ * using _task = elect(cluster, "poller", ({ signal }) => {
  *   polls = true;
  *   signal.addEventListener("abort", () => polls = false);
  * });
@@ -28,12 +28,12 @@ const ACTION = "stand for a duty";
  * ```
  *
  * @param name The same on all members. 1 to 512 characters.
- * @returns What gives the duty up, and takes this member out of the choice.
+ * @returns A handle whose disposal stops the task and withdraws this member's candidacy.
  * @throws {TypeError} When an argument is wrong.
- * @throws {Error} When this member has a duty of that name.
+ * @throws {Error} When this member has a task of that name.
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
-export function elect(cluster: Cluster, name: string, duty: (lead: Held) => unknown): Disposable {
-  assertFunction(ACTION, "duty", duty);
-  return declare(cluster, ACTION, { kind: "duty", name }, { run: (held) => duty(held) });
+export function elect(cluster: Cluster, name: string, task: (lead: Held) => unknown): Disposable {
+  assertFunction(ACTION, "task", task);
+  return declare(cluster, ACTION, { kind: "duty", name }, { run: (held) => task(held) });
 }

@@ -5,15 +5,17 @@ import type { Cluster, Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { elect } from "./mod.ts";
 
-/** Duties that take a while to end, and what they saw. */
-class Duties {
+/** Singleton tasks that take a while to stop, and the violations that they observed. */
+class Tasks {
   readonly running = new Map<string, Cluster>();
-  readonly wrong: string[] = [];
+  readonly violations: string[] = [];
   readonly #tokens = new Map<string, number>();
 
   declare(cluster: Cluster, name: string): Disposable {
     return elect(cluster, name, async ({ token, signal }) => {
-      if (this.running.has(name) || token <= (this.#tokens.get(name) ?? 0)) this.wrong.push(name);
+      if (this.running.has(name) || token <= (this.#tokens.get(name) ?? 0)) {
+        this.violations.push(name);
+      }
       this.running.set(name, cluster);
       this.#tokens.set(name, token);
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
@@ -28,52 +30,52 @@ class Duties {
 }
 
 describe("elect()", () => {
-  it("100 duties on 5 members: 5 to 40 each, none twice, and no write", SLOW, async () => {
+  it("100 tasks on 5 members: 5 to 40 each, none twice, and no write", SLOW, async () => {
     const members = await Members.of("abcde", 64);
-    const duties = new Duties();
-    for (const one of members.all) for (let i = 0; i < 100; i++) duties.declare(one, `duty ${i}`);
-    await members.until(() => duties.running.size === 100);
-    for (const one of members.all) assert(duties.on(one) >= 5 && duties.on(one) <= 40);
+    const tasks = new Tasks();
+    for (const one of members.all) for (let i = 0; i < 100; i++) tasks.declare(one, `duty ${i}`);
+    await members.until(() => tasks.running.size === 100);
+    for (const one of members.all) assert(tasks.on(one) >= 5 && tasks.on(one) <= 40);
     const [leaving, other] = members.around("duty 0");
     await members.finish(leaving.close());
-    await members.until(() => duties.running.size === 100);
-    assertEquals([duties.on(leaving), duties.wrong], [0, []]);
-    const { data } = internalsOf(other, "look").running("look");
+    await members.until(() => tasks.running.size === 100);
+    assertEquals([tasks.on(leaving), tasks.violations], [0, []]);
+    const { data } = internalsOf(other, "test").running("test");
     assertEquals(other.partitions.filter(({ id }) => data.isStored(id)), []);
   });
 
   it("runs where it is declared, on the leader first", SLOW, async () => {
     const members = await Members.of("abc");
     const [leader, worker, third] = members.around("x");
-    const duties = new Duties();
-    duties.declare(worker, "x");
-    await members.until(() => duties.on(worker));
-    const declared = duties.declare(leader, "x");
-    await members.until(() => duties.on(leader), 5_000);
+    const tasks = new Tasks();
+    tasks.declare(worker, "x");
+    await members.until(() => tasks.on(worker));
+    const declared = tasks.declare(leader, "x");
+    await members.until(() => tasks.on(leader), 5_000);
     declared[Symbol.dispose]();
-    await members.until(() => duties.on(worker), 2_000);
-    duties.declare(third, "x");
+    await members.until(() => tasks.on(worker), 2_000);
+    tasks.declare(third, "x");
     await members.finish(leader.transferLeadership("x", third.self.name));
-    await members.until(() => duties.on(third), 5_000);
-    assertEquals(duties.wrong, []);
+    await members.until(() => tasks.on(third), 5_000);
+    assertEquals(tasks.violations, []);
   });
 
-  it("a new leader waits for a duty on another member, and deletes its record", SLOW, async () => {
+  it("a new leader waits for a task on another member, and deletes its record", SLOW, async () => {
     const members = await Members.of("abc", 1);
     const [leader, worker, next] = members.around("x");
-    const duties = new Duties();
-    duties.declare(worker, "x");
-    await members.until(() => duties.on(worker));
+    const tasks = new Tasks();
+    tasks.declare(worker, "x");
+    await members.until(() => tasks.on(worker));
     await members.finish(leader.transferLeadership("x", next.self.name));
-    duties.declare(next, "x");
-    await members.until(() => duties.on(next));
+    tasks.declare(next, "x");
+    await members.until(() => tasks.on(next));
     await members.world.advance(500);
-    assertEquals(duties.wrong, []);
-    const keys = internalsOf(next, "look").running("look").data.copy(0)!.keys();
+    assertEquals(tasks.violations, []);
+    const keys = internalsOf(next, "test").running("test").data.copy(0)!.keys();
     assertEquals(keys.filter((key) => key.endsWith("duty x")), []);
   });
 
-  it("one that throws is begun again; one that returns is still held", SLOW, async () => {
+  it("a task that throws is restarted; one that returns is still held", SLOW, async () => {
     const members = await Members.of("a");
     const terms: Held[] = [];
     elect(members.all[0]!, "x", (lead) => {

@@ -27,7 +27,7 @@ describe("exclusive()", () => {
   });
 
   for (const at of [0, 1] as const) {
-    const who = at === 0 ? "that leads the name" : "beside the leader";
+    const who = at === 0 ? "that leads the name" : "that is not the leader";
     it(`a holder ${who} is paused: the next has the lock within 5 s`, SLOW, async () => {
       const members = await Members.of("abc");
       const around = members.around("x");
@@ -65,7 +65,7 @@ describe("exclusive()", () => {
     await first;
   });
 
-  it("a holder that is cut off is told before the next begins", SLOW, async () => {
+  it("a holder that is partitioned is aborted before the next starts", SLOW, async () => {
     const members = await Members.of("abc");
     const [a, b, c] = members.around("x");
     const former = await members.finish(
@@ -77,7 +77,7 @@ describe("exclusive()", () => {
     assertEquals([error.reason, error.outcome], ["noMajority", "not-done"]);
   });
 
-  it("waiters and duties go on where the log tells of a new session first", SLOW, async () => {
+  it("waiters and tasks resume if the log shows a new session first", SLOW, async () => {
     const members = await Members.of("abc", 1);
     const [a, b, c] = members.around("x");
     const gate = Promise.withResolvers<void>();
@@ -88,7 +88,7 @@ describe("exclusive()", () => {
     const waiter = exclusive(b, "x", () => {});
     await members.world.advance(500);
     // As if the answer to its renewal came after the last change of the state.
-    const { strategy } = internalsOf(b, "look").running("look");
+    const { strategy } = internalsOf(b, "test").running("test");
     Object.defineProperty(strategy, "session", { value: strategy.session, configurable: true });
     members.world.split([a.self.name, c.self.name], [b.self.name]);
     await members.world.advance(6_000);
@@ -100,7 +100,7 @@ describe("exclusive()", () => {
     await members.until(() => terms === 2);
   });
 
-  it("who throws or gives up frees the lock, and names leave nothing stored", SLOW, async () => {
+  it("throwing or aborting frees the lock, and names leave nothing stored", SLOW, async () => {
     const members = await Members.of("ab", 1);
     const [leader, other] = members.around("x");
     const abort = new AbortController();
@@ -116,7 +116,7 @@ describe("exclusive()", () => {
       ["thrown", "given up", "x", "__proto__", "\0"],
     );
     await members.world.advance(500);
-    assertEquals(internalsOf(leader, "look").running("look").data.copy(0)!.keys().length, 1);
+    assertEquals(internalsOf(leader, "test").running("test").data.copy(0)!.keys().length, 1);
   });
 
   it("refuses the 10,001st waiter; close() ends waiters and waits for work", SLOW, async () => {

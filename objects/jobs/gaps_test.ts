@@ -14,9 +14,9 @@ async function ticking(workMs = 0) {
   return { members, dues, declare, gaps };
 }
 
-describe("once() when runs are held up", () => {
-  for (const [at, who] of [[0, "the leader"], [1, "another holder"]] as const) {
-    it(`leaves none out when ${who} dies between two runs`, SLOW, async () => {
+describe("once() when runs are delayed", () => {
+  for (const [at, who] of [[0, "the leader"], [1, "a follower"]] as const) {
+    it(`omits no run when ${who} dies between two runs`, SLOW, async () => {
       const { members, dues, declare, gaps } = await ticking();
       members.all.forEach((cluster) => declare(cluster));
       await members.until(() => dues.length === 2);
@@ -27,7 +27,7 @@ describe("once() when runs are held up", () => {
     });
   }
 
-  it("a slow job that was held up skips as many as one on time", SLOW, async () => {
+  it("a slow job that was delayed skips as many as one on time", SLOW, async () => {
     const { members, dues, declare, gaps } = await ticking(1_200);
     const [leader, other] = members.around("tick");
     const job = declare(leader);
@@ -52,7 +52,7 @@ describe("once() when runs are held up", () => {
     assertEquals((await members.finish(job.stats())).missed, 7);
   });
 
-  it("another schedule begins with no burst, and has missed nothing", SLOW, async () => {
+  it("a new schedule starts without a burst or missed runs", SLOW, async () => {
     const { members, dues, declare } = await ticking();
     const [leader] = members.around("tick");
     const job = declare(leader, "0 12 * * *");
@@ -64,7 +64,7 @@ describe("once() when runs are held up", () => {
     assertEquals((await members.finish(job.stats())).missed, 0);
   });
 
-  it("who closes gives back a run whose start is still being stored", SLOW, async () => {
+  it("a closing member declines a run whose start is still being stored", SLOW, async () => {
     const { members, dues, declare, gaps } = await ticking();
     const [leader, ...others] = members.around("tick");
     const worker = await members.join("d", 1);

@@ -42,7 +42,7 @@ describe("guarantees of jobs, locks and elect()", () => {
     const locks: Held[] = [];
     void exclusive(b, "x", (lock) => (locks.push(lock), never()));
     await members.until(() => locks.length);
-    jobServiceOf(internalsOf(b, "look").running("look")).answer = () => Promise.resolve(null);
+    jobServiceOf(internalsOf(b, "test").running("test")).handle = () => Promise.resolve(null);
     void exclusive(a, "x", (lock) => locks.push(lock));
     await members.world.advance(15_000);
     assertEquals(locks.map(({ signal }) => signal.aborted), [false]);
@@ -67,11 +67,11 @@ describe("guarantees of jobs, locks and elect()", () => {
   it("tokens grow under one leader and from one leader to the next", SLOW, async () => {
     const members = await Members.of("abc", 1);
     const [a, b, c] = members.around("x");
-    const tokens = { lock: [0], job: [0], duty: [0] };
+    const tokens = { lock: [0], job: [0], task: [0] };
     once(c, "x", EACH_SECOND, ({ token }) => tokens.job.push(token));
     for (let round = 0; round < 40; round++) {
       if (round === 35) await members.finish(a.transferLeadership("x", b.self.name));
-      using _duty = elect(c, "x", ({ token }) => tokens.duty.push(token));
+      using _duty = elect(c, "x", ({ token }) => tokens.task.push(token));
       void exclusive(c, "x", ({ token }) => tokens.lock.push(token));
       await members.world.advance(1_000);
     }
@@ -126,10 +126,10 @@ describe("guarantees of jobs, locks and elect()", () => {
     await members.until(() => locks.length);
     members.crash(c!);
     await members.until(() => locks[0]!.signal.aborted, 120_000);
-    assertEquals(locks[0]!.signal.reason.message, "All members that knew of this work are gone");
+    assertEquals(locks[0]!.signal.reason.message, "All replicas that recorded this work were lost");
   });
 
-  it("a member of weight 0 runs a job, a duty and a lock of the same name", SLOW, async () => {
+  it("a member of weight 0 runs a job, a task and a lock of the same name", SLOW, async () => {
     const members = await Members.of("ab", 1);
     const [, worker] = members.around("x");
     await members.finish(worker.updateSelf({ weight: 0 }));

@@ -1,5 +1,5 @@
 /**
- * Work that must happen once in a cluster: jobs by the clock, locks and duties.
+ * Work that must happen once in a cluster: scheduled jobs, locks and singleton tasks.
  *
  * @module
  */

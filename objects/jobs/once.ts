@@ -2,15 +2,15 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
-import { askAbout, assertFunction, declare } from "./access.ts";
+import { assertFunction, declare, requestLeaderOf } from "./access.ts";
 import { cronProblem, normalizeCron, zoneProblem } from "../../jobs/core/cron_syntax.ts";
 import type { Plan } from "../../jobs/core/declarations.ts";
 import type { JobStats } from "../../jobs/core/runs.ts";
-import type { RunTurn } from "../../jobs/core/grant.ts";
+import type { RunGrant } from "../../jobs/core/grant.ts";
 import { scheduleOf } from "../../jobs/cron.ts";
 import type { Work } from "../../jobs/runner.ts";
 
-/** One run of a job. `signal` aborts when its member loses touch with the cluster, at `timeoutMs`, and after the run. Frozen. */
+/** One run of a job. `signal` aborts when its member loses its lease, at `timeoutMs`, and after the run. Frozen. */
 export interface JobRun extends Held {
   /** The planned instant. It names the run: all attempts have the same. */
   readonly due: Date;
@@ -23,13 +23,13 @@ export interface OnceOptions {
   /** The IANA zone of the expression, such as `Europe/Berlin`. Ambiguous abbreviations such as `BST` are rejected. @default {"UTC"} */
   readonly timeZone?: string;
   /**
-   * Runs that are held up for at most two leases all take place. After a longer outage the latest is made up for; with `skip` only if it is
+   * Runs that are delayed for at most two leases all take place. After a longer outage the latest is made up for; with `skip` only if it is
    * at most two leases late.
    *
    * @default {"latest"}
    */
   readonly missed?: "latest" | "skip";
-  /** Whether a run whose member died or was cut off is begun again. One that throws is not. @default {false} */
+  /** Whether a run whose member died or was partitioned is restarted. One that throws is not. @default {false} */
   readonly retry?: boolean;
   /**
    * The time limit of a run in milliseconds, 1 to 2 ** 31. Then its `signal` aborts with a `TimeoutError`, it counts as failed, and the next
@@ -41,11 +41,11 @@ export interface OnceOptions {
 }
 
 /**
- * A job that this member has declared. Once it is disposed of, this member begins no more runs; one under way goes on.
+ * A job that this member has declared. Once it is disposed of, this member starts no more runs; one in progress continues.
  * Declared again, it waits for its next time.
  */
 export interface Job extends Disposable {
-  /** What became of its runs, on all members. @throws {ClusterError} `noMajority` after 30 s without a leader. */
+  /** The outcomes of its runs, on all members. @throws {ClusterError} `noMajority` after 30 s without a leader. */
   stats(options?: CallOptions): Promise<JobStats>;
 }
 
@@ -58,9 +58,9 @@ const DEFAULTS: Omit<Plan, "cron"> & Pick<Work, "timeoutMs"> = Object.freeze({
 });
 
 /**
- * Runs a job by the clock, once in the cluster each time, on one of the members that declare it. The start of a run is stored before the job
- * begins, so no crash and no clock makes it run twice. A run that is due while the one before works is skipped. What the job throws is logged.
- * May be called before the member starts; `close()` waits for a run under way.
+ * Runs a job on a cron schedule, once in the cluster each time, on one of the members that declare it. The start of a run is stored before the job
+ * begins, so no crash and no clock makes it run twice. A run that is due during the previous one is skipped. What the job throws is logged.
+ * May be called before the member starts; `close()` waits for a run in progress.
  *
  * @example Usage
  * ```ts
@@ -96,14 +96,14 @@ export function once(
   if (timeoutMs !== undefined) assertInteger(ACTION, "timeoutMs", timeoutMs, 2 ** 31);
   const plan = planOf(cron, settings);
   assertFunction(ACTION, "job", job);
-  const run: Work["run"] = (held, turn) => {
-    const { dueMs, attempt } = turn as RunTurn;
+  const run: Work["run"] = (held, grant) => {
+    const { dueMs, attempt } = grant as RunGrant;
     return job(Object.freeze({ ...held, due: new Date(dueMs), attempt }));
   };
   const declared = declare(cluster, ACTION, { kind: "job", name, plan }, { run, timeoutMs });
   const stats = async (options: CallOptions = {}) =>
     Object.freeze(
-      await askAbout<JobStats>(cluster, "count runs", { type: "stats", name }, options),
+      await requestLeaderOf<JobStats>(cluster, "count runs", { type: "stats", name }, options),
     );
   return Object.freeze({ ...declared, stats });
 }

@@ -61,7 +61,7 @@ describe("once()", () => {
     assert(gapsOf(runs.map(({ token }) => token)).every((step) => step > 0));
   });
 
-  it("after a stop of all the latest run is made up for, unless it is to be skipped", {
+  it("after a full restart the latest run is made up for, unless it is to be skipped", {
     ...SLOW,
     ...needs("net", "read", "write", "env", "sys"),
   }, async () => {
@@ -131,7 +131,7 @@ describe("once()", () => {
     }
   });
 
-  it("a run that is due while the one before works is skipped and counted", SLOW, async () => {
+  it("a run that is due during the previous one is skipped and counted", SLOW, async () => {
     const members = await Members.of("abc");
     const [, worker] = members.around("slow"); // its leader has no jobs
     const dues: number[] = [];
@@ -171,7 +171,7 @@ describe("once()", () => {
         once(cluster, "x", "30 * * * * *", () => (begun(), elapse(cluster, 8_000)))
       ),
     );
-    const copy = internalsOf(cluster, "look").running("look").data.copy(0)!;
+    const copy = internalsOf(cluster, "test").running("test").data.copy(0)!;
     await members.finish(cluster.close());
     assertEquals(copy.keys().map((key) => JSON.parse(copy.entries.get(key)!.text).counts.done), [
       1,
@@ -190,7 +190,7 @@ describe("once()", () => {
     assert(members.logged.includes("a: a job failed"));
   });
 
-  it("another schedule has missed nothing", SLOW, async () => {
+  it("a new schedule has no missed runs", SLOW, async () => {
     const members = await Members.of("a");
     const dues: number[] = [];
     const declare = (cron: string) =>
@@ -203,7 +203,7 @@ describe("once()", () => {
     assertEquals(dues, [1]);
   });
 
-  it("refuses what is wrong, at the call", () => {
+  it("rejects invalid arguments synchronously", () => {
     const cluster = new Cluster({ advertiseAddr: "127.0.0.1:1" });
     const call = (cron: unknown, options = {}, name = "x") => () =>
       once(cluster, name, cron as string, () => {}, options);

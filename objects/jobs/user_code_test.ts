@@ -71,11 +71,11 @@ describe("user code in jobs, locks and elect()", () => {
     const members = await Members.of("abc", 1);
     const [a, b] = members.around("x");
     await members.finish(exclusive(b, "kept", () => {}));
-    const { strategy } = internalsOf(a, "look").running("look");
+    const { strategy } = internalsOf(a, "test").running("test");
     const expire = () =>
-      Object.defineProperty(strategy, "holds", { value: false, configurable: true });
+      Object.defineProperty(strategy, "holdsLease", { value: false, configurable: true });
     await members.finish(
-      exclusive(a, "blocked", expire).then(() => Reflect.deleteProperty(strategy, "holds")),
+      exclusive(a, "blocked", expire).then(() => Reflect.deleteProperty(strategy, "holdsLease")),
     );
     const work = exclusive(b, "paused", () => elapse(b, 12_000).then(() => "result"));
     await members.world.advance(500);
@@ -99,10 +99,10 @@ describe("user code in jobs, locks and elect()", () => {
       signal.onabort = fail;
     };
     await members.finish(exclusive(cluster, "l", work));
-    const duty = elect(cluster, "d", work);
+    const task = elect(cluster, "d", work);
     once(cluster, "j", "* * * * * *", work);
     await members.until(() => members.namesLogged("listener of a job").length);
-    duty[Symbol.dispose]();
+    task[Symbol.dispose]();
     await members.world.advance(50);
     assertEquals(members.namesLogged("abort listener").join(""), "lllljjjjdddd");
   });
@@ -118,11 +118,11 @@ describe("user code in jobs, locks and elect()", () => {
     };
     await storage.run("request", async () => {
       using _job = once(cluster, "x", "* * * * * *", work("job"));
-      using _duty = elect(cluster, "x", work("duty"));
+      using _duty = elect(cluster, "x", work("task"));
       for (const name of "ab") void storage.run(name, () => exclusive(cluster, "x", work(name)));
       await members.world.advance(2_000);
     });
     const none = undefined;
-    assertEquals(seen, { a: ["a", none], b: ["b", none], job: [none, none], duty: [none, none] });
+    assertEquals(seen, { a: ["a", none], b: ["b", none], job: [none, none], task: [none, none] });
   });
 });

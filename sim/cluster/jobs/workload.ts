@@ -7,27 +7,27 @@ import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
 const LOCKS = ["lock 1", "lock 2"];
-const DUTIES = ["duty 1", "duty 2"];
+const SINGLETONS = ["duty 1", "duty 2"];
 const [JOB, RETRIED] = ["job", "retried job"];
-/** A process that wakes needs this long to see what time it is. */
-const WAKING_MS = 120;
+/** A resumed process needs this long to notice that its lease has expired. */
+const RESUME_MS = 120;
 
 interface Holder extends Held {
   readonly process: Process;
   readonly session: number;
 }
 
-/** Locks, duties, jobs and claims on members that do not all declare the same. */
-export class Jobs implements Workload {
+/** Locks, singleton tasks, jobs and claims, on members with differing declarations. */
+export class JobsWorkload implements Workload {
   readonly #world: ClusterWorld;
   readonly #holders = new Map<string, Set<Holder>>();
   readonly #tokens = new Map<string, number>();
   readonly #happened = new Set<string>();
   readonly #unfinished = new Set<number>();
   /** Names that were held since the faults ended. */
-  readonly #revived = new Set<string>();
+  readonly #recovered = new Set<string>();
   readonly #waiting = new Set<Process>();
-  /** Nothing is promised for a partition that lost all its copies, or once a majority was lost. */
+  /** Nothing is guaranteed for a partition that lost all replicas, or after a re-bootstrap. */
   readonly #lost = new Set<number>();
   readonly #clusters = new Set<string>();
   #isCalm = false;
@@ -43,10 +43,10 @@ export class Jobs implements Workload {
 
   attach(process: Process, random: Prng): void {
     const declares = () => process.name === "b" || random() < 0.5;
-    for (const name of DUTIES.filter(declares)) {
+    for (const name of SINGLETONS.filter(declares)) {
       elect(process.cluster, name, (held) =>
         this.#hold(process, name, held, async () => {
-          if (!this.#isCalm && random() < 0.1) throw new Error("the duty failed");
+          if (!this.#isCalm && random() < 0.1) throw new Error("the task failed");
           await new Promise((resolve) => held.signal.addEventListener("abort", resolve));
           await elapse(process, random() * 300);
         }));
@@ -94,11 +94,11 @@ export class Jobs implements Workload {
     const living = [...this.#world.living.values()];
     const waiter = living.find((process) => this.#waiting.has(process));
     if (waiter !== undefined) return `${waiter.name} waits for a lock or a claim`;
-    const idle = DUTIES.find((name) => ![...this.#holders.get(name) ?? []].some(isAtWork)) ??
-      [JOB, RETRIED].find((name) => !this.#revived.has(name));
+    const idle = SINGLETONS.find((name) => ![...this.#holders.get(name) ?? []].some(isRunning)) ??
+      [JOB, RETRIED].find((name) => !this.#recovered.has(name));
     if (idle !== undefined) return `nobody runs ${idle}`;
     const [due] = this.#unfinished;
-    if (due === undefined || !this.#isPromised(living[0]!, RETRIED)) return undefined;
+    if (due === undefined || !this.#isGuaranteed(living[0]!, RETRIED)) return undefined;
     return `the run of ${due} was not finished`;
   }
 
@@ -136,13 +136,13 @@ export class Jobs implements Workload {
     const holder = { ...held, process, session: process.strategy!.session };
     this.#tokens.set(name, held.token);
     this.#holders.set(name, holders.add(holder));
-    if (this.#isCalm) this.#revived.add(name);
+    if (this.#isCalm) this.#recovered.add(name);
     await work().finally(() => holders.delete(holder));
   }
 
-  /** Work is waited for while its session lives, and is told before that ends. */
+  /** Work excludes others while its lease holds, and must be aborted before that expires. */
   #excludes({ process: { sim, strategy, pausedUntilMs }, session, signal }: Holder): boolean {
-    if (sim.dead || this.#world.time.nowMs < pausedUntilMs + WAKING_MS) return false;
+    if (sim.dead || this.#world.time.nowMs < pausedUntilMs + RESUME_MS) return false;
     return !signal.aborted || (strategy!.holdsLease && strategy!.session === session);
   }
 
@@ -151,16 +151,16 @@ export class Jobs implements Workload {
     this.#happened.add(what);
   }
 
-  #isPromised({ cluster }: Process, name: string): boolean {
+  #isGuaranteed({ cluster }: Process, name: string): boolean {
     return this.#clusters.size === 1 && !this.#lost.has(cluster.partition(name));
   }
 
   #fail(process: Process, name: string, violation: string): void {
-    if (this.#isPromised(process, name)) this.#world.fail(violation);
+    if (this.#isGuaranteed(process, name)) this.#world.fail(violation);
   }
 }
 
-function isAtWork({ process, signal }: Holder): boolean {
+function isRunning({ process, signal }: Holder): boolean {
   return process.sim.awake && !signal.aborted;
 }
 

@@ -1,16 +1,19 @@
-import { Jobs } from "../jobs/workload.ts";
+import { JobsWorkload } from "../jobs/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
-/** Locks, duties, jobs and claims: one holder at a time, growing tokens, no run twice, and all goes on after the faults. */
+/**
+ * Locks, singleton tasks, jobs and claims: mutual exclusion, increasing tokens, no duplicate run,
+ * and progress after faults.
+ */
 export const scenario: Scenario = {
-  workloads: (world) => [new Jobs(world)],
+  workloads: (world) => [new JobsWorkload(world)],
   bugs: [
     {
       name: "offer-before-save",
-      what: "A turn is offered before it is stored.",
+      what: "A grant is offered before it is stored.",
       patches: [{
         file: "jobs/scheduler.ts",
-        search: "if (!await ledger.confirmed(after)) return;",
+        search: "if (!await store.committed(after)) return;",
         replace: "",
       }],
     },
@@ -19,7 +22,7 @@ export const scenario: Scenario = {
       what: "A holder that does not answer counts as dead.",
       patches: [{
         file: "jobs/scheduler.ts",
-        search: "if (line.isOver(turn.session)) return",
+        search: "if (sessions.hasEnded(grant.session)) return",
         replace: "return",
       }],
     },
@@ -28,7 +31,7 @@ export const scenario: Scenario = {
       what: "Work is not aborted when the lease ends.",
       patches: [{
         file: "jobs/grants.ts",
-        search: "Math.min(LOOK_MS, leftMs)",
+        search: "Math.min(CHECK_INTERVAL_MS, leftMs)",
         replace: "10_000",
       }],
     },
@@ -43,19 +46,19 @@ export const scenario: Scenario = {
     },
     {
       name: "duty-elsewhere-not-stored",
-      what: "A duty that runs beside its leader is not stored.",
+      what: "A singleton task on another member than the leader is not stored.",
       patches: [{
         file: "jobs/core/singletons.ts",
-        search: "session === this.#own && ",
+        search: "session === this.#leaderSession && ",
         replace: "",
       }],
     },
     {
       name: "duty-not-awaited",
-      what: "A leadership moves before its duties have ended.",
+      what: "A leadership moves before its singleton tasks have ended.",
       patches: [{
         file: "jobs/runner.ts",
-        search: "duties.map(({ ended }) => ended)",
+        search: "singletons.map(({ ended }) => ended)",
         replace: "[]",
       }],
     },
@@ -64,8 +67,8 @@ export const scenario: Scenario = {
       what: "A run that has ended begins again when another leader asks about it.",
       patches: [{
         file: "jobs/runner.ts",
-        search: "taken === undefined || newer !== 0",
-        replace: "taken === undefined || newer !== 0 || taken.hold.hasEnded",
+        search: "execution === undefined || newer !== 0",
+        replace: "execution === undefined || newer !== 0 || execution.hold.hasEnded",
       }],
     },
     {
