@@ -4,7 +4,7 @@
  * @module
  */
 import { ClusterError } from "../coordination/errors.ts";
-import { backoffMs, outcomeOf, pause, refusedAt, wordsOf } from "../cluster/http/retry.ts";
+import { backoffMs, outcomeOf, pause, refusedAt, rootMessageOf } from "../cluster/http/retry.ts";
 import type { Member, Partition } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
@@ -118,7 +118,7 @@ class Failures {
     if (outcome === "unknown") this.#outcome = outcome;
     this.#note(
       error instanceof ClusterError ? error.reason : "unreachable",
-      `${name}: ${wordsOf(error)}`,
+      `${name}: ${rootMessageOf(error)}`,
     );
   }
 

@@ -15,7 +15,7 @@ async function failureOf(call: Promise<unknown>): Promise<string> {
   return `${reason} ${outcome}`;
 }
 
-describe("M115 client.call() and fetch()", needs("net", "read", "run", "env", "sys"), () => {
+describe("client.call() and fetch()", needs("net", "read", "run", "env", "sys"), () => {
   it("after a refusal gets the newer view, and goes to the right member", async () => {
     await using world = await shop();
     const client = await world.connect("a", { cacheTtlMs: 600_000 });
@@ -124,7 +124,7 @@ describe("M115 client.call() and fetch()", needs("net", "read", "run", "env", "s
     );
   });
 
-  it("M118 reaches every leader after kill -9 of the only member that it was given", async () => {
+  it("reaches every leader after kill -9 of the only member that it was given", async () => {
     const ports = await freePorts(3);
     const seeds = ports.map((port) => `127.0.0.1:${port}`);
     const members = ports.map((port) => new MemberProcess(port, [seeds.join()]));
@@ -151,7 +151,7 @@ describe("M115 client.call() and fetch()", needs("net", "read", "run", "env", "s
   });
 });
 
-describe("M116 client.quorum()", needs("net", "env", "sys"), () => {
+describe("client.quorum()", needs("net", "env", "sys"), () => {
   it("resolves with a majority, lets the rest go on, and tells of each", async () => {
     await using world = await shop();
     const slow = Promise.withResolvers<void>();

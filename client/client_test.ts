@@ -10,7 +10,7 @@ import { ClusterError, createClient, type PartitionId } from "./mod.ts";
 
 describe("createClient()", needs("net", "read", "env", "sys"), () => {
   for (const hash of ["xxh64", "md5"] as const) {
-    it(`M111 M112 M114 reads as a member does, and follows by one request: ${hash}`, async () => {
+    it(`reads as a member does, and follows by one request: ${hash}`, async () => {
       await using world = await shop({ hash, zone: "<ü>", metadata: { note: "\n\ndata: 1\n" } });
       const { a, c } = world.members;
       const client = await world.connect("a");
@@ -33,7 +33,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     });
   }
 
-  it("M118 goes to members that it has learnt of when its own is cut off", async () => {
+  it("goes to members that it has learnt of when its own is cut off", async () => {
     await using world = await shop();
     const client = await world.connect("c");
     world.coordination.split(["a", "b"], ["c"]);
@@ -56,7 +56,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     await sees(client, ({ members }) => members[0]!.zone === "new");
   });
 
-  it("M113 never goes back, routes on when nobody is of use, and says why", async () => {
+  it("never goes back, routes on when nobody is of use, and says why", async () => {
     await using world = await shop();
     const { members: { a }, servers } = world;
     const client = await world.connect("a", { cacheTtlMs: 600_000 });
@@ -68,7 +68,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     assertEquals([plain(client), client.problems.length], [plain(a), 3]);
   });
 
-  it("M113 with cacheTtlMs asks only when the view is old: reads do not wait, calls with 0 do", async () => {
+  it("with cacheTtlMs asks only when the view is old: reads do not wait, calls with 0 do", async () => {
     await using world = await shop();
     const { key, members: { a } } = world;
     const [long, none] = [
@@ -85,7 +85,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     assertEquals(await none.call(key, ({ name }) => name), "b");
   });
 
-  it("M161 follows members that do not agree, from one to another", async () => {
+  it("follows members that do not agree, from one to another", async () => {
     await using world = await shop({}, inMemory("gossip", GOSSIP));
     const client = await world.connect("c");
     const { version } = client;
@@ -113,7 +113,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     assertEquals((await (await client.fetch("x", "/cluster/health")).json()).success, true);
   });
 
-  it("M46 says at once what is wrong with an endpoint, and waits for one that is starting", async () => {
+  it("says at once what is wrong with an endpoint, and waits for one that is starting", async () => {
     const good = await (await (await settled(["a"])).a.api().request("/v1/topology")).json();
     const answers: (readonly [number, unknown])[] = [];
     await using server = await served(({ headers }, response) => {

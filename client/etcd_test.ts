@@ -7,7 +7,7 @@ import { plain, sees } from "./_harness.ts";
 import { ClusterError, createClient } from "./mod.ts";
 
 describe("a client on etcd", needsEtcd(), () => {
-  it("M111 M112 M140 follows the cluster, routes on while etcd is away, and heals", async () => {
+  it("follows the cluster, routes on while etcd is away, and heals", async () => {
     await using server = await startEtcd();
     const { endpoints } = server;
     const members = new Members({ endpoints });

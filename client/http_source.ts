@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { backoffMs, pause, wordsOf } from "../cluster/http/retry.ts";
+import { backoffMs, pause, rootMessageOf } from "../cluster/http/retry.ts";
 import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { HEARTBEAT_MS } from "../cluster/http/topology.ts";
 import { abortable } from "../kit/abortable.ts";
@@ -112,7 +112,7 @@ export class HttpSource implements Source {
       if (route === "watch") throw new Error("it ended the stream");
     } catch (error) {
       abort.abort();
-      this.#endpoints.failed(url, wordsOf(error));
+      this.#endpoints.failed(url, rootMessageOf(error));
       return error;
     } finally {
       clearTimeout(timer);

@@ -4,7 +4,7 @@
  * @module
  */
 import { ClusterError } from "../coordination/errors.ts";
-import { refusedAt, wordsOf } from "../cluster/http/retry.ts";
+import { refusedAt, rootMessageOf } from "../cluster/http/retry.ts";
 import type { Member } from "../coordination/view.ts";
 import { assertInteger } from "../kit/pure/options.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
@@ -85,7 +85,7 @@ export async function quorum<R>(
       return Object.freeze({ answers: Object.freeze(answers), results });
     }
     if (scope.ended === "stopped") throw failures.at(-1)!.error;
-    const why = failures.map(({ member, error }) => `${member.name}: ${wordsOf(error)}`);
+    const why = failures.map(({ member, error }) => `${member.name}: ${rootMessageOf(error)}`);
     throw new QuorumError(`${cannot}: ${why.join("; ")}`, [...answers, ...failures]);
   } finally {
     void Promise.all(calls).then(() => scope.dispose());

@@ -41,9 +41,11 @@ function viewAfter(before: ClusterView | undefined, message: TopologyMessage): C
   const partitions: Partition[] = [];
   for (let id = 0; id < message.partition_count; id++) {
     const old = before?.partitions[id];
-    const isKept = old !== undefined && !changed.has(id) &&
+    const isUnchanged = old !== undefined && !changed.has(id) &&
       (sameMembers || old.replicas.every(isStill) && isStill(old.adding));
-    partitions.push(isKept ? old : partitionOf(changed.get(id) ?? (old && named(old)), members));
+    partitions.push(
+      isUnchanged ? old : partitionOf(changed.get(id) ?? (old && named(old)), members),
+    );
   }
   return Object.freeze({
     version: message.epoch,

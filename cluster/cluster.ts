@@ -1,5 +1,5 @@
 /**
- * A member of a cluster that shares out keys.
+ * The public facade of a cluster member.
  *
  * @module
  */
@@ -14,76 +14,77 @@ import {
   type PartitionId,
 } from "../coordination/placement/mod.ts";
 import type { Hono } from "../transport/http2.ts";
-import { drain, plannedMoves, rebalance, remove, served, transfer } from "./operations.ts";
+import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
 import type { ApiOptions } from "./http/limits.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
 import type { ClusterHealth } from "./observe/health.ts";
-import { joinBy, type JoinOptions } from "./join.ts";
+import { type JoinOptions, listenAndJoin } from "./join.ts";
 import type { Held } from "../coordination/leaderships.ts";
-import {
-  type ClusterOptions,
-  configOf,
-  type MemberOptions,
-  memberOptions,
-  profileOf,
-  resolveOptions,
-  restingMember,
-} from "./options.ts";
+import { type ClusterOptions, resolveOptions } from "./options.ts";
+import { configOf, type MemberOptions, profileOf, unstartedMember } from "./resolved_options.ts";
+import { memberOptions } from "./start/option_checks.ts";
 import { type Setting, settingOf } from "./setting.ts";
 import { type Store, storeOf } from "../store/store.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import { Lifecycle } from "./lifecycle.ts";
 
 /**
- * One member of a cluster that shares out keys: each key lies in a partition, each partition has one leader and some replicas.
+ * One member of a cluster. Each key belongs to a partition, and each partition has one leader and several
+ * replicas.
  *
- * Reads are synchronous and cost no network. `of` is a key (a text), or the number of a partition as `partition()` and hooks give it.
+ * Reads are synchronous and local. `of` is a key (a string) or a partition ID, as `partition()` and hooks
+ * provide it.
  *
  * @example Usage
  * ```ts
  * import { Cluster } from "@ck/cluster";
  * import { assertEquals } from "@std/assert";
  *
- * await using cluster = await Cluster.join({ listen: "127.0.0.1:0" }); // `seeds`: where the others are
+ * await using cluster = await Cluster.join({ listen: "127.0.0.1:0" }); // `seeds`: the addresses of other members
  *
  * assertEquals(cluster.leader("user:42")?.name, cluster.self.name);
  * ```
  */
 export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncDisposable {
-  readonly #life: Lifecycle;
+  readonly #lifecycle: Lifecycle;
   #partitioner: Partitioner | undefined;
 
   /**
-   * A member at rest, for your own server: mount `routes()`, listen, then `start()`.
+   * Creates an unstarted member for your own server: mount `routes()`, listen, then call `start()`.
    *
-   * @throws {TypeError} When an option is missing, unknown or of the wrong kind.
+   * @throws {TypeError} When an option is missing, unknown or of the wrong type.
    * @throws {RangeError} When one is out of range.
    */
   constructor(options: ClusterOptions) {
     super();
-    this.#life = new Lifecycle(this, resolveOptions(options));
+    this.#lifecycle = new Lifecycle(this, resolveOptions(options));
   }
 
   /**
-   * Opens a port for the members, with `api()` below `/cluster`, and starts. Without options: a cluster of one.
+   * Listens on a port, mounts `api()` under `/cluster`, and starts a member. Without options it forms a
+   * single-member cluster.
    *
-   * @throws {Error} When another process has the port, and as `start()` does. Nothing is left open.
+   * @throws {Error} When the port is in use, and as `start()` does. Nothing is left open.
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
-    return joinBy(options, (own, after) => {
+    return listenAndJoin(options, (own, onClosed) => {
       const cluster = new Cluster(own);
-      cluster.#life.after = after;
+      cluster.#lifecycle.onClosed = onClosed;
       return cluster;
     });
   }
 
-  /** This member. Before the start its `addr` is as you gave it. */
+  /** This member. Before startup its `addr` is the configured value. */
   get self(): Member {
-    const { name = this.#life.addr } = this.#life.options;
+    const { name = this.#lifecycle.addr } = this.#lifecycle.options;
     const known = this.members.find(({ self }) => self);
     if (known !== undefined) return known;
-    return restingMember(this.#life.options, this.#life.place?.name ?? name, this.#life.addr);
+    return unstartedMember(
+      this.#lifecycle.options,
+      this.#lifecycle.simulatedHost?.name ?? name,
+      this.#lifecycle.addr,
+    );
   }
 
   /** All members, sorted by name, this one included. */
@@ -91,101 +92,102 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     return this.#view.members;
   }
 
-  /** Grows with each change of members and partitions: equal numbers mean equal views. 0 before the start. */
+  /** Increases with each change of members or partitions; equal versions mean equal views. 0 before startup. */
   get version(): number {
     return this.#view.version;
   }
 
-  /** All partitions; the index is the number. */
+  /** All partitions, indexed by ID. */
   get partitions(): readonly Partition[] {
     return this.#view.partitions;
   }
 
-  /** Every option as it holds here, defaults included and secrets left out: for a log line. */
+  /** The effective configuration, with defaults and without secrets. Safe to log. */
   get config(): Readonly<Record<string, unknown>> {
     const { self: { name, addr }, partitions } = this;
-    const hash = this.#life.runtime?.state.hash || undefined;
-    return configOf(this.#life.options, { name, addr, partitions: partitions.length, hash });
+    const hash = this.#lifecycle.runtime?.state.hash || undefined;
+    return configOf(this.#lifecycle.options, { name, addr, partitions: partitions.length, hash });
   }
 
-  /** How the cluster is, as this member sees it: plain data, for a probe or a status page. */
+  /** The cluster's health as this member sees it. Plain data, for a probe or a status page. */
   get health(): ClusterHealth {
-    return this.#life.runtime?.health ??
+    return this.#lifecycle.runtime?.health ??
       Object.freeze({ status: "critical", ready: false, reasons: ["was not started yet"] });
   }
 
-  /** The partition of a key: the same on every member, for good. @throws {Error} Before the start, unless options say how many there are. */
+  /** Maps a key to its partition, identically on every member. @throws {Error} Before startup, unless `partitions` is set. */
   partition(key: string): PartitionId {
     return (this.#partitioner ?? this.#findPartitioner())(key);
   }
 
-  /** Who leads; `undefined` for the moment in which nobody does. */
+  /** The partition's leader; `undefined` during a leader change. */
   leader(of: string | PartitionId): Member | undefined {
-    return this.partitions[this.#numberOf(of)]?.leader;
+    return this.partitions[this.#partitionIdOf(of)]?.leader;
   }
 
-  /** Who holds a whole copy, the leader first. */
+  /** The in-sync replicas, leader first. */
   replicas(of: string | PartitionId): readonly Member[] {
-    return this.partitions[this.#numberOf(of)]?.replicas ?? [];
+    return this.partitions[this.#partitionIdOf(of)]?.replicas ?? [];
   }
 
-  /** Whether this member leads now. At no time do two members say yes, except with `gossip()`. Ask again after each `await`. */
+  /** Whether this member is the leader. Never true on two members at once, except with `gossip()`. Check again after each `await`. */
   isLeader(of: string | PartitionId): boolean {
     return this.leadership(of) !== undefined;
   }
 
-  /** Whether this member holds a whole copy. */
+  /** Whether this member has an in-sync replica. */
   isReplica(of: string | PartitionId): boolean {
     return this.replicas(of).some(({ self }) => self);
   }
 
-  /** The own leadership, for work that takes long or reaches other systems; `undefined` when this member does not lead. */
+  /** The fencing token and abort signal of this member's leadership; `undefined` if it is not the leader. */
   leadership(of: string | PartitionId): Held | undefined {
-    return this.#life.runtime?.leaderships.of(this.#numberOf(of));
+    return this.#lifecycle.runtime?.leaderships.of(this.#partitionIdOf(of));
   }
 
-  /** Members and partitions as they are now, then the latest after each change. Who is slow skips what was in between. */
+  /** Yields the current view, then the latest after each change. A slow consumer skips intermediate views. */
   watch(options: CallOptions = {}): AsyncIterableIterator<ClusterView> {
-    const { watchers } = this.#life.running("watch");
+    const { watchers } = this.#lifecycle.running("watch");
     return watch({
       current: () => this.#view,
       subscribe: (change, end) => watchers.subscribe(change, end),
     }, options);
   }
 
-  /** What members say to each other: `app.route("/", cluster.routes())`, before all middleware, on a server that speaks HTTP/2. */
+  /** The routes for traffic between members: `app.route("/", cluster.routes())`, before all middleware, on a server that speaks HTTP/2. */
   routes(): Hono {
-    return this.#life.transport?.routes() ?? new App();
+    return this.#lifecycle.transport?.routes() ?? new App();
   }
 
   /**
-   * Members, partitions and health as JSON, for tools and clients: `app.route("/cluster", cluster.api())`. It shows addresses. Requests that
+   * Members, partitions and health as JSON, for tools and clients: `app.route("/cluster", cluster.api())`. It exposes addresses. Requests that
    * change something need `authorization: Bearer` with the cluster's `secret`; without a secret all are refused.
    */
   api(options: ApiOptions = {}): Hono {
-    return this.#life.http.api(options);
+    return this.#lifecycle.http.api(options);
   }
 
   /** `GET /metrics` for Prometheus. */
   metricsRoutes(): Hono {
-    return this.#life.http.metricsRoutes();
+    return this.#lifecycle.http.metricsRoutes();
   }
 
   /**
-   * Has the leader of a key answer a request that came here: at its service `http`, or else at its `addr`. While the leader changes it waits, up
-   * to 10 s, then answers 503. A request is passed on once, so it cannot run in circles. 502: it may have been carried out.
+   * Proxies a request to the leader's `http` service, or else to its `addr`. Waits up to 10 s for a leader, then
+   * responds with 503. A request is forwarded at most one hop, so it cannot loop. 502 means that the leader may
+   * have executed it.
    */
   forward(of: string | PartitionId, request: Request): Promise<Response> {
-    return this.#life.http.forward(of, request);
+    return this.#lifecycle.http.forward(of, request);
   }
 
-  /** Entries of one kind, shared out over the members. The same name gives the same entries on every member. Not with `gossip()`. */
+  /** A partitioned, replicated key-value store. A name refers to the same store on every member. Not with `gossip()`. */
   store<V>(name: string): Store<V> {
-    this.#life.assertAgrees("use a store");
+    this.#lifecycle.assertConsensus("use a store");
     return storeOf<V>(name, {
-      runtime: (action) => this.#life.running(action),
+      runtime: (action) => this.#lifecycle.running(action),
       partition: (key) => this.partition(key),
-      waiting: (promise) => this.#life.waiting(promise),
+      waiting: (promise) => this.#lifecycle.waiting(promise),
     });
   }
 
@@ -204,41 +206,42 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * ```
    */
   setting<V>(name: string): Setting<V> {
-    this.#life.assertAgrees("use a setting");
+    this.#lifecycle.assertConsensus("use a setting");
     return settingOf<V>(
       name,
-      (action) => this.#life.running(action),
-      (promise) => this.#life.waiting(promise),
+      (action) => this.#lifecycle.running(action),
+      (promise) => this.#lifecycle.waiting(promise),
     );
   }
 
   /** The names of all settings that have a value, sorted. */
   get settings(): readonly string[] {
-    return Object.freeze((this.#life.runtime?.state.settings ?? []).map(({ name }) => name));
+    return Object.freeze((this.#lifecycle.runtime?.state.settings ?? []).map(({ name }) => name));
   }
 
   /**
-   * Starts, and resolves when this member can serve. Silent seeds are tried again until `signal` aborts; the log says who is missing.
+   * Starts the member and resolves when it can serve. Unreachable seeds are logged and retried until `signal`
+   * aborts.
    *
-   * @param seeds `host:port` each; all members may have one list. Default: `CLUSTER_SEEDS`, with commas; without it the member is the first.
-   * @throws {ClusterError} When the others refuse: `nameTaken`, `otherSettings`.
+   * @param seeds `host:port` each; all members may share one list. Default: `CLUSTER_SEEDS`, comma-separated. Without seeds it bootstraps a cluster.
+   * @throws {ClusterError} When the cluster rejects the member: `nameTaken`, `otherSettings`.
    * @throws {TypeError} When a seed is no address.
    */
   start(seeds?: readonly string[], options: CallOptions = {}): Promise<void> {
-    return this.#life.start(seeds, options);
+    return this.#lifecycle.start(seeds, options);
   }
 
   /**
-   * Hands on what it leads, makes sure that nothing is lost with this process, and closes, all within `drainTimeoutMs`. Call it on SIGTERM.
-   * Idempotent.
+   * Shuts down gracefully within `drainTimeoutMs`: hands off leaderships and any data that would be lost with this
+   * process. Call it on SIGTERM. Idempotent.
    */
   close(options: CallOptions = {}): Promise<void> {
-    return this.#life.end(!backendOf(this.#life.options.coordination)!.durable, options);
+    return this.#lifecycle.end(!backendOf(this.#lifecycle.options.coordination)!.durable, options);
   }
 
-  /** Moves all that this member holds to others, leaves for good, and closes. */
+  /** Moves all replicas to other members, leaves the cluster permanently, and closes. */
   leave(options: CallOptions = {}): Promise<void> {
-    return this.#life.end(true, options);
+    return this.#lifecycle.end(true, options);
   }
 
   /** The same as `close()`. */
@@ -246,20 +249,20 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     return this.close();
   }
 
-  /** Changes what this member says of itself; what is not named stays. @throws {TypeError | RangeError} As the constructor does. */
+  /** Updates this member's attributes; omitted ones are unchanged. @throws {TypeError | RangeError} As the constructor does. */
   async updateSelf(changes: MemberOptions, { signal }: CallOptions = {}): Promise<void> {
-    const runtime = this.#life.running("change this member");
-    const member = memberOptions({ ...this.#life.options.member, ...changes });
+    const runtime = this.#lifecycle.running("change this member");
+    const member = memberOptions({ ...this.#lifecycle.options.member, ...changes });
     const { weight, zone, services, metadata } = profileOf(
-      { ...this.#life.options, member },
-      this.#life.addr,
+      { ...this.#lifecycle.options, member },
+      this.#lifecycle.addr,
       false,
     );
-    this.#life.options = { ...this.#life.options, member };
-    await this.#life.waiting(runtime.propose({
+    this.#lifecycle.options = { ...this.#lifecycle.options, member };
+    await this.#lifecycle.waiting(runtime.propose({
       type: "update",
       name: this.self.name,
-      // A weight that is not named may be that of a drain.
+      // An omitted weight must not undo a drain.
       profile: {
         services,
         metadata,
@@ -269,83 +272,90 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     }, signal));
   }
 
-  /** Sets a member's `weight` to 0, and resolves when it holds nothing and can be stopped. Its next start sets the weight again. */
+  /** Sets a member's `weight` to 0 and resolves once it has no replicas. A restart restores its weight. */
   async drain(member: string, { signal }: CallOptions = {}): Promise<void> {
-    if (member !== this.self.name) this.#life.assertAgrees("drain another member");
-    await this.#life.waiting(drain(this.#life.running("drain a member"), member, signal));
+    if (member !== this.self.name) this.#lifecycle.assertConsensus("drain another member");
+    await this.#lifecycle.waiting(drain(this.#lifecycle.running("drain a member"), member, signal));
   }
 
-  /** Takes out a member that is dead for good, without waiting for `evictAfterMs`. @throws {ClusterError} `alive`, `gone` */
+  /** Removes a permanently failed member, without waiting for `evictAfterMs`. @throws {ClusterError} `alive`, `gone` */
   async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
-    this.#life.assertAgrees("remove a member");
-    await this.#life.waiting(remove(this.#life.running("remove a member"), member, signal));
+    this.#lifecycle.assertConsensus("remove a member");
+    await this.#lifecycle.waiting(
+      remove(this.#lifecycle.running("remove a member"), member, signal),
+    );
   }
 
-  /** Has another replica lead. @throws {ClusterError} `notReplica` */
+  /** Transfers a partition's leadership to another in-sync replica. @throws {ClusterError} `notReplica` */
   async transferLeadership(
     of: string | PartitionId,
     to: string,
     { signal }: CallOptions = {},
   ): Promise<void> {
-    this.#life.assertAgrees("choose a leader");
-    const runtime = this.#life.running("hand on a leadership");
-    await this.#life.waiting(transfer(runtime, { partition: this.#numberOf(of), to }, signal));
+    this.#lifecycle.assertConsensus("choose a leader");
+    const runtime = this.#lifecycle.running("transfer a leadership");
+    await this.#lifecycle.waiting(
+      transfer(runtime, { partition: this.#partitionIdOf(of), to }, signal),
+    );
   }
 
-  /** Spreads partitions evenly now; happens by itself. `dryRun`: only tells what would move. */
+  /** Rebalances now instead of waiting for the automatic rebalance. `dryRun` only returns the planned moves. */
   async rebalance(
     { dryRun = false, signal }: CallOptions & { readonly dryRun?: boolean } = {},
   ): Promise<Rebalance> {
-    const runtime = this.#life.running("rebalance");
-    // Who decides alone moves everything at once: nothing waits.
-    if (!this.#life.agrees) return Object.freeze({ moves: Object.freeze([]), durationMs: 0 });
+    const runtime = this.#lifecycle.running("rebalance");
+    // Without consensus every change applies immediately, so no move is pending.
+    if (!this.#lifecycle.hasConsensus) {
+      return Object.freeze({ moves: Object.freeze([]), durationMs: 0 });
+    }
     if (dryRun) return Object.freeze({ moves: plannedMoves(runtime), durationMs: 0 });
-    return await this.#life.waiting(rebalance(runtime, signal));
+    return await this.#lifecycle.waiting(rebalance(runtime, signal));
   }
 
-  /** Moves nothing for so long, except to repair. 0 ends a pause. 0 to 86,400,000 ms. */
+  /** Pauses rebalancing for 0 to 86,400,000 ms; repairs continue. 0 ends a pause. */
   async pauseRebalancing(forMs: number, { signal }: CallOptions = {}): Promise<void> {
     if (!(forMs >= 0 && forMs <= 86_400_000)) {
       throw new RangeError(
         `Cannot pause as 'forMs' must be from 0 to 86,400,000: current value is ${forMs}`,
       );
     }
-    this.#life.assertAgrees("pause rebalancing");
-    await this.#life.waiting(
-      this.#life.running("pause").propose({ type: "pause", forMs, atMs: 0 }, signal),
+    this.#lifecycle.assertConsensus("pause rebalancing");
+    await this.#lifecycle.waiting(
+      this.#lifecycle.running("pause").propose({ type: "pause", forMs, atMs: 0 }, signal),
     );
   }
 
   /**
-   * When most members, or seeds, are gone for good: goes on, or begins, with those that are left. What only the others had is lost. Call it on one
-   * member, that with the newest state, while `start()` waits or after a majority was lost; never while the others may come back by themselves.
+   * Continues or bootstraps with the surviving members after a majority of members or seeds is permanently lost.
+   * Data that only the lost members had is gone. Call it on the one member with the newest state, while `start()`
+   * waits or after the loss. Never call it while the lost members may still return.
    */
   async recover({ signal }: CallOptions = {}): Promise<void> {
-    const runtime = this.#life.running("recover");
-    await this.#life.waiting(runtime.strategy.recover());
-    await this.#life.waiting(served(runtime, signal));
+    const runtime = this.#lifecycle.running("recover");
+    await this.#lifecycle.waiting(runtime.strategy.recover());
+    await this.#lifecycle.waiting(awaitLeaders(runtime, signal));
   }
 
   get #view(): ClusterView {
-    return this.#life.runtime?.view ?? EMPTY;
+    return this.#lifecycle.runtime?.view ?? EMPTY;
   }
 
-  #numberOf(of: string | PartitionId): number {
+  #partitionIdOf(of: string | PartitionId): number {
     if (typeof of === "string") return this.partition(of);
-    return partitionAt(of, this.partitions.length || (this.#life.options.partitions ?? 4_096));
+    return partitionAt(of, this.partitions.length || (this.#lifecycle.options.partitions ?? 4_096));
   }
 
   #findPartitioner(): Partitioner {
-    const { state } = this.#life.runtime?.seen ?? {};
-    const count = state?.partitions.length || this.#life.options.partitions;
+    const { state } = this.#lifecycle.runtime ?? {};
+    const count = state?.partitions.length || this.#lifecycle.options.partitions;
     if (count === undefined) {
       throw new Error(
         "Cannot find a partition as the member must be started first, or 'partitions' be given",
       );
     }
-    const hash = state?.hash || this.#life.options.hash || "xxh64";
+    const hash = state?.hash || this.#lifecycle.options.hash || "xxh64";
     const found = partitioner(count, hash as "xxh64");
-    if (state?.hash) this.#partitioner = found; // for good only what the cluster has
+    if (state?.hash) this.#partitioner = found; // only the cluster's own settings are final
     return found;
   }
 }

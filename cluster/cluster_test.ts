@@ -32,7 +32,7 @@ describe("Cluster", () => {
     await a!.close();
   });
 
-  it("M65 all members see the same members, leaders and replicas, spread evenly", async () => {
+  it("all members see the same members, leaders and replicas, spread evenly", async () => {
     const { members } = await cluster(["a", "b", "c", "d"]);
     for (const one of members) {
       assertEquals(namesOf(one.members), ["a", "b", "c", "d"]);
@@ -60,7 +60,7 @@ describe("Cluster", () => {
     assertEquals(a!.self.name, "a");
   });
 
-  it("M16 M17 M68 who closes hands on everything at once", async () => {
+  it("who closes hands on everything at once", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const reasons: string[] = [];
     b!.addEventListener("leave", ({ detail }) => reasons.push(detail.reason));
@@ -71,7 +71,7 @@ describe("Cluster", () => {
     await a!.close(); // once more does nothing
   });
 
-  it("M66 a member that was cut off leads nothing, before others do", async () => {
+  it("a member that was cut off leads nothing, before others do", async () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     coordination.split(["a"], ["b", "c"]);
     for (let step = 0; step < 100; step++) {
@@ -111,7 +111,7 @@ describe("Cluster", () => {
     assert(tokens().every((token) => token > before), `${tokens()} after ${before}`);
   });
 
-  it("M83 drains, removes, transfers and pauses", async () => {
+  it("drains, removes, transfers and pauses", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c", "d"]);
     const { leader, replicas } = a!.partitions[0]!;
     const other = replicas.find((one) => one !== leader)!;
@@ -145,7 +145,7 @@ describe("Cluster", () => {
     assert(a!.partitions.some((one) => namesOf(one.replicas).includes("e")));
   });
 
-  it("M145 M146 M147 tells the others what it says of itself, now and after a change", async () => {
+  it("tells the others what it says of itself, now and after a change", async () => {
     const { coordination, members: [a, b] } = await cluster(["a", "b"], {
       services: { http: ":3000", grpc: "10.9.9.9:9000" },
       metadata: { gpu: "yes" },
@@ -175,7 +175,7 @@ describe("Cluster", () => {
     assertEquals([a!.version, namesOf(a!.members)], [version, ["a", "b"]]);
   });
 
-  it("M150 settings are at hand everywhere, and no increment is lost", async () => {
+  it("settings are at hand everywhere, and no increment is lost", async () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     const [a, b] = members as [Cluster, Cluster];
     await a.setting<object>("flags").set({ new: true, key: Uint8Array.of(1, 2) });
@@ -214,7 +214,7 @@ describe("Cluster", () => {
     assert((error as Error).message.includes("the value.at[0] is a Date"), String(error));
   });
 
-  it("M108 watch() gives the latest view, and ends with the member", async () => {
+  it("watch() gives the latest view, and ends with the member", async () => {
     const { coordination, members: [a] } = await cluster(["a"]);
     const views: number[] = [];
     const watching = (async () => {

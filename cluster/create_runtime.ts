@@ -1,12 +1,12 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterReader } from "./facade.ts";
 import { type Backend, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
 import { MemberRuntime, type MemberRuntimeOptions } from "./member_runtime.ts";
-import { carryByHooks, leadByHook } from "./hooks.ts";
-import { profileOf, type ResolvedOptions } from "./options.ts";
-import { carryByProvider } from "./handoff/provider_transfer.ts";
+import { leaderHookWork, runAssignmentHook } from "./hook_calls.ts";
+import { profileOf, type ResolvedOptions } from "./resolved_options.ts";
+import { applyProviderAssignment } from "./handoff/provider_transfer.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
 import { Persistence } from "../store/persistence.ts";
 import { secured } from "../transport/rpc/secret.ts";
@@ -14,33 +14,33 @@ import { systemEnvironment } from "../coordination/environment.ts";
 
 /** Options of {@link createRuntime}. */
 export interface CreateRuntimeOptions {
-  /** As they are now: `updateSelf()` changes them. */
+  /** Returns the current options, which `updateSelf()` changes. */
   readonly options: () => ResolvedOptions;
-  /** Where the others reach this member. */
+  /** The advertised address. */
   readonly addr: string;
-  readonly place: SimulatedHost | undefined;
+  readonly simulatedHost: SimulatedHost | undefined;
   readonly transport: Transport | undefined;
   readonly seeds: readonly string[];
   readonly create: Awaited<ReturnType<Backend["load"]>>;
-  readonly tell: MemberRuntimeOptions["tell"];
+  readonly emit: MemberRuntimeOptions["emit"];
 }
 
-/** What works in a member, once it starts. */
+/** Assembles the runtime of a member that is starting. */
 export function createRuntime(
-  cluster: Cluster,
-  { options, addr, place, transport, seeds, create, tell }: CreateRuntimeOptions,
+  cluster: ClusterReader,
+  { options, addr, simulatedHost, transport, seeds, create, emit }: CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, logger } = rest;
-  if (place === undefined) warnAboutEnvironment(options(), seeds);
-  const name = place?.name ?? rest.name ?? addr;
-  const { clock, wallMs, random, defer } = place ?? systemEnvironment();
+  if (simulatedHost === undefined) warnAboutEnvironment(options(), seeds);
+  const name = simulatedHost?.name ?? rest.name ?? addr;
+  const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment();
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;
-  const keeping = new Persistence({
+  const persistence = new Persistence({
     clock,
     defer,
     logger,
-    dir: place?.openDisk ?? backendOf(coordination)!.dir,
+    dir: simulatedHost?.openDisk ?? backendOf(coordination)!.dir,
     forgets: provide === undefined ? hooks.partitionAssigned !== undefined : !provide.durable,
     announce: (profile) => runtime.propose({ type: "update", name, profile }),
   });
@@ -52,7 +52,7 @@ export function createRuntime(
     random,
     defer,
     writer,
-    keeping,
+    persistence,
     strategy: (calls) =>
       create({
         ...calls,
@@ -62,29 +62,29 @@ export function createRuntime(
         random,
         defer,
         name,
-        transport: secured((place?.transport ?? transport)!, {
+        transport: secured((simulatedHost?.transport ?? transport)!, {
           secret,
           refused: (from) => logger.warn("refused a stream without the cluster's secret", { from }),
         }),
-        ...(place === undefined && {
+        ...(simulatedHost === undefined && {
           newTransport: () =>
             secured(http2(rest.tls && { tls: rest.tls }), { secret, refused: () => {} }),
         }),
-        profile: () => ({ ...profileOf(options(), addr, false), ...keeping.profile }),
-        seeds: place?.seeds ?? seeds,
+        profile: () => ({ ...profileOf(options(), addr, false), ...persistence.profile }),
+        seeds: simulatedHost?.seeds ?? seeds,
       }),
-    carry: async (partition, call) => {
-      const byHooks = () => carryByHooks(cluster, hooks, partition as PartitionId, call);
-      if (provide === undefined) return await byHooks();
-      if (call.type === "unassigned") await byHooks(); // as long as the data is there
-      await carryByProvider(runtime, { provider: provide, name, writer, partition, call });
-      if (call.type === "assigned") await byHooks();
+    applyAssignment: async (partition, call) => {
+      const runHook = () => runAssignmentHook(cluster, hooks, partition as PartitionId, call);
+      if (provide === undefined) return await runHook();
+      if (call.type === "unassigned") await runHook(); // before the provider deletes the data
+      await applyProviderAssignment(runtime, { provider: provide, name, writer, partition, call });
+      if (call.type === "assigned") await runHook();
     },
-    tell,
+    emit,
   });
   if (hooks.leaderElected !== undefined) {
     runtime.leaderships.add(
-      runtime.soleReplicas.awaited(leadByHook(cluster, { hooks, clock, logger })),
+      runtime.soleReplicas.tracked(leaderHookWork(cluster, { hooks, clock, logger })),
     );
   }
   return runtime;

@@ -1,35 +1,40 @@
 /**
- * What the rooms that stand on a member may use of it, and programs may not.
+ * The internal access to a `Cluster` for other modules of this package.
  *
  * @module
  */
+import { RELEASE } from "../dashboard/software.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
 
-/** The inside of a `Cluster`. */
+/** The internals of a `Cluster`. */
 export interface Internals {
-  /** Calls back when the member begins to start, before it hears of anybody; at once if it has begun. */
+  /** The version of the package copy that created the member. */
+  readonly release: string;
+  /** Calls `attach` at startup, before the member contacts any peer, or immediately if it has started. */
   readonly onStart: (attach: (runtime: MemberRuntime) => void) => void;
   /** @throws {Error} Before the start. @throws {StoppedError} From `close()` on. */
   readonly running: (action: string) => MemberRuntime;
-  /** In a simulated world, time passes while somebody waits for this. */
+  /** Advances virtual time, if there is any, until the promise settles. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
-  /** @throws {ClusterError} `noAgreement`, where each member decides for itself. */
+  /** @throws {ClusterError} `noAgreement` with a strategy that has no consensus. */
   readonly assertConsensus: (action: string) => void;
-  /** Shows the metrics of a room beside the member's. Returns what takes them out of the user's registry again. */
+  /** Adds a module's metrics to the member's. Returns a function that unregisters them. */
   readonly addMetrics: (metrics: OwnRegistry) => () => void;
-  /** What a room has once for each member: made when it is first asked for, and found again by `name`. */
+  /** Returns the member's one instance of a component, created on first use. Works before startup. */
   readonly part: <T>(name: string, make: (internals: Internals) => T) => T;
 }
 
+/** Registered globally, so that all loaded copies of the package share it. */
 const INTERNALS = Symbol.for("@ck/cluster/internals");
 
-/** Gives a member its inside. */
-export function defineInternals(cluster: object, own: Omit<Internals, "part">): void {
+/** Attaches the internals to a `Cluster`. */
+export function defineInternals(cluster: object, own: Omit<Internals, "part" | "release">): void {
   const parts = new Map<string, unknown>();
   const internals: Internals = {
     ...own,
+    release: RELEASE,
     part<T>(name: string, make: (internals: Internals) => T): T {
       if (!parts.has(name)) parts.set(name, make(internals));
       return parts.get(name) as T;
@@ -38,9 +43,15 @@ export function defineInternals(cluster: object, own: Omit<Internals, "part">): 
   Object.defineProperty(cluster, INTERNALS, { value: internals });
 }
 
-/** The inside of a member. @throws {TypeError} When it is none, such as the promise of one. */
+/** Returns a member's internals. @throws {TypeError} If it is no `Cluster`, or comes from another version of the package. */
 export function internalsOf(cluster: object, action: string): Internals {
   const internals = (cluster as { readonly [INTERNALS]?: Internals } | undefined)?.[INTERNALS];
-  if (internals !== undefined) return internals;
+  if (internals?.release === RELEASE) return internals;
+  if (internals !== undefined) {
+    const other = internals.release ?? "an older release";
+    throw new TypeError(
+      `Cannot ${action} as 'cluster' comes from another version of @ck/cluster (${other}) than this import (${RELEASE}): install a single version`,
+    );
+  }
   throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
 }

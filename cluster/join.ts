@@ -1,5 +1,5 @@
 /**
- * A member with a port of its own.
+ * Starts a member on its own listener.
  *
  * @module
  */
@@ -10,7 +10,8 @@ import type { ClientTlsOptions } from "../transport/http2.ts";
 import { listen, type Listener, type ServerTlsOptions } from "../transport/listen.ts";
 import type { Cluster } from "./cluster.ts";
 import { backendOf } from "../coordination/coordination.ts";
-import { type ClusterOptions, resolveOptions, seedsOf } from "./options.ts";
+import { type ClusterOptions, resolveOptions } from "./options.ts";
+import { seedsOf } from "./start/option_checks.ts";
 import { listenHost } from "./start/listen_host.ts";
 import { closeOnSignals } from "./start/signals.ts";
 
@@ -23,18 +24,18 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
    * are on other machines; the log says so. It then listens in the address family that it advertises. @default {":7946"}
    */
   readonly listen?: string;
-  /** Where others reach it, if not where it listens. */
+  /** The address that other members connect to, if it differs from `listen`. */
   readonly advertiseAddr?: string;
   /**
-   * Whether SIGTERM and SIGINT close the member before they end the process. If the program listens to them too, it decides about the end.
-   * A second SIGINT ends at once. @default {true}
+   * Whether SIGTERM and SIGINT close the member before they end the process. If the program listens to them too, it decides when to exit.
+   * A second SIGINT exits immediately. @default {true}
    */
   readonly closeOnSignals?: boolean;
-  /** Gives up, and closes everything. */
+  /** Cancels the join and releases all resources. */
   readonly signal?: AbortSignal;
 }
 
-/** What a member shows to others it shows to those who come, too, and wants to see the like. */
+/** Mutual TLS: the server presents the member's certificate and requires one from each client. */
 function serverTls({ ca, cert, key, certificates }: ClientTlsOptions): ServerTlsOptions {
   return {
     requestClientCert: true,
@@ -48,11 +49,11 @@ function serverTls({ ca, cert, key, certificates }: ClientTlsOptions): ServerTls
 /**
  * Opens a port, starts a member there, and closes both together.
  *
- * @param make Makes the member; it calls `after` once it is closed.
+ * @param make Creates the member, which calls `onClosed` once it is closed.
  */
-export async function joinBy(
+export async function listenAndJoin(
   options: JoinOptions,
-  make: (options: ClusterOptions, after: () => Promise<void>) => Cluster,
+  make: (options: ClusterOptions, onClosed: () => Promise<void>) => Cluster,
 ): Promise<Cluster> {
   const {
     seeds,
@@ -73,8 +74,8 @@ export async function joinBy(
   const app = new Hono();
   const closed = Promise.withResolvers<void>();
   let close = () => closed.promise;
-  const undo = [await inPlaceOf(at, () => close())];
-  const after = async () => {
+  const undo = [await replaceMemberAt(at, () => close())];
+  const onClosed = async () => {
     for (const act of undo) act();
     closed.resolve();
     await port?.server.close();
@@ -87,7 +88,7 @@ export async function joinBy(
       logger,
       ...(secret !== undefined && { secret }),
     }, app);
-    const cluster = make({ ...own, advertiseAddr: port.advertiseAddr }, after);
+    const cluster = make({ ...own, advertiseAddr: port.advertiseAddr }, onClosed);
     app.route("/", cluster.routes());
     app.route("/cluster", cluster.api());
     app.route("/", cluster.metricsRoutes());
@@ -96,7 +97,7 @@ export async function joinBy(
     await cluster.start(seeds, callOptions);
     return cluster;
   } catch (error) {
-    await after();
+    await onClosed();
     throw error;
   }
 }
@@ -104,15 +105,15 @@ export async function joinBy(
 /** A port that was opened for a member. */
 interface Port {
   readonly server: Listener;
-  /** What the member's options say of its address. */
+  /** The value for the member's `advertiseAddr` option. */
   readonly advertiseAddr: string;
 }
 
 /**
- * Listens where the options say.
+ * Opens the listener.
  *
  * @throws {TypeError} When `listen` is no address.
- * @throws {Error} When the system refuses it.
+ * @throws {Error} When the address cannot be bound.
  */
 async function openPort(
   options: JoinOptions & { readonly logger: Logger },
@@ -127,7 +128,7 @@ async function openPort(
     );
   }
   const servers = backendOf(options.coordination!)?.servers ?? [];
-  // Whoever reaches the port can join: without others to be expected it is this machine's alone.
+  // Anyone who reaches the port can join, so bind to loopback unless remote peers are expected.
   const isOpen = [...seeds ?? [], advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
     secret !== undefined || servers.length > 0;
   const hostname = host !== "" ? host : await listenHost({
@@ -160,17 +161,17 @@ function isRemote(addr: string): boolean {
   return ip === undefined || !isLoopback(ip);
 }
 
-/** What this process has opened, by `listen`, in whichever copy of this module: hot reload loads it again. */
+/** Key of this process's members by `listen` address. Global, because hot reload loads this module again. */
 const OPENED = Symbol.for("@ck/cluster members");
 
 type Opened = Map<string, () => Promise<void>>;
 
 /**
- * Closes the member that this process has at a port already, as after a hot reload, and remembers how to close the next one.
+ * Closes this process's previous member on an address, as after a hot reload, and registers the new one.
  *
- * @returns Forgets that again.
+ * @returns A function that unregisters it.
  */
-async function inPlaceOf(at: string, close: () => Promise<void>): Promise<() => void> {
+async function replaceMemberAt(at: string, close: () => Promise<void>): Promise<() => void> {
   const shared = globalThis as { [OPENED]?: Opened };
   const opened = shared[OPENED] ??= new Map();
   const before = opened.get(at);

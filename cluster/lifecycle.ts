@@ -4,36 +4,37 @@ import type { CallOptions } from "../kit/calls.ts";
 import { systemClock } from "../kit/clock.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
-import { handOn } from "./handoff/shutdown.ts";
+import { handOff } from "./handoff/shutdown.ts";
 import { reachableAt } from "../coordination/environment.ts";
-import { served } from "./operations.ts";
+import { awaitLeaders } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
 import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
 import { createRuntime } from "./create_runtime.ts";
 import { defineInternals } from "./internals.ts";
-import { type ResolvedOptions, seedsOf } from "./options.ts";
+import type { ResolvedOptions } from "./resolved_options.ts";
+import { seedsOf } from "./start/option_checks.ts";
 import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterAdmin } from "./facade.ts";
 
-/** Behind a `Cluster`: what it is made of at rest, while it runs, and while it closes. */
+/** Starts and stops the runtime behind a `Cluster`. */
 export class Lifecycle {
   options: ResolvedOptions;
-  readonly place: SimulatedHost | undefined;
+  readonly simulatedHost: SimulatedHost | undefined;
   readonly transport: Http2Transport | undefined;
   addr: string;
   runtime: MemberRuntime | undefined;
-  readonly #attaching: ((runtime: MemberRuntime) => void)[] = [];
+  readonly #startListeners: ((runtime: MemberRuntime) => void)[] = [];
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   readonly http: MemberHttp;
-  /** What was opened for this member, and closes with it. */
-  after: () => Promise<void> = () => Promise.resolve();
+  /** Releases resources that were opened for this member, such as its listener. */
+  onClosed: () => Promise<void> = () => Promise.resolve();
 
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterAdmin & EventTarget;
 
-  constructor(cluster: Cluster, options: ResolvedOptions) {
+  constructor(cluster: ClusterAdmin & EventTarget, options: ResolvedOptions) {
     this.#cluster = cluster;
     this.options = options;
     const { coordination, tls, name, listeners, logger } = this.options;
@@ -45,18 +46,21 @@ export class Lifecycle {
       const listener = listeners[type] as EventListener | undefined;
       if (listener !== undefined) cluster.addEventListener(type, listener.bind(listeners));
     }
-    this.place = backendOf(coordination)!.simulatedHost?.(name);
-    this.transport = this.place === undefined ? http2(tls === undefined ? {} : { tls }) : undefined;
-    this.addr = this.place?.addr ?? this.options.advertiseAddr;
+    this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
+    this.transport = this.simulatedHost === undefined
+      ? http2(tls === undefined ? {} : { tls })
+      : undefined;
+    this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
     defineInternals(this.#cluster, {
-      onStart: (attach) => this.runtime ? attach(this.runtime) : void this.#attaching.push(attach),
+      onStart: (attach) =>
+        this.runtime ? attach(this.runtime) : void this.#startListeners.push(attach),
       running: (action) => this.running(action),
       waiting: (promise) => this.waiting(promise),
-      assertConsensus: (action) => this.assertAgrees(action),
+      assertConsensus: (action) => this.assertConsensus(action),
       addMetrics: (metrics) => {
-        const forget = metrics.registerIn(this.http.registry, "metrics");
+        const unregisterMetrics = metrics.registerIn(this.http.registry, "metrics");
         const { registry } = this.options;
-        return registry === undefined ? forget : metrics.registerIn(registry, "metrics");
+        return registry === undefined ? unregisterMetrics : metrics.registerIn(registry, "metrics");
       },
     });
     this.http = new MemberHttp(this.#cluster, this.options);
@@ -68,17 +72,17 @@ export class Lifecycle {
     return this.#started ??= this.waiting(this.#start(seedsOf(seeds), options.signal));
   }
 
-  get agrees(): boolean {
+  get hasConsensus(): boolean {
     return backendOf(this.options.coordination)!.hasConsensus !== false;
   }
 
-  assertAgrees(action: string): void {
+  assertConsensus(action: string): void {
     assertConsensus(this.options.coordination, action);
   }
 
-  /** In a simulated world, time passes while somebody waits. */
+  /** Advances virtual time, if there is any, until the promise settles. */
   waiting<T>(promise: Promise<T>): Promise<T> {
-    return this.place === undefined ? promise : this.place.during(promise);
+    return this.simulatedHost === undefined ? promise : this.simulatedHost.during(promise);
   }
 
   running(action: string): MemberRuntime {
@@ -89,31 +93,31 @@ export class Lifecycle {
 
   async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
     const { advertiseAddr, coordination } = this.options;
-    const place = this.place;
+    const simulatedHost = this.simulatedHost;
     const others = [...seeds, ...backendOf(coordination)!.servers ?? []];
-    if (place === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
+    if (simulatedHost === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
     const create = await backendOf(coordination)!.load();
     if (this.#closing !== undefined) throw new StoppedError("start");
     const monitor = monitorOf(this.#cluster);
     const runtime = this.runtime = createRuntime(this.#cluster, {
       options: () => this.options,
       addr: this.addr,
-      place,
+      simulatedHost,
       transport: this.transport,
       seeds,
       create,
-      tell: (event) =>
+      emit: (event) =>
         detached(() => {
           this.http.counts.add(event);
-          monitor.reporter?.heard(event);
+          monitor.reporter?.record(event);
           this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
         }),
     });
-    monitor.attach(runtime, this.agrees, () => this.#cluster.self.name);
+    monitor.attach(runtime, this.hasConsensus, () => this.#cluster.self.name);
     try {
-      for (const attach of this.#attaching.splice(0)) attach(runtime);
+      for (const attach of this.#startListeners.splice(0)) attach(runtime);
       await runtime.start(signal);
-      await served(runtime, signal);
+      await awaitLeaders(runtime, signal);
     } catch (error) {
       this.#closing ??= runtime.close(false).finally(() => this.#closed());
       await this.#closing;
@@ -121,26 +125,26 @@ export class Lifecycle {
     }
   }
 
-  end(forGood: boolean, { signal }: CallOptions): Promise<void> {
-    this.#closing ??= this.waiting(this.#handOn(forGood, signal)).finally(() => this.#closed());
+  end(permanent: boolean, { signal }: CallOptions): Promise<void> {
+    this.#closing ??= this.waiting(this.#shutDown(permanent, signal)).finally(() => this.#closed());
     return this.#closing;
   }
 
   #closed(): Promise<void> {
     monitorOf(this.#cluster).close();
-    return this.after();
+    return this.onClosed();
   }
 
-  async #handOn(forGood: boolean, signal: AbortSignal | undefined): Promise<void> {
+  async #shutDown(permanent: boolean, signal: AbortSignal | undefined): Promise<void> {
     const runtime = this.runtime;
     if (runtime === undefined) {
-      this.http.forget();
+      this.http.unregisterMetrics();
       await this.transport?.close();
-      await this.place?.transport.close();
+      await this.simulatedHost?.transport.close();
       return;
     }
-    const clock = this.place?.clock ?? systemClock();
-    await handOn(runtime, { ...this.options, forGood, clock, signal });
-    await runtime.close(!forGood);
+    const clock = this.simulatedHost?.clock ?? systemClock();
+    await handOff(runtime, { ...this.options, permanent, clock, signal });
+    await runtime.close(!permanent);
   }
 }

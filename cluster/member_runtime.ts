@@ -1,5 +1,5 @@
 /**
- * What a member is made of, and how its parts hear of each other.
+ * Wires a member's components together and passes state changes to them.
  *
  * @module
  */
@@ -14,15 +14,15 @@ import {
 } from "../coordination/core/state.ts";
 import { confirmedView, downMembers } from "./observe/confirmed.ts";
 import type { ClusterEvent } from "./observe/event_map.ts";
-import { EventFeed, type Seen } from "./observe/events.ts";
+import { EventFeed, type LocalView } from "./observe/events.ts";
 import { type ClusterHealth, healthOf } from "./observe/health.ts";
-import { type HoldingCall, Holdings } from "./handoff/assignments.ts";
+import { type AssignmentCall, Assignments } from "./handoff/assignments.ts";
 import { Leaderships } from "../coordination/leaderships.ts";
 import { Calls } from "../kit/calls.ts";
-import { isPageQuestion } from "./handoff/entries.ts";
-import { assertRemembered, givingOf } from "./handoff/provider_transfer.ts";
-import type { Giving } from "./handoff/sender.ts";
-import { SoleCopies } from "./handoff/sole_replicas.ts";
+import { isPageRequest } from "./handoff/entries.ts";
+import { assertPersistentAssignments, createSender } from "./handoff/provider_transfer.ts";
+import type { PartitionSender } from "./handoff/sender.ts";
+import { SoleReplicas } from "./handoff/sole_replicas.ts";
 import { until } from "../kit/until.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import type { Data } from "../store/data.ts";
@@ -31,7 +31,7 @@ import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import type { Requests } from "../store/requests.ts";
 import type { Transfer } from "../store/transfer.ts";
 import { storesOf } from "../store/wiring.ts";
-import type { ResolvedOptions } from "./options.ts";
+import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import { isTopicRequest, Topics } from "../transport/rpc/topics.ts";
 import { Views } from "../coordination/view.ts";
@@ -40,19 +40,19 @@ import { Views } from "../coordination/view.ts";
 export interface MemberRuntimeOptions extends Environment {
   readonly options: ResolvedOptions;
   readonly name: string;
-  /** Makes the strategy, which is told whom to call. */
+  /** Creates the coordination strategy with the runtime's callbacks. */
   readonly strategy: (
     calls: Pick<StrategyOptions, "changed" | "sessionChanged" | "handleRequest">,
   ) => Strategy;
-  /** Names this process to the stores: unique. */
+  /** A unique ID of this process, used to deduplicate store writes. */
   readonly writer: string;
-  readonly keeping: Persistence;
-  /** Gets or deletes the data of a partition. */
-  readonly carry: (partition: number, call: HoldingCall) => unknown;
-  readonly tell: (event: ClusterEvent) => void;
+  readonly persistence: Persistence;
+  /** Loads or deletes the application's data for a partition. */
+  readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
+  readonly emit: (event: ClusterEvent) => void;
 }
 
-/** One member, from its start to its end. */
+/** A running member. */
 export class MemberRuntime implements DataContext {
   readonly #services = new Map<string, unknown>();
   readonly #options: MemberRuntimeOptions;
@@ -60,30 +60,29 @@ export class MemberRuntime implements DataContext {
   readonly #events = new EventFeed();
   readonly strategy: Strategy;
   readonly leaderships: Leaderships;
-  readonly assignments: Holdings;
+  readonly assignments: Assignments;
   readonly data: Data;
-  readonly giving: Giving;
+  readonly sender: PartitionSender;
   readonly calls: Calls = new Calls();
   readonly requests: Requests;
   readonly persistence: Persistence;
-  readonly soleReplicas: SoleCopies = new SoleCopies(this);
+  readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
   readonly clock: StrategyOptions["clock"];
   readonly wallMs: DataContext["wallMs"];
   readonly random: DataContext["random"];
   readonly defer: DataContext["defer"];
   readonly logger: DataContext["logger"];
   readonly coordination: DataContext["coordination"];
-  /** As they were at the start. */
+  /** The options as they were at startup. */
   readonly options: ResolvedOptions;
-  readonly rpc: Topics = new Topics((addr, question) => this.strategy.request(addr, question));
+  readonly rpc: Topics = new Topics((addr, request) => this.strategy.request(addr, request));
   readonly watchers: Watchers = new Watchers();
-  /** What `close()` waits for once all is handed on, such as calls under way. `signal` aborts when `drainTimeoutMs` is over. */
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
-  /** What the application sees. */
-  seen: Seen;
-  /** The latest that is committed; older than `seen` while the log is read anew. */
+  /** The state that is visible to the application. */
+  #localView: LocalView;
+  /** The latest committed state. Older than the local view while the log is replayed. */
   #latest: State = NO_STATE;
-  /** Whether the latest state is that of now: tables of the past must do nothing. */
+  /** Whether replay has caught up. Replayed states must have no side effects. */
   #current = false;
   #health: ClusterHealth;
   #closed = false;
@@ -99,18 +98,18 @@ export class MemberRuntime implements DataContext {
     this.logger = logger;
     this.coordination = options.options.coordination;
     this.options = options.options;
-    this.persistence = options.keeping;
+    this.persistence = options.persistence;
     this.#views = new Views(options.name);
-    this.seen = { state: NO_STATE, view: this.#views.of(NO_STATE) };
+    this.#localView = { state: NO_STATE, view: this.#views.of(NO_STATE) };
     this.strategy = options.strategy({
       changed: (state) => this.#changed(state),
       sessionChanged: () => this.#sessionChanged(),
-      handleRequest: (question) =>
-        isTopicRequest(question)
-          ? this.rpc.handle(question)
-          : isPageQuestion(question)
-          ? this.giving.answer(question)
-          : this.data.say(question as ReplicaQuery),
+      handleRequest: (request) =>
+        isTopicRequest(request)
+          ? this.rpc.handle(request)
+          : isPageRequest(request)
+          ? this.sender.handle(request)
+          : this.data.say(request as ReplicaQuery),
     });
     this.leaderships = new Leaderships({
       clock,
@@ -120,19 +119,19 @@ export class MemberRuntime implements DataContext {
       untilMs: () => this.strategy.leaseExpiresMs,
       release: (tokens) => this.#send({ type: "release", member: this.strategy.member, tokens }),
     });
-    this.assignments = new Holdings({
+    this.assignments = new Assignments({
       clock,
       logger,
       member: () => this.strategy.member,
-      call: options.carry,
+      call: options.applyAssignment,
       copied: (copies) => {
-        const { partitions } = this.seen.state;
+        const { partitions } = this.#localView.state;
         const own = copies.filter(([partition]) => partitions[partition]?.stored === undefined);
-        if (own.length === 0) return; // the leader knows who has everything
+        if (own.length === 0) return; // the store's leader reports its in-sync replicas
         this.#send({ type: "copied", member: this.strategy.member, copies: own });
       },
     });
-    this.giving = givingOf(this);
+    this.sender = createSender(this, this.soleReplicas);
     const { hooks, provide } = this.options;
     const hasOwnData = hooks.partitionAssigned !== undefined || provide !== undefined;
     ({ data: this.data, requests: this.requests } = storesOf(this, {
@@ -140,22 +139,22 @@ export class MemberRuntime implements DataContext {
       persistence: this.persistence,
       leads: (partition) =>
         this.leaderships.tokenOf(partition) ?? this.soleReplicas.tokenOf(partition),
-      isCarried: (partition, added) => !hasOwnData || this.assignments.isWhole(partition, added),
+      isCarried: (partition, added) => !hasOwnData || this.assignments.isComplete(partition, added),
     }));
-    // The leader of a name decides about its lock or job, also where the program has none.
-    this.rpc.serve("jobs", async (question) => {
+    // A partition's leader coordinates its locks and jobs, even if this process declares none.
+    this.rpc.serve("jobs", async (request) => {
       const { jobServiceOf } = await import("../jobs/job_service.ts");
-      return await jobServiceOf(this).handle(question);
+      return await jobServiceOf(this).handle(request);
     });
     this.#health = this.health;
   }
 
   get state(): State {
-    return this.seen.state;
+    return this.#localView.state;
   }
 
   get view(): DataContext["view"] {
-    return this.seen.view;
+    return this.#localView.view;
   }
 
   get local(): DataContext["local"] {
@@ -171,9 +170,9 @@ export class MemberRuntime implements DataContext {
     return this.#services.get(name) as T;
   }
 
-  /** Reads its disk, and finds the others. Resolves once this member has a session. */
+  /** Opens persistent storage and joins the cluster. Resolves once this member has a session. */
   async start(signal?: AbortSignal): Promise<void> {
-    assertRemembered(this.options);
+    assertPersistentAssignments(this.options);
     await this.persistence.open();
     if (this.#closed) throw new StoppedError("start");
     await this.strategy.start(signal);
@@ -181,23 +180,22 @@ export class MemberRuntime implements DataContext {
 
   /** Partitions that this member is sending now. */
   get moving(): readonly Readonly<Transfer>[] {
-    return [...this.data.transfers, ...this.giving.transfers];
+    return [...this.data.transfers, ...this.sender.transfers];
   }
 
-  /** How the cluster is, as this member sees it. */
+  /** The cluster's health as this member sees it. */
   get health(): ClusterHealth {
-    const { outage: unheard, stalled } = this.strategy;
+    const { outage, stalled } = this.strategy;
     return healthOf({
-      ...(unheard !== undefined && { unheard }),
+      ...(outage !== undefined && { outage }),
       ...(stalled !== undefined && { stalled }),
-      state: this.seen.state,
+      state: this.#localView.state,
       member: this.strategy.member,
-      works: !this.#closed && this.#current && this.strategy.hasQuorum,
+      operational: !this.#closed && this.#current && this.strategy.hasQuorum,
       waiting: this.strategy.waiting,
     });
   }
 
-  /** Has a command committed. When this resolves, the application sees what it changed. */
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
     const outcome = await this.strategy.propose(command, signal);
     if (outcome.done && this.#current) {
@@ -207,13 +205,12 @@ export class MemberRuntime implements DataContext {
     return outcome;
   }
 
-  /** Resolves once something holds of the state, as the application sees it. @throws What `signal` aborts with, or {@link StoppedError}. */
-  until(holds: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
-    return until(this.watchers, () => holds(this.seen.state), action, signal);
+  until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
+    return until(this.watchers, () => condition(this.#localView.state), action, signal);
   }
 
-  /** Looks whether the health is another one. */
-  lookAtHealth(): void {
+  /** Emits `healthChange` if the status changed. */
+  #checkHealth(): void {
     const before = this.#health;
     this.#health = this.health;
     if (before.status === this.#health.status || !this.#current || this.#closed) return;
@@ -225,16 +222,16 @@ export class MemberRuntime implements DataContext {
       liveMembers: members.filter(({ live }) => live).length,
       downMembers: Object.freeze(downMembers(this)),
     });
-    this.#options.tell({ type: "healthChange", detail });
+    this.#options.emit({ type: "healthChange", detail });
   }
 
-  /** Ends. */
+  /** Stops all components. `returns`: the member expects to restart and keeps its membership. */
   async close(returns: boolean): Promise<void> {
     this.#closed = true;
     this.calls.stop();
     this.requests.close();
     this.assignments.close();
-    this.giving.close();
+    this.sender.close();
     this.data.close();
     this.leaderships.close();
     await this.strategy.close(returns || hasOnlyDurableReplica(this.#latest, this.strategy.member))
@@ -249,41 +246,41 @@ export class MemberRuntime implements DataContext {
   #changed(state: State): void {
     this.#events.history.observe(state, this.#wallMs);
     this.#latest = state;
-    this.#look();
+    this.#applyLatest();
   }
 
   #sessionChanged(): void {
     const { session } = this.strategy;
     if (session === 0) this.#current = false;
-    this.#look();
+    this.#applyLatest();
     if (!this.#current) return;
-    this.leaderships.update(this.soleReplicas.led(this.seen.state));
-    this.data.update(this.seen.state);
-    this.lookAtHealth();
+    this.leaderships.update(this.soleReplicas.forLeaderships(this.#localView.state));
+    this.data.update(this.#localView.state);
+    this.#checkHealth();
   }
 
-  /** From the own session on the state is that of now. */
-  #look(): void {
+  /** Publishes the latest state, once replay has reached this member's current session. */
+  #applyLatest(): void {
     const { strategy } = this;
     const state = this.#latest;
     if (this.#closed || strategy === undefined) return;
     const own = memberOf(state, strategy.member)?.session?.number;
     this.#current ||= own !== undefined && own === strategy.session;
-    if (!this.#current || state === this.seen.state) return;
-    this.seen = { state, view: this.#views.of(this.soleReplicas.shown(state)) };
-    for (const event of this.#events.next(this.seen, this.#wallMs)) this.#options.tell(event);
-    this.leaderships.update(this.soleReplicas.led(state));
+    if (!this.#current || state === this.#localView.state) return;
+    this.#localView = { state, view: this.#views.of(this.soleReplicas.forView(state)) };
+    for (const event of this.#events.next(this.#localView, this.#wallMs)) this.#options.emit(event);
+    this.leaderships.update(this.soleReplicas.forLeaderships(state));
     this.assignments.update(state);
     this.persistence.update(state, strategy.member);
     this.data.update(state);
     this.requests.changed(state);
-    const changes = this.soleReplicas.shortcuts(state);
+    const changes = this.soleReplicas.stalledMoveChanges(state);
     if (changes.length > 0) this.#send({ type: "assign", changes, atMs: 0 });
-    this.lookAtHealth();
+    this.#checkHealth();
     this.watchers.changedSoon();
   }
 
-  /** What must be committed sooner or later. */
+  /** Proposes a command in the background. */
   #send(command: Command): void {
     this.strategy.propose(command).catch((error) => {
       if (!(error instanceof StoppedError)) {

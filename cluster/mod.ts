@@ -1,10 +1,11 @@
 /**
- * Partitions with leaders, on members that come, go and crash.
+ * Cluster membership, partition placement and leader election.
  *
  * @module
  */
 export { Cluster } from "./cluster.ts";
-export type { ClusterOptions, MemberOptions } from "./options.ts";
+export type { ClusterOptions } from "./options.ts";
+export type { MemberOptions } from "./resolved_options.ts";
 export type { JoinOptions } from "./join.ts";
 export {
   type Coordination,

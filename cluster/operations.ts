@@ -1,5 +1,5 @@
 /**
- * What people ask of a running cluster.
+ * Administrative operations on a running cluster.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { PartitionId } from "../coordination/placement/mod.ts";
 import { isMoving, Rebalancer } from "../coordination/core/rebalancer.ts";
 import { canHostReplicas } from "../coordination/core/planning.ts";
 import { memberNamed, nameOf, type State } from "../coordination/core/state.ts";
-import type { MemberRuntime } from "./member_runtime.ts";
+import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
 
@@ -15,9 +15,9 @@ function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);
 }
 
-/** Empties a member. */
+/** Moves all replicas off a member. */
 export async function drain(
-  runtime: MemberRuntime,
+  runtime: MemberContext,
   name: string,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -37,13 +37,13 @@ export async function drain(
   const isDraining = (state: State) => (memberNamed(state, name)?.weight ?? 0) === 0;
   await runtime.until((state) => !holds(state) || !isDraining(state), "drain a member", signal);
   if (!isDraining(runtime.state)) {
-    throw new ClusterError("gone", `Cannot drain ${name} as it was started anew meanwhile`);
+    throw new ClusterError("gone", `Cannot drain ${name} as it was restarted meanwhile`);
   }
 }
 
-/** Takes out a member that is down. */
+/** Removes a member that is down. */
 export async function remove(
-  runtime: MemberRuntime,
+  runtime: MemberContext,
   name: string,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -55,13 +55,13 @@ export async function remove(
   );
   if (outcome.done) return;
   throw outcome.reason === "alive"
-    ? new ClusterError("alive", `Cannot remove ${name} as it is heard from: close it there`)
+    ? new ClusterError("alive", `Cannot remove ${name} as it is live: call leave() on that member`)
     : noMember(name);
 }
 
-/** Has a certain replica lead. */
+/** Transfers a leadership to the given replica. */
 export async function transfer(
-  runtime: MemberRuntime,
+  runtime: MemberContext,
   { partition, to }: { readonly partition: number; readonly to: string },
   signal?: AbortSignal,
 ): Promise<void> {
@@ -73,7 +73,7 @@ export async function transfer(
     if (target === undefined || !record.synced.some(({ member }) => member === target.id)) {
       throw new ClusterError(
         "notReplica",
-        `Cannot hand on partition ${partition} as ${to} must hold it: it is held by ${
+        `Cannot transfer partition ${partition} as ${to} must hold it: it is held by ${
           record.synced.map(({ member }) => nameOf(member)).join(", ")
         }`,
       );
@@ -81,7 +81,7 @@ export async function transfer(
     if (!canHostReplicas(target)) {
       throw new ClusterError(
         "notReplica",
-        `Cannot hand on partition ${partition} as ${to} is giving away what it has`,
+        `Cannot transfer partition ${partition} as ${to} is draining or leaving`,
       );
     }
     const change = { partition, on: record.number, next: target.id, lead: target.id };
@@ -94,25 +94,25 @@ export async function transfer(
     await runtime.until(
       ({ partitions: { [partition]: now } }) =>
         now !== record && (!done || now!.next !== target.id),
-      "hand on a leadership",
+      "transfer a leadership",
       signal,
     );
   }
 }
 
-/** What would move now. */
-export function plannedMoves({ seen }: MemberRuntime): readonly PartitionMove[] {
+/** The moves that a rebalance would make now. */
+export function plannedMoves({ state, view }: MemberContext): readonly PartitionMove[] {
   const named = (id: string | undefined) =>
-    id === undefined ? undefined : seen.view.members.find(({ name }) => name === nameOf(id));
+    id === undefined ? undefined : view.members.find(({ name }) => name === nameOf(id));
   return Object.freeze(
-    new Rebalancer().planned(seen.state).map(({ partition, from, to }) =>
+    new Rebalancer().planned(state).map(({ partition, from, to }) =>
       Object.freeze({ partition: partition as PartitionId, from: named(from), to: named(to)! })
     ),
   );
 }
 
-/** Ends a pause, and waits until everything is where it belongs. */
-export async function rebalance(runtime: MemberRuntime, signal?: AbortSignal): Promise<Rebalance> {
+/** Ends a pause, and waits until the cluster is balanced. */
+export async function rebalance(runtime: MemberContext, signal?: AbortSignal): Promise<Rebalance> {
   const moves = plannedMoves(runtime);
   await runtime.propose({ type: "pause", forMs: 0, atMs: 0 }, signal);
   if (moves.length === 0 && !isMoving(runtime.state)) {
@@ -127,8 +127,8 @@ export async function rebalance(runtime: MemberRuntime, signal?: AbortSignal): P
   return Object.freeze({ moves, durationMs: runtime.state.rebalance?.durationMs ?? 0 });
 }
 
-/** Waits until all partitions have leaders, as far as somebody who lives can be one. */
-export async function served(runtime: MemberRuntime, signal?: AbortSignal): Promise<void> {
+/** Waits until every partition that has a live candidate has a leader. */
+export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal): Promise<void> {
   await runtime.until(
     ({ members, partitions }) => {
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));

@@ -1,21 +1,19 @@
 /**
- * What a member is made with, checked before anything begins.
+ * The options of a member and their validation.
  *
  * @module
  */
 import type { Discovery } from "../discovery/discovery.ts";
-import { hostPort, splitHostPort } from "../kit/ip.ts";
+import { splitHostPort } from "../kit/ip.ts";
 import { harmless, lastResort, type LogFields, type Logger, logtape } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { backendOf, type Coordination, raft } from "../coordination/coordination.ts";
 import { BALANCE_DELAY_MS } from "../coordination/core/rebalancer.ts";
-import type { Profile } from "../coordination/core/state.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./handoff/provider.ts";
 import type { ClusterListeners } from "./observe/event_map.ts";
-import type { Member } from "../coordination/view.ts";
 import {
   fail,
   hooksOf,
@@ -26,65 +24,52 @@ import {
   secretOf,
   text,
 } from "./start/option_checks.ts";
-
-export { memberOptions, seedsOf } from "./start/option_checks.ts";
-
-/** What a member says of itself. */
-export interface MemberOptions {
-  /** Where it stands, such as a data centre: copies are spread over zones. */
-  readonly zone?: string;
-  /** Its share of partitions beside the others'. 0: it holds none, and still asks and votes. 0 to 1,000. @default {1} */
-  readonly weight?: number;
-  /** Addresses of its other servers by name. `:9000` gets the own host. */
-  readonly services?: Readonly<Record<string, string>>;
-  /** Anything else the others should know. 4 KiB in all. */
-  readonly metadata?: Readonly<Record<string, string>>;
-}
+import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {
-  /** The unique name. A member that comes back with its name replaces itself. @default {`host:port`} of this machine */
+  /** The unique name. A member that restarts under its name replaces its previous incarnation. @default {`host:port`} of this machine */
   readonly name?: string;
   /** Members of other clusters are refused. @default {"default"} */
   readonly clusterName?: string;
-  /** Where the others reach this member: `10.0.0.1:8080`, or `:8080` to have the host found. */
+  /** The address that other members connect to: `10.0.0.1:8080`, or `:8080` to detect the host. */
   readonly advertiseAddr: string;
-  /** Who decides. @default {raft()} */
+  /** The coordination strategy. @default {raft()} */
   readonly coordination?: Coordination;
-  /** Finds members, beside the seeds. Needs `minClusterSize`. */
+  /** Discovers members in addition to the seeds. Needs `minClusterSize`. */
   readonly discovery?: Discovery;
-  /** A new cluster begins once `discovery` has found so many: as many as start together. 1 to 1,000. */
+  /** How many members `discovery` must find to bootstrap a cluster: the number that start together. 1 to 1,000. */
   readonly minClusterSize?: number;
-  /** For good: a member that gives another number is refused. 1 to 4,096. @default {64} or what the cluster has */
+  /** The partition count, fixed at bootstrap. A member with another count is rejected. 1 to 4,096. @default {64} or the cluster's value */
   readonly partitions?: number;
-  /** How a key finds its partition, for good. `md5`: as the Go ClusterKit and its clients do. @default {"xxh64"} or what the cluster has */
+  /** The key hash, fixed at bootstrap. `md5` matches the Go ClusterKit and its clients. @default {"xxh64"} or the cluster's value */
   readonly hash?: "xxh64" | "md5";
-  /** Copies of each partition, the leader's included. Where members differ, the largest number counts. 1 to 7. @default {3} */
+  /** Replicas per partition, including the leader. Where members differ, the largest number counts. 1 to 7. @default {3} */
   readonly replicas?: number;
-  /** So many copies are to be on members that live; others keep their place until they are back. @default {2} or `replicas` */
+  /** The minimum number of replicas on live members. Replicas above it stay assigned to members that are down. @default {2} or `replicas` */
   readonly minReplicas?: number;
-  /** How long a silent member keeps its place: longer than a restart takes. 1,000 to 2^31 ms. @default {60000} or four leases */
+  /** How long a member may be down before it is evicted; allow for a restart. 1,000 to 2^31 ms. @default {60000} or four leases */
   readonly evictAfterMs?: number;
   /**
    * How long membership must be stable before partitions are balanced, so that several joins cause one rebalance. Repairs, drains and
    * `rebalance()` do not wait. The controller's value applies; not with `gossip()`. 0 to 3,600,000 ms. @default {1000}
    */
   readonly rebalanceDelayMs?: number;
-  /** How long `close()` and a change of leader wait for hooks. Less than your platform gives after SIGTERM. @default {25000} */
+  /** How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period. @default {25000} */
   readonly drainTimeoutMs?: number;
-  /** What this member does when partitions come and go. */
+  /** Callbacks for partition assignment and leadership. */
   readonly hooks?: Hooks;
   /** Event listeners by event type. They are added before the start, so they also hear this member's own `join` or `up`. @default {{}} */
   readonly listeners?: ClusterListeners;
-  /** Carries data that lies in your own files or tables. `replicas` must be given beside it; not with `gossip()`. */
+  /** Migrates data stored in your own files or tables. Requires `replicas`; not with `gossip()`. */
   readonly provide?: DataProvider;
   /** Authenticates members. Line breaks around it are dropped. @default {CLUSTER_SECRET} or none: whoever reaches the port can join */
   readonly secret?: string;
-  /** TLS between members: each shows this certificate. */
+  /** Mutual TLS between members. */
   readonly tls?: ClientTlsOptions;
-  /** Where to write what happens; `false`: nowhere. @default {logtape()} and warnings on the console while LogTape is not configured */
+  /** The log destination; `false` disables logging. @default {logtape()} and warnings on the console while LogTape is not configured */
   readonly logger?: Logger | false;
-  /** Takes the metrics, too: `new Registry()` of `prom-client`. @default {undefined} only `metricsRoutes()` has them */
+  /** An additional registry for the metrics: `new Registry()` of `prom-client`. @default {undefined} only `metricsRoutes()` has them */
   readonly registry?: Registry;
 }
 
@@ -115,36 +100,10 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   registry: true,
 };
 
-/** Options with all values in place. */
-export interface ResolvedOptions {
-  readonly name: string | undefined;
-  readonly clusterName: string;
-  /** The host may be missing. */
-  readonly advertiseAddr: string;
-  readonly coordination: Coordination;
-  readonly discovery: Discovery | undefined;
-  readonly minClusterSize: number | undefined;
-  readonly partitions: number | undefined;
-  readonly hash: "xxh64" | "md5" | undefined;
-  readonly replicas: number;
-  readonly minReplicas: number;
-  readonly evictAfterMs: number;
-  readonly rebalanceDelayMs: number;
-  readonly drainTimeoutMs: number;
-  readonly hooks: Hooks;
-  readonly listeners: ClusterListeners;
-  readonly provide: DataProvider | undefined;
-  readonly secret: string | undefined;
-  readonly tls: ClientTlsOptions | undefined;
-  readonly logger: Logger;
-  readonly registry: Registry | undefined;
-  readonly member: MemberOptions;
-}
-
 /**
  * Checks options and fills in the defaults.
  *
- * @throws {TypeError} When one is missing, unknown or of the wrong kind.
+ * @throws {TypeError} When one is missing, unknown or of the wrong type.
  * @throws {RangeError} When one is out of range. Every message names the option; nothing was started.
  */
 export function resolveOptions(options: ClusterOptions): ResolvedOptions {
@@ -153,15 +112,15 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   }
   assertKnown("make a member", options, Object.keys(KNOWN));
   const coordination = options.coordination ?? raft();
-  const inside = backendOf(coordination);
-  if (inside === undefined) {
+  const backend = backendOf(coordination);
+  if (backend === undefined) {
     fail("coordination", "must be made by raft(), etcd(), gossip() or memory()", coordination);
   }
-  if (inside.servers !== undefined && options.clusterName === undefined) {
+  if (backend.servers !== undefined && options.clusterName === undefined) {
     fail("clusterName", "must be given with etcd(), which others may use, too", undefined);
   }
-  const isOwnWorld = inside.simulatedHost !== undefined;
-  if (!isOwnWorld) {
+  const isSimulated = backend.simulatedHost !== undefined;
+  if (!isSimulated) {
     const split = splitHostPort(String(options.advertiseAddr).replace(/^:/, "0.0.0.0:"));
     if (typeof options.advertiseAddr !== "string" || split?.port === undefined) {
       fail("advertiseAddr", "must be host:port or :port", options.advertiseAddr);
@@ -177,24 +136,24 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (hash !== undefined && hash !== "xxh64" && hash !== "md5") {
     fail("hash", "must be xxh64 or md5", hash);
   }
-  const hooks = hooksOf(options, inside);
+  const hooks = hooksOf(options, backend);
   const provide = providerOf(options);
-  if (provide !== undefined && inside.hasConsensus === false) {
+  if (provide !== undefined && backend.hasConsensus === false) {
     fail("coordination", "must be etcd() or raft() beside 'provide'", `${coordination.name}()`);
   }
-  const { rebalanceDelayMs = inside.hasConsensus === false ? 0 : BALANCE_DELAY_MS } = options;
-  if (rebalanceDelayMs !== 0 && inside.hasConsensus === false) {
+  const { rebalanceDelayMs = backend.hasConsensus === false ? 0 : BALANCE_DELAY_MS } = options;
+  if (rebalanceDelayMs !== 0 && backend.hasConsensus === false) {
     fail("rebalanceDelayMs", "must be 0 with gossip(), which rebalances at once", rebalanceDelayMs);
   }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
   const evictAfterMs = integer(
     "evictAfterMs",
-    options.evictAfterMs ?? Math.max(60_000, Math.ceil(4 * (inside.leaseMs ?? 0))),
+    options.evictAfterMs ?? Math.max(60_000, Math.ceil(4 * (backend.leaseMs ?? 0))),
     1_000,
     2 ** 31,
   );
   const name = text("name", options.name);
-  // With its life and founding it must fit the 255 bytes of a name in Raft.
+  // With its incarnation and bootstrap ID, the name must fit Raft's limit of 255 bytes.
   if (new TextEncoder().encode(name).length > 200) {
     fail("name", "must be at most 200 bytes of UTF-8", name);
   }
@@ -221,7 +180,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     provide,
     secret: secretOf(options),
     tls,
-    logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isOwnWorld)),
+    logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isSimulated)),
     registry: options.registry,
     member: memberOptions(options),
   };
@@ -229,74 +188,16 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
 
 const SILENT: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
 
-/** A test makes its own trouble, and hears only of errors. */
+/** Tests cause faults on purpose, so only their errors reach the console. */
 function defaultLogger(isTest: boolean): Logger {
   const logger = logtape();
-  const loud = (level: "warn" | "error") => (message: string, fields: LogFields = {}) => {
+  const withFallback = (level: "warn" | "error") => (message: string, fields: LogFields = {}) => {
     logger[level](message, fields);
     lastResort(level, message, fields);
   };
-  return { ...logger, ...(!isTest && { warn: loud("warn") }), error: loud("error") };
-}
-
-/** What a member says of itself to the others, once it is known where it is reached. */
-export function profileOf(
-  { replicas, minReplicas, hooks, provide, member }: ResolvedOptions,
-  addr: string,
-  durable: boolean,
-): Profile {
-  const { zone, weight = 1, services = {}, metadata = {} } = member;
-  const { host } = splitHostPort(addr)!;
-  const whole = Object.entries(services).map(([name, at]) => [
-    name,
-    at.startsWith(":") ? hostPort(host, Number(at.slice(1))) : at,
-  ]);
   return {
-    addr,
-    ...(zone !== undefined && { zone }),
-    weight,
-    services: Object.fromEntries(whole),
-    metadata,
-    replicas,
-    minReplicas,
-    copies: hooks.partitionAssigned !== undefined || provide !== undefined,
-    durable,
+    ...logger,
+    ...(!isTest && { warn: withFallback("warn") }),
+    error: withFallback("error"),
   };
-}
-
-/** A member before its start, as it will look. */
-export function restingMember({ member }: ResolvedOptions, name: string, addr: string): Member {
-  const { zone, weight = 1, services = {}, metadata = {} } = member;
-  return Object.freeze({ name, addr, self: true, live: false, zone, weight, services, metadata });
-}
-
-/** All options as they hold, without secrets. */
-export function configOf(
-  options: ResolvedOptions,
-  now: {
-    readonly name: string;
-    readonly addr: string;
-    readonly partitions: number;
-    readonly hash?: string | undefined;
-  },
-): Readonly<Record<string, unknown>> {
-  const { coordination, tls, secret, logger: _, registry: __, hooks, provide, ...others } = options;
-  const { member, discovery, listeners, ...rest } = others;
-  return Object.freeze({
-    ...rest,
-    weight: 1,
-    ...member,
-    leaseMs: backendOf(coordination)!.leaseMs,
-    hash: now.hash || (rest.hash ?? "xxh64"),
-    name: now.name,
-    advertiseAddr: now.addr,
-    partitions: now.partitions || rest.partitions,
-    coordination: coordination.name,
-    discovery: discovery?.source,
-    hooks: Object.keys(hooks),
-    listeners: Object.keys(listeners),
-    provide: provide !== undefined,
-    tls: tls !== undefined,
-    secret: secret !== undefined,
-  });
 }

@@ -1,5 +1,5 @@
 /**
- * Small values that every member has at hand.
+ * Small values that are replicated to every member.
  *
  * @module
  */
@@ -8,17 +8,17 @@ import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
 import type { SetSetting } from "../coordination/core/commands.ts";
 import type { SettingRecord } from "../coordination/core/state.ts";
-import type { MemberRuntime } from "./member_runtime.ts";
+import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../store/values.ts";
 
-/** One value that every member has. 1 MiB at most; plain data: what JSON has, and `Uint8Array`. */
+/** A value that is replicated to every member: JSON data and `Uint8Array`, at most 1 MiB. */
 export interface Setting<V> {
-  /** As this member knows it; `undefined`: not set. Frozen. */
+  /** The local value; `undefined` if unset. Frozen. */
   readonly value: V | undefined;
-  /** Sets it; `undefined` takes it away. @throws {ClusterError} `tooLarge`; `noMajority` after 30 s */
+  /** Sets the value; `undefined` deletes it. @throws {ClusterError} `tooLarge`; `noMajority` after 30 s */
   set(value: V | undefined, options?: CallOptions): Promise<void>;
-  /** Replaces the value by what `change` makes of it. When another change comes between, `change` is called again. @returns The new value. */
+  /** Updates the value atomically. `change` is called again after a conflict. @returns The new value. */
   update(
     change: (old: V | undefined) => V | undefined,
     options?: CallOptions,
@@ -28,19 +28,19 @@ export interface Setting<V> {
 }
 
 const ACTION = "change a setting";
-/** The most bytes of a value as text, and characters of a name. */
-const MOST_BYTES = 1024 * 1024;
-const MOST_NAME = 1024;
+/** The limit for an encoded value. */
+const MAX_BYTES = 1024 * 1024;
+const MAX_NAME_LENGTH = 1024;
 
 /** A setting of a running cluster. */
 export function settingOf<V>(
   name: string,
-  runtime: (action: string) => MemberRuntime,
+  runtime: (action: string) => MemberContext,
   waiting: <T>(promise: Promise<T>) => Promise<T>,
 ): Setting<V> {
-  if (typeof name !== "string" || name === "" || name.length > MOST_NAME) {
+  if (typeof name !== "string" || name === "" || name.length > MAX_NAME_LENGTH) {
     throw new TypeError(
-      `Cannot use a setting as its name must have 1 to ${MOST_NAME} characters: current value is ${
+      `Cannot use a setting as its name must have 1 to ${MAX_NAME_LENGTH} characters: current value is ${
         String(name).slice(0, 80)
       }`,
     );
@@ -49,8 +49,8 @@ export function settingOf<V>(
     record: undefined,
     value: undefined,
   };
-  // Kept, as a member that is closing still has values.
-  let known: MemberRuntime | undefined;
+  // Cached, so that values stay readable during shutdown.
+  let known: MemberContext | undefined;
   const record = () =>
     (known ??= runtime("read a setting")).state.settings.find((one) => one.name === name);
   const current = (): V | undefined => {
@@ -66,22 +66,24 @@ export function settingOf<V>(
     },
     async set(value: V | undefined, { signal }: CallOptions = {}) {
       const text = textFor(name, value);
-      const own = runtime(ACTION);
+      const member = runtime(ACTION);
       await waiting(
-        inTurn(own, signal, (id) => write(own, { type: "set", name, text, id }, signal)),
+        enqueue(member, signal, (id) => write(member, { type: "set", name, text, id }, signal)),
       );
     },
     async update(change: (old: V | undefined) => V | undefined, { signal }: CallOptions = {}) {
-      const own = runtime(ACTION);
-      return await waiting(inTurn(own, signal, async (id) => {
+      const member = runtime(ACTION);
+      return await waiting(enqueue(member, signal, async (id) => {
         for (;;) {
-          const { state } = own.seen;
+          const { state } = member;
           const on = record()?.number ?? 0;
           const value = change(current());
-          if (await write(own, { type: "set", name, text: textFor(name, value), on, id }, signal)) {
+          if (
+            await write(member, { type: "set", name, text: textFor(name, value), on, id }, signal)
+          ) {
             return value;
           }
-          await own.until((now) => now !== state, ACTION, signal);
+          await member.until((now) => now !== state, ACTION, signal);
         }
       }));
     },
@@ -110,11 +112,11 @@ interface Writer {
   last: Promise<unknown>;
 }
 
-const writers = new WeakMap<MemberRuntime, Writer>();
+const writers = new WeakMap<MemberContext, Writer>();
 
-/** Changes go one at a time, numbered: so the cluster knows a repetition by one number for each process. */
-function inTurn<T>(
-  runtime: MemberRuntime,
+/** Serializes and numbers changes, so that deduplication needs only one sequence number per process. */
+function enqueue<T>(
+  runtime: MemberContext,
   signal: AbortSignal | undefined,
   change: (id: readonly [string, number]) => Promise<T>,
 ): Promise<T> {
@@ -125,7 +127,7 @@ function inTurn<T>(
   };
   writers.set(runtime, writer);
   const done = writer.last.then((failure) => {
-    // All that waited behind it fail with it, not each after its own 30 s.
+    // Queued changes fail together instead of each waiting 30 s.
     if (failure instanceof ClusterError && failure.reason === "noMajority") {
       throw new ClusterError("noMajority", failure.message);
     }
@@ -140,9 +142,9 @@ function inTurn<T>(
   return signal === undefined ? done : abortable(done, signal);
 }
 
-/** @returns Whether nothing came between. */
+/** @returns `false` after a conflicting change. */
 async function write(
-  runtime: MemberRuntime,
+  runtime: MemberContext,
   command: SetSetting,
   signal?: AbortSignal,
 ): Promise<boolean> {
@@ -154,7 +156,7 @@ async function write(
 function textFor(name: string, value: unknown): string | null {
   if (value === undefined) return null;
   const text = encodeValue(value);
-  if (new TextEncoder().encode(text).length > MOST_BYTES) throw tooLarge(name);
+  if (new TextEncoder().encode(text).length > MAX_BYTES) throw tooLarge(name);
   return text;
 }
 

@@ -99,7 +99,7 @@ export class Incoming extends Transfer {
       throw new ConnectError(`the transfer ends with entry ${this.taken.count}`, Code.OutOfRange);
     }
     const { at, entry } = toEntry(this.taken, message);
-    await this.site.pace("in", at.bytes, signal);
+    await this.site.throttle("in", at.bytes, signal);
     await this.#wanted.promise;
     signal.throwIfAborted();
     this.taken = at;

@@ -30,7 +30,7 @@ async function take(call: AsyncIterable<KeyValue>, count: number): Promise<KeyVa
   return (await iterator.next()).value;
 }
 
-describe("M154 M157 MigrationService", needs("net", "read", "env", "sys"), () => {
+describe("MigrationService", needs("net", "read", "env", "sys"), () => {
   it("what streams out streams in again, unchanged", async () => {
     await using world = await rig();
     const { client, tables: { data } } = world;
@@ -79,7 +79,7 @@ describe("M154 M157 MigrationService", needs("net", "read", "env", "sys"), () =>
     assertEquals([await push({}), data.get(0)], ["OK", entries(1)]);
   });
 
-  it("M155 a damaged stream or a failing provider never ends with OK, and leaves no part", async () => {
+  it("a damaged stream or a failing provider never ends with OK, and leaves no part", async () => {
     await using world = await rig();
     const { client, tables } = world;
     const push = async (last: object, more = {}) => {
@@ -102,7 +102,7 @@ describe("M154 M157 MigrationService", needs("net", "read", "env", "sys"), () =>
     assertEquals(await statusOf(client.streamPartition({ partition: 1 }, metadata())), "Internal");
   });
 
-  it("M155 going out: on from the last entry, by the same export or by an equal one", async () => {
+  it("going out: on from the last entry, by the same export or by an equal one", async () => {
     await using world = await rig();
     const { tables, coordination } = world;
     tables.data.set(0, entries(200, 4_000));
@@ -126,7 +126,7 @@ describe("M154 M157 MigrationService", needs("net", "read", "env", "sys"), () =>
   });
 
   for (const how of ["cut", "cancelled", "unnoticed"]) {
-    it(`M155 coming in: one import gets each entry once, after a call that is ${how}`, async () => {
+    it(`coming in: one import gets each entry once, after a call that is ${how}`, async () => {
       await using world = await rig();
       const [{ tables }, all, abort] = [world, messages(20), new AbortController()];
       const first = statusOf(
@@ -195,7 +195,7 @@ describe("M154 M157 MigrationService", needs("net", "read", "env", "sys"), () =>
   });
 
   for (const limits of [{ entriesPerSecond: 100 }, { bytesPerSecond: 100_000 }]) {
-    it(`M155 holds to ${JSON.stringify(limits)} over all calls, in and out`, async () => {
+    it(`holds to ${JSON.stringify(limits)} over all calls, in and out`, async () => {
       await using world = await rig({}, Object.assign(new Tables(), { limits }));
       const { clock } = internalsOf(world.a, "test").running("test");
       const calls = [

@@ -51,7 +51,7 @@ export class Outgoing extends Transfer {
         signal.throwIfAborted();
         if (sequence > this.#read.count) return;
         const { at, message } = this.#kept.get(sequence)!;
-        await this.site.pace("out", at.bytes, signal);
+        await this.site.throttle("out", at.bytes, signal);
         this.waitsForCaller(true);
         yield message;
         signal.throwIfAborted();

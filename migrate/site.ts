@@ -76,11 +76,15 @@ export class Site {
     this.maxTransfers = maxTransfers;
     this.#waiting = waiting;
     const own = () => new RateLimiter(limits ?? this.provider.limits);
-    this.#paces = { in: own(), out: provide || limits ? own() : runtime.giving.pace };
+    this.#paces = { in: own(), out: provide || limits ? own() : runtime.sender.rateLimiter };
   }
 
   /** Waits until an entry may pass. */
-  pace(direction: "in" | "out", bytes: number, signal: AbortSignal): Promise<void> | undefined {
+  throttle(
+    direction: "in" | "out",
+    bytes: number,
+    signal: AbortSignal,
+  ): Promise<void> | undefined {
     const { clock } = this.runtime;
     const nowMs = clock.now();
     const waitMs = this.#paces[direction].take(bytes, nowMs) - nowMs;

@@ -32,7 +32,7 @@ export class Transfers {
 
   /** A partition that a caller names, which must be here. */
   held(given: string | null): PartitionId {
-    const { seen: { view: { partitions } }, strategy } = this.site.runtime;
+    const { view: { partitions }, strategy } = this.site.runtime;
     if (this.#closed !== undefined) throw this.#closed;
     if (partitions.length === 0 || !strategy.hasQuorum) {
       throw new ConnectError(

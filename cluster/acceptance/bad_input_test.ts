@@ -32,7 +32,7 @@ describe("bad input", () => {
     const machines = await Machines.with("abc");
     const a = machines.of("a");
     let cluster = "";
-    internalsOf(a.cluster, "test").onStart(({ seen }) => cluster = seen.state.cluster);
+    internalsOf(a.cluster, "test").onStart(({ state }) => cluster = state.cluster);
     const { version } = a.cluster;
     const { ask, transport } = outsider(machines);
     const profiles = [{ weight: "1" }, { replicas: 1e9 }, { addr: null }, { services: [] }, {
@@ -86,7 +86,7 @@ describe("bad input", () => {
     ], [version, 1]);
   });
 
-  it("M13 M165 a second process of a name is refused, and takes neither session nor address", async () => {
+  it("a second process of a name is refused, and takes neither session nor address", async () => {
     const machines = await Machines.with("abc");
     const { member } = machines.of("c").strategy;
     assertEquals(
@@ -103,7 +103,7 @@ describe("bad input", () => {
     assertEquals(machines.all.flatMap(({ events }) => events), []);
   });
 
-  it("M164 M167 who lacks the secret changes nothing, and is never dialled", async () => {
+  it("who lacks the secret changes nothing, and is never dialled", async () => {
     const machines = await Machines.with("abc", { secret: "one" });
     const { ask } = outsider(machines);
     let dialled = 0;
@@ -119,7 +119,7 @@ describe("bad input", () => {
     assertEquals([dialled, machines.of("a").events], [0, []]);
   });
 
-  it("M14 a member that comes back to its disk with other partitions is refused", async () => {
+  it("a member that comes back to its disk with other partitions is refused", async () => {
     const machines = await Machines.with("a", { disk: true });
     machines.kill("a");
     const { started } = machines.start("a", { partitions: 7 });
@@ -130,7 +130,7 @@ describe("bad input", () => {
     );
   });
 
-  it("M120 M123 M125 a controller whose disk is full steps down, is critical, and loses nothing", async () => {
+  it("a controller whose disk is full steps down, is critical, and loses nothing", async () => {
     const machines = new Machines({ disk: true, seeds: [addrOf("a")] });
     const disk = new SimDisk(new Streams(1).named("disk"));
     const start = () =>
@@ -165,7 +165,7 @@ describe("bad input", () => {
   });
 });
 
-describe("M4 M5 options of Cluster", () => {
+describe("options of Cluster", () => {
   const wrong: Readonly<Record<string, readonly [Record<string, unknown>, string]>> = {
     "no address": [{ advertiseAddr: "10.0.0.1" }, "advertiseAddr"],
     "an unknown option": [{ advertiseAddr: ":1", replica: 3 }, "replica"],

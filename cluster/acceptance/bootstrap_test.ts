@@ -14,7 +14,7 @@ const byName = (names: () => string) => ({
 });
 
 describe("founding", () => {
-  it("M1 M9 a member without seeds leads all when its start resolves, within 1.5 s", async () => {
+  it("a member without seeds leads all when its start resolves, within 1.5 s", async () => {
     const machines = new Machines({ seeds: [] });
     const a = machines.start("a");
     await machines.time.during(a.started);
@@ -23,7 +23,7 @@ describe("founding", () => {
   });
 
   it(
-    "M11 members that start at once are one cluster, in 50 seeds",
+    "members that start at once are one cluster, in 50 seeds",
     { timeout: 300_000 },
     async () => {
       for (let seed = 1; seed <= 50; seed++) {
@@ -38,7 +38,7 @@ describe("founding", () => {
     },
   );
 
-  it("M10 M21 a silent seed is waited for and named, a closed port is not", async () => {
+  it("a silent seed is waited for and named, a closed port is not", async () => {
     const machines = new Machines();
     machines.split("c");
     const [a] = [machines.start("a"), machines.start("b")];
@@ -129,7 +129,7 @@ describe("founding", () => {
     assertSays(c, /^found two clusters named shop: .* at 10.0.0.\d:1, .*Stop the members of one/);
   });
 
-  it("M14 another cluster name is refused with both names", async () => {
+  it("another cluster name is refused with both names", async () => {
     const machines = await Machines.with("a", { clusterName: "shop" });
     const { started } = machines.start("b", { clusterName: "blog" });
     await assertRejects(
@@ -139,7 +139,7 @@ describe("founding", () => {
     );
   });
 
-  it("M37 with one survivor of three the cluster goes on, with larger tokens", async () => {
+  it("with one survivor of three the cluster goes on, with larger tokens", async () => {
     const machines = await Machines.with("abc");
     const { cluster } = machines.of("c");
     await machines.time.during(cluster.setting("kept").set(1));
@@ -169,7 +169,7 @@ describe("founding", () => {
   });
 
   for (const places of ["wxyz", "bcda"]) {
-    it(`M38 all come back with their disks on the machines ${places}`, async () => {
+    it(`all come back with their disks on the machines ${places}`, async () => {
       const machines = await Machines.with("abcd", { disk: true });
       machines.kill("abcd");
       [..."abcd"].forEach((name, i) =>
@@ -183,7 +183,7 @@ describe("founding", () => {
     });
   }
 
-  it("M12 M20 the founder, evicted and started again without seeds, finds its cluster", async () => {
+  it("the founder, evicted and started again without seeds, finds its cluster", async () => {
     const machines = new Machines({ disk: true, evictAfterMs: 2_000, seeds: addrs("a") });
     for (const name of "abc") machines.start(name);
     await machines.advance(4_000);
@@ -194,7 +194,7 @@ describe("founding", () => {
     machines.assertOneCluster("abc");
   });
 
-  it("M19 M39 a founder that dies between any two writes begins again by itself", async () => {
+  it("a founder that dies between any two writes begins again by itself", async () => {
     for (let turns = 0; turns < 8; turns++) {
       const machines = new Machines({ disk: true, seeds: [] });
       let left = turns;

@@ -20,7 +20,7 @@ async function three() {
 }
 
 describe("gossip()", () => {
-  it("M161 both sides of a cut go on, and are one again with equal tables", async () => {
+  it("both sides of a cut go on, and are one again with equal tables", async () => {
     const { coordination, members: [a, b, c] } = await three();
     coordination.split(["a"], ["b", "c"]);
     await coordination.advance(30_000);
@@ -35,7 +35,7 @@ describe("gossip()", () => {
     assertEquals([a.health.status, c.health.status], ["healthy", "healthy"]);
   });
 
-  it("M74 what members must agree on is refused at the first call, with what helps", async () => {
+  it("what members must agree on is refused at the first call, with what helps", async () => {
     const { members: [a] } = await three();
     const key = "user:42";
     const calls: Readonly<Record<string, () => Promise<unknown>>> = {

@@ -39,7 +39,7 @@ describe("hooks", () => {
     return { data, work, join };
   }
 
-  it("M99 M100 data follows its partition when members join and leave, and only holders have it", async () => {
+  it("data follows its partition when members join and leave, and only holders have it", async () => {
     const coordination = memory();
     const { data, join } = application();
     const a = await join("a", coordination);
@@ -77,7 +77,7 @@ describe("hooks", () => {
     }
   });
 
-  it("M102 a thousand that hang, and call every read, hold up nothing but their partitions", async () => {
+  it("a thousand that hang, and call every read, hold up nothing but their partitions", async () => {
     const coordination = memory();
     const join = (name: string, hangs: boolean) =>
       Cluster.join({
@@ -108,7 +108,7 @@ describe("hooks", () => {
     ]);
   });
 
-  it("M94 one that fails is called again, and its partition waits", async () => {
+  it("one that fails is called again, and its partition waits", async () => {
     const coordination = memory();
     let calls = 0;
     const a = await Cluster.join({

@@ -25,7 +25,7 @@ const join = (options: JoinOptions = {}) =>
   });
 
 describe("Cluster.join()", needs("net", "read", "write", "env", "sys"), () => {
-  it("M8 a port that is taken is an error, and the next one is fine", async () => {
+  it("a port that is taken is an error, and the next one is fine", async () => {
     const [port] = await freePorts(1);
     const listen = `127.0.0.1:${port}`;
     const a = await join({ listen });
@@ -78,7 +78,7 @@ describe("Cluster.join()", needs("net", "read", "write", "env", "sys"), () => {
 });
 
 describe("raft({ dir })", needs("net", "read", "write", "env", "sys"), () => {
-  it("M126 M127 goes on where the member ended, and belongs to one member and one process", async () => {
+  it("goes on where the member ended, and belongs to one member and one process", async () => {
     const dir = await mkdtemp(`${tmpdir()}/member-`);
     const coordination = raft({ dir, leaseMs: 500 });
     try {

@@ -12,7 +12,7 @@ const voters = ({ all }: Machines) =>
   all.filter(({ strategy }) => strategy.hasVote).map(({ cluster }) => cluster.self);
 
 describe("members", () => {
-  it("M2 M3 M15 M22 defaults and the own name can be read before the start, the secret never", async () => {
+  it("defaults and the own name can be read before the start, the secret never", async () => {
     await using cluster = new Cluster({ advertiseAddr: "127.0.0.1:1", secret: "hush" });
     const { replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash } = cluster.config;
     assertEquals([replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash], [
@@ -41,7 +41,7 @@ describe("members", () => {
   });
 
   for (const leaseMs of [500, 2_500]) {
-    it(`M25 M27 M69 others lead within 1.3 leases of ${leaseMs} ms, within two if the controller died`, async () => {
+    it(`others lead within 1.3 leases of ${leaseMs} ms, within two if the controller died`, async () => {
       for (const [victim, leases] of [["c", 1.3], ["a", 2]] as const) {
         const machines = await Machines.with("abc", { raft: { leaseMs } });
         machines.kill(victim);
@@ -65,7 +65,7 @@ describe("members", () => {
     }, 100);
   });
 
-  it("M23 M24 M34 M35 M36 all hear once of each change of a member, and how long it was away", async () => {
+  it("all hear once of each change of a member, and how long it was away", async () => {
     const machines = await Machines.with("abc", { evictAfterMs: 3_000 });
     const away: (number | undefined)[] = [];
     machines.of("b").cluster.addEventListener("join", ({ detail }) => away.push(detail.offlineMs));
@@ -80,7 +80,7 @@ describe("members", () => {
     assert(away[0] === undefined && Math.abs(away[1]! - 8_000) < 1_000, `${away}`);
   });
 
-  it("M28 M30 M41 M42 a minority says that it is critical and changes nothing; the rest is degraded", async () => {
+  it("a minority says that it is critical and changes nothing; the rest is degraded", async () => {
     const machines = await Machines.with("abc");
     const [a, b] = [machines.of("a"), machines.of("b")];
     const { version } = a.cluster;
@@ -95,7 +95,7 @@ describe("members", () => {
     for (const one of [a, b]) assertEquals(heard(one, /health/).at(-1), "healthChange healthy");
   });
 
-  it("M29 M43 neither a cut between two followers nor a clock that jumps an hour puts anybody down", async () => {
+  it("neither a cut between two followers nor a clock that jumps an hour puts anybody down", async () => {
     const machines = await Machines.with("abc");
     machines.network.reaches = (from, to) => from === to || [from, to].includes(addrOf("a"));
     for (const byMs of [3_600_000, -7_200_000]) {
@@ -106,7 +106,7 @@ describe("members", () => {
     assertEquals(machines.all.flatMap(({ events }) => events), []);
   });
 
-  it("M31 M40 five vote, over zones; many deaths cost one lease, and learners take the votes", async () => {
+  it("five vote, over zones; many deaths cost one lease, and learners take the votes", async () => {
     const machines = new Machines();
     [..."abcdefghi"].forEach((name, i) =>
       machines.start(name, { zone: `zone ${Math.floor(i / 3)}` })
@@ -122,7 +122,7 @@ describe("members", () => {
     await machines.within(1_000, () => voters(machines).length === 5);
   });
 
-  it("M32 M33 with the longest evictAfterMs only remove() takes a member out", async () => {
+  it("with the longest evictAfterMs only remove() takes a member out", async () => {
     const machines = await Machines.with("abc", { evictAfterMs: 2 ** 31 });
     const { cluster } = machines.of("a");
     const reasons: string[] = [];
@@ -133,7 +133,7 @@ describe("members", () => {
     assertEquals(reasons, ["removed"]);
   });
 
-  it("M38 M101 M121 a member with a disk comes back elsewhere, from a snapshot, and hears nothing of the past", async () => {
+  it("a member with a disk comes back elsewhere, from a snapshot, and hears nothing of the past", async () => {
     const machines = await Machines.with("abc", { disk: true, raft: { snapshotEntries: 8 } });
     await machines.time.during(machines.of("a").cluster.pauseRebalancing(60_000));
     machines.kill("c");
@@ -148,7 +148,7 @@ describe("members", () => {
     machines.assertOneCluster("bc");
   });
 
-  it("M39 whenever the controller dies during a join, the newcomer ends as a member", async () => {
+  it("whenever the controller dies during a join, the newcomer ends as a member", async () => {
     for (let afterMs = 2; afterMs < 9; afterMs++) {
       const machines = await Machines.with("abc", { partitions: 2 });
       machines.start("d");
@@ -159,7 +159,7 @@ describe("members", () => {
     }
   });
 
-  it("M67 M70 a leadership ends by the clock in a process that stood still, and the next token is larger", async () => {
+  it("a leadership ends by the clock in a process that stood still, and the next token is larger", async () => {
     const machines = await Machines.with("abc");
     const { cluster, sim } = machines.of("c");
     const { id } = cluster.partitions.find(({ leader }) => leader!.self)!;
@@ -201,7 +201,7 @@ describe("members", () => {
 });
 
 describe("settings", () => {
-  it("M149 an update whose answer was lost happens once", async () => {
+  it("an update whose answer was lost happens once", async () => {
     const machines = await Machines.with("abc");
     const count = machines.of("c").cluster.setting<number>("count");
     machines.network.reaches = (from, to) => from !== addrOf("a") || to !== addrOf("c");
@@ -212,7 +212,7 @@ describe("settings", () => {
     assertEquals([await machines.time.during(updating), count.value], [1, 1]);
   });
 
-  it("M148 M151 the limit counts bytes, and what is just below it arrives", async () => {
+  it("the limit counts bytes, and what is just below it arrives", async () => {
     const machines = await Machines.with("ab");
     const setting = machines.of("b").cluster.setting("text");
     await assertRejects(() => setting.set("€".repeat(400_000)), ClusterError, "1 MiB");

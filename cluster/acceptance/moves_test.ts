@@ -40,7 +40,7 @@ async function moving() {
 }
 
 describe("rebalancing", () => {
-  it("M75 M76 M79 M80 M90 M92 M104 joins within a second are one rebalance, which all hear alike", async () => {
+  it("joins within a second are one rebalance, which all hear alike", async () => {
     const machines = await Machines.with("abc");
     for (const name of "defg") {
       machines.start(name);
@@ -61,7 +61,7 @@ describe("rebalancing", () => {
     for (const name of "ac") assertEquals(machines.of(name).events, events);
   });
 
-  it("M26 M72 M81 M82 M86 M87 M89 M106 two copies run at a time, and nothing is switched or deleted before they are whole", async () => {
+  it("two copies run at a time, and nothing is switched or deleted before they are whole", async () => {
     const { copies, machines, d } = await moving();
     await machines.advance(31_000);
     assertEquals(copies.calls.map(({ name }) => name), ["d", "d"]);
@@ -94,7 +94,7 @@ describe("rebalancing", () => {
     ]);
   });
 
-  it("M84 M85 a rebalance outlives its controller and a join, and useful copies go on", async () => {
+  it("a rebalance outlives its controller and a join, and useful copies go on", async () => {
     const { copies, machines, d } = await moving();
     const first = [...copies.calls];
     machines.start("e");
@@ -116,7 +116,7 @@ describe("rebalancing", () => {
     }
   });
 
-  it("M96 M110 when the source dies, the hook is aborted and called again with others", async () => {
+  it("when the source dies, the hook is aborted and called again with others", async () => {
     const { copies, machines } = await moving();
     const { from: [source], partition, signal } = copies.calls[0]!;
     machines.kill(source!);
@@ -129,7 +129,7 @@ describe("rebalancing", () => {
     ]);
   });
 
-  it("M77 M88 M93 the first holder begins with nothing, a promotion copies nothing, a repair waits for no pause", async () => {
+  it("the first holder begins with nothing, a promotion copies nothing, a repair waits for no pause", async () => {
     const copies = new Copies();
     const machines = await Machines.with("abcd", { hooks: copies.hooks });
     assertEquals(copies.calls.splice(0).filter(({ from }) => from === "").length, 12);
@@ -146,7 +146,7 @@ describe("rebalancing", () => {
     await machines.within(200, () => cluster.health.status === "healthy");
   });
 
-  it("M62 M71 without a living whole copy nobody leads, until the partition is said to be lost", async () => {
+  it("without a living whole copy nobody leads, until the partition is said to be lost", async () => {
     const machines = await Machines.with("abc", { hooks: new Copies().hooks, replicas: 1 });
     const { cluster, events } = machines.of("a");
     machines.kill("c");
@@ -161,7 +161,7 @@ describe("rebalancing", () => {
     assertEquals(events.filter((event) => event === "partitionLost").length, 4);
   });
 
-  it("M91 M98 the return of a member is told before it is given anything", async () => {
+  it("the return of a member is told before it is given anything", async () => {
     const machines = await Machines.with("abc", { hooks: new Copies().hooks });
     const { events } = machines.of("b");
     machines.kill("c");
@@ -175,7 +175,7 @@ describe("rebalancing", () => {
     ]);
   });
 
-  it("M73 a leader that was chosen stays until rebalance()", async () => {
+  it("a leader that was chosen stays until rebalance()", async () => {
     const machines = await Machines.with("abc", { partitions: 3 });
     const b = machines.of("b");
     for (const { id } of b.cluster.partitions) {
@@ -192,7 +192,7 @@ describe("rebalancing", () => {
     await assertRejects(() => machines.of("a").cluster.drain("a"), ClusterError, "start one first");
   });
 
-  it("M50 M51 M52 M53 M107 M109 views and events are frozen plain data that never changes", async () => {
+  it("views and events are frozen plain data that never changes", async () => {
     const machines = await Machines.with("ab");
     const { cluster } = machines.of("a");
     const given: unknown[] = [
@@ -220,7 +220,7 @@ describe("rebalancing", () => {
 });
 
 describe("hooks that misbehave", () => {
-  it("M105 leaderElected is called again after 1 s, then 2 s, and disturbs no other partition", async () => {
+  it("leaderElected is called again after 1 s, then 2 s, and disturbs no other partition", async () => {
     const machines = new Machines({ seeds: [] });
     const calls: number[] = [];
     const a = machines.start("a", {
@@ -238,7 +238,7 @@ describe("hooks that misbehave", () => {
     ]);
   });
 
-  it("M95 one that ignores its signal holds up close() for drainTimeoutMs at most", async () => {
+  it("one that ignores its signal holds up close() for drainTimeoutMs at most", async () => {
     const machines = await Machines.with("abc");
     const d = machines.start("d", {
       drainTimeoutMs: 3_000,
@@ -251,7 +251,7 @@ describe("hooks that misbehave", () => {
     assert(d.log.some((line) => line.startsWith("closed after drainTimeoutMs (3 s)")), `${d.log}`);
   });
 
-  it("M162 in memory() time waits for a hook that does real work", async () => {
+  it("in memory() time waits for a hook that does real work", async () => {
     const coordination = memory();
     const partitionAssigned = () => new Promise((resolve) => setTimeout(resolve, 30));
     const join = (name: string) =>

@@ -70,7 +70,7 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
     }
   });
 
-  it("M166 members with certificates are one cluster, and one without stays out", async () => {
+  it("members with certificates are one cluster, and one without stays out", async () => {
     const options = { listen: "127.0.0.1:0", logger, tls: testTls() };
     await using a = await Cluster.join(options);
     const seeds = [a.self.addr];
@@ -124,7 +124,7 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
     }
   });
 
-  it("M6 M7 M18 M122 port 0 on the loopback is advertised as it is, and files are the owner's alone", async () => {
+  it("port 0 on the loopback is advertised as it is, and files are the owner's alone", async () => {
     const dir = await mkdtemp(`${tmpdir()}/member-`);
     try {
       {

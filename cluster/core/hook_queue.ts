@@ -1,26 +1,25 @@
 /**
- * Which hooks of partitions are to be called, and when: one at a time for each partition, and of several that wait only the last.
+ * Schedules partition hooks: one at a time per partition, and a new task replaces the pending one.
  *
  * @module
  */
 
-/** What is to be done for a partition. Equal keys: it is the same task. */
+/** Work for a partition. Equal keys identify the same task. */
 export interface Task {
   readonly key: string;
 }
 
-/** What the queue wants. */
+/** An action for the caller to perform. */
 export type HookEffect<Kind extends Task> =
   | { readonly type: "call"; readonly partition: number; readonly task: Kind }
-  /** The answer of the task that runs is not wanted any more. */
+  /** The running task is superseded. */
   | { readonly type: "abort"; readonly partition: number }
   /** The task succeeded, and is still what was wanted. */
   | { readonly type: "done"; readonly partition: number; readonly task: Kind };
 
-/** Most hooks that run at once. */
-export const MOST_HOOKS = 50;
+export const MAX_CONCURRENT_HOOKS = 50;
 
-/** A hook that failed is called again after a second, then after twice as long each time. */
+/** Exponential backoff for a failed hook, from 1 s to 60 s. */
 export function retryMsAfter(earlierFailures: number): number {
   return Math.min(60_000, 1_000 * 2 ** earlierFailures);
 }
@@ -37,23 +36,23 @@ export class HookQueue<Kind extends Task> {
   readonly #lanes = new Map<number, Lane<Kind>>();
   #running = 0;
 
-  /** How many wait or run. */
+  /** The number of pending and running tasks. */
   get size(): number {
     return this.#lanes.size;
   }
 
-  /** When to call {@link next} though nothing happened. */
+  /** When {@link next} is due, in milliseconds. */
   get deadline(): number {
     let deadline = Infinity;
     for (const { wanted, running, notBeforeMs } of this.#lanes.values()) {
-      if (wanted !== undefined && running === undefined && this.#running < MOST_HOOKS) {
+      if (wanted !== undefined && running === undefined && this.#running < MAX_CONCURRENT_HOOKS) {
         deadline = Math.min(deadline, notBeforeMs);
       }
     }
     return deadline;
   }
 
-  /** Says what is to be done for a partition now; `undefined`: nothing. */
+  /** Sets a partition's desired task; `undefined` clears it. */
   want(partition: number, task: Kind | undefined): readonly HookEffect<Kind>[] {
     let lane = this.#lanes.get(partition);
     if (lane === undefined) {
@@ -89,11 +88,11 @@ export class HookQueue<Kind extends Task> {
     return [{ type: "done", partition, task }];
   }
 
-  /** What can begin now. */
+  /** Starts the tasks that are due. */
   next(nowMs: number): readonly HookEffect<Kind>[] {
     const effects: HookEffect<Kind>[] = [];
     for (const [partition, lane] of this.#lanes) {
-      if (this.#running >= MOST_HOOKS) break;
+      if (this.#running >= MAX_CONCURRENT_HOOKS) break;
       const { wanted, running, notBeforeMs } = lane;
       if (wanted === undefined || running !== undefined || notBeforeMs > nowMs) continue;
       lane.running = wanted;

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { HookQueue, MOST_HOOKS } from "./hook_queue.ts";
+import { HookQueue, MAX_CONCURRENT_HOOKS } from "./hook_queue.ts";
 
 const task = (key: string) => ({ key });
 
@@ -43,10 +43,10 @@ describe("HookQueue", () => {
     assertEquals(queue.ended(1, true, 0), [{ type: "done", partition: 1, task: task("a") }]);
   });
 
-  it(`M103 runs ${MOST_HOOKS} at once, and the others in their order`, () => {
+  it(`runs ${MAX_CONCURRENT_HOOKS} at once, and the others in their order`, () => {
     const queue = new HookQueue();
     for (let partition = 0; partition < 60; partition++) queue.want(partition, task("a"));
-    assertEquals(queue.next(0).length, MOST_HOOKS);
+    assertEquals(queue.next(0).length, MAX_CONCURRENT_HOOKS);
     assertEquals(queue.next(0), []);
     queue.ended(7, true, 0);
     assertEquals(queue.next(0).map(({ partition }) => partition), [50]);

@@ -1,5 +1,5 @@
 /**
- * What this member holds: calls the application when it is given a partition, or has to give one away.
+ * Calls the application when a replica is assigned to this member or unassigned from it.
  *
  * @module
  */
@@ -11,80 +11,79 @@ import type { Copied } from "../../coordination/core/commands.ts";
 import { type HookEffect, HookQueue, type Task } from "../core/hook_queue.ts";
 import type { MemberId, State } from "../../coordination/core/state.ts";
 
-/** A copy to get, or to delete. */
-export interface HoldingTask extends Task {
+/** A replica to load or delete. */
+export interface AssignmentTask extends Task {
   readonly type: "assigned" | "unassigned";
-  /** Number of the command that gave the place. */
+  /** Number of the command that assigned the replica. */
   readonly added: number;
 }
 
-/** Who has everything that is to be copied. */
+/** The in-sync replicas from which a partition can be copied. */
 interface Sources {
-  /** Now, the leader first. */
+  /** The current sources, leader first. */
   now: readonly MemberId[];
-  /** Those that the hook was given which runs, or ran last. */
+  /** The sources passed to the running or latest hook call. */
   used: readonly MemberId[];
-  /** How often the first of those was gone: then it is called anew. */
+  /** How often the primary source was lost. Each loss restarts the hook. */
   lost: number;
-  /** Whether nobody has, or had, anything: the partition begins. */
-  begins: boolean;
+  /** Whether no in-sync replica exists, so that the partition starts empty. */
+  startsEmpty: boolean;
 }
 
-/** What the application is asked for. */
-export interface HoldingCall {
-  readonly type: HoldingTask["type"];
-  /** Who has everything, the leader first. Nobody: the partition begins. */
+/** A request to the application. */
+export interface AssignmentCall {
+  readonly type: AssignmentTask["type"];
+  /** The live in-sync replicas, leader first. None if the partition starts empty. */
   readonly from: readonly MemberId[];
   readonly signal: AbortSignal;
 }
 
-/** Options of {@link Holdings}. */
-export interface HoldingsOptions {
+/** Options of {@link Assignments}. */
+export interface AssignmentsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The own life. */
+  /** This member's incarnation. */
   readonly member: () => MemberId;
-  /** Does what a task says. */
-  readonly call: (partition: number, task: HoldingCall) => unknown;
-  /** Has it committed that these copies are whole. */
+  /** Runs a task. */
+  readonly call: (partition: number, task: AssignmentCall) => unknown;
+  /** Commits that these replicas are complete. */
   readonly copied: (copies: Copied["copies"]) => void;
 }
 
 /** A hook that takes longer is named in the log. */
 const SLOW_MS = 30_000;
 
-/** The copies of one member. */
-export class Holdings {
-  readonly #options: HoldingsOptions;
-  readonly #queue = new HookQueue<HoldingTask>();
+/** The replica assignments of one member. */
+export class Assignments {
+  readonly #options: AssignmentsOptions;
+  readonly #queue = new HookQueue<AssignmentTask>();
   readonly #aborts = new Map<number, AbortController>();
-  /** Places that this process was given, and has or gets. */
-  readonly #held = new Set<number>();
+  /** Partitions assigned to this process, whether loaded or loading. */
+  readonly #assigned = new Set<number>();
   readonly #sources = new Map<number, Sources>();
-  /** Places that are whole, though the state does not say so yet. */
-  readonly #whole = new Map<number, { readonly added: number; readonly begun: boolean }>();
+  /** Complete replicas that are not yet committed as in sync. */
+  readonly #complete = new Map<number, { readonly added: number; readonly begun: boolean }>();
   #copied: Copied["copies"][number][] = [];
-  /** Timers that tell of slow hooks. */
-  readonly #slow = new Set<() => void>();
+  readonly #slowTimers = new Set<() => void>();
   #state: State | undefined;
   #closed = false;
   #cancel: () => void = () => {};
 
-  constructor(options: HoldingsOptions) {
+  constructor(options: AssignmentsOptions) {
     this.#options = options;
   }
 
-  /** How many hooks wait or run. */
+  /** The number of pending and running hooks. */
   get waiting(): number {
     return this.#queue.size;
   }
 
-  /** Whether the application has everything of a copy, though the state may not say so yet. */
-  isWhole(partition: number, added: number): boolean {
-    return this.#whole.get(partition)?.added === added;
+  /** Whether the application has loaded a replica, even if that is not committed yet. */
+  isComplete(partition: number, added: number): boolean {
+    return this.#complete.get(partition)?.added === added;
   }
 
-  /** Takes a new state. */
+  /** Applies a new state. */
   update(state: State): void {
     if (this.#closed) return;
     const own = this.#options.member();
@@ -97,44 +96,46 @@ export class Holdings {
     state.partitions.forEach((record, partition) => {
       if (sameMembers && record === before[partition] && !this.#sources.has(partition)) return;
       const { synced, behind, leader } = record;
-      const place = behind.find(({ member }) => member === own);
-      const whole = this.#whole.get(partition);
-      // Of those who began with nothing at the same time the first counts.
-      const isLate = whole?.begun === true && synced.length > 0;
-      // The state in which nobody had everything may have been skipped.
+      const replica = behind.find(({ member }) => member === own);
+      const complete = this.#complete.get(partition);
+      // If several replicas started empty concurrently, the first to commit wins.
+      const isLate = complete?.begun === true && synced.length > 0;
+      // The state without in-sync replicas may have been skipped.
       const isOld = record.stored !== undefined && record.lost !== before[partition]?.lost;
-      if (place?.added !== whole?.added || isLate || isOld) this.#whole.delete(partition);
-      // All who had everything are gone, and another member may begin anew before this copy counts.
-      else if (whole && synced.length === 0) this.#whole.set(partition, { ...whole, begun: true });
-      if (place !== undefined) {
-        this.#held.add(partition);
-        if (this.#whole.has(partition)) return;
+      if (replica?.added !== complete?.added || isLate || isOld) this.#complete.delete(partition);
+      // All in-sync replicas are gone, and another member may start empty before this replica is committed.
+      else if (complete && synced.length === 0) {
+        this.#complete.set(partition, { ...complete, begun: true });
+      }
+      if (replica !== undefined) {
+        this.#assigned.add(partition);
+        if (this.#complete.has(partition)) return;
         const now = synced.flatMap(({ member }) => live.has(member) ? member : [])
           .sort((a, b) => Number(b === leader?.member) - Number(a === leader?.member));
-        const { added } = place;
-        const lost = this.#lookAtSources(partition, now, synced.length === 0);
+        const { added } = replica;
+        const lost = this.#updateSources(partition, now, synced.length === 0);
         const key = `assigned ${added} ${lost} ${record.lost}`;
-        this.#do(this.#queue.want(partition, { type: "assigned", key, added }));
+        this.#applyEffects(this.#queue.want(partition, { type: "assigned", key, added }));
       } else if (synced.some(({ member }) => member === own)) {
-        this.#held.add(partition);
+        this.#assigned.add(partition);
         this.#sources.delete(partition);
-        this.#do(this.#queue.want(partition, undefined));
-      } else if (this.#held.delete(partition)) {
+        this.#applyEffects(this.#queue.want(partition, undefined));
+      } else if (this.#assigned.delete(partition)) {
         this.#sources.delete(partition);
         const task = { type: "unassigned", key: "unassigned", added: 0 } as const;
-        this.#do(this.#queue.want(partition, task));
+        this.#applyEffects(this.#queue.want(partition, task));
       }
     });
     this.#next();
   }
 
-  /** Who copies from somebody goes on as long as the first of its sources has everything. @returns How often that was not so. */
-  #lookAtSources(partition: number, now: readonly MemberId[], begins: boolean): number {
-    const sources = this.#sources.get(partition) ?? { now, used: now, lost: 0, begins };
+  /** A transfer continues while its primary source is in sync. @returns How often that source was lost. */
+  #updateSources(partition: number, now: readonly MemberId[], startsEmpty: boolean): number {
+    const sources = this.#sources.get(partition) ?? { now, used: now, lost: 0, startsEmpty };
     this.#sources.set(partition, sources);
     sources.now = now;
-    const isLost = begins && !sources.begins;
-    sources.begins = begins;
+    const isLost = startsEmpty && !sources.startsEmpty;
+    sources.startsEmpty = startsEmpty;
     if (isLost || (now.length > 0 && !now.includes(sources.used[0]!))) {
       sources.used = now;
       sources.lost++;
@@ -142,18 +143,18 @@ export class Holdings {
     return sources.lost;
   }
 
-  /** Ends all: nobody waits for an answer any more. */
+  /** Aborts all running hooks. */
   close(): void {
     this.#closed = true;
     this.#cancel();
-    for (const cancel of this.#slow) cancel();
+    for (const cancel of this.#slowTimers) cancel();
     for (const abort of this.#aborts.values()) abort.abort(new Error("The member is closed"));
   }
 
   #next(): void {
     const { clock } = this.#options;
     if (this.#closed) return;
-    this.#do(this.#queue.next(clock.now()));
+    this.#applyEffects(this.#queue.next(clock.now()));
     this.#cancel();
     const { deadline } = this.#queue;
     if (deadline < Infinity) {
@@ -161,16 +162,16 @@ export class Holdings {
     }
   }
 
-  #do(effects: readonly HookEffect<HoldingTask>[]): void {
+  #applyEffects(effects: readonly HookEffect<AssignmentTask>[]): void {
     for (const effect of effects) {
       if (effect.type === "call") void this.#call(effect.partition, effect.task);
       else if (effect.type === "abort") {
-        this.#aborts.get(effect.partition)?.abort(new Error("The partition has moved on"));
+        this.#aborts.get(effect.partition)?.abort(new Error("The partition was reassigned"));
       } else if (effect.task.type === "assigned") this.#done(effect.partition, effect.task.added);
     }
   }
 
-  async #call(partition: number, task: HoldingTask): Promise<void> {
+  async #call(partition: number, task: AssignmentTask): Promise<void> {
     const { clock, logger, call } = this.#options;
     const abort = callbackAbortController(logger, partition);
     this.#aborts.set(partition, abort);
@@ -179,14 +180,14 @@ export class Holdings {
         partition,
       });
     });
-    this.#slow.add(cancelSlow);
+    this.#slowTimers.add(cancelSlow);
     let succeeded = true;
     try {
       const sources = this.#sources.get(partition);
       const from = task.type === "assigned" ? sources?.now ?? [] : [];
       if (sources !== undefined) sources.used = from;
-      const waits = task.type === "assigned" && from.length === 0 && sources?.begins === false;
-      if (waits) succeeded = false; // whoever has everything is down
+      const waits = task.type === "assigned" && from.length === 0 && sources?.startsEmpty === false;
+      if (waits) succeeded = false; // all in-sync replicas are down
       else await detached(() => call(partition, { type: task.type, from, signal: abort.signal }));
     } catch (error) {
       succeeded = false;
@@ -195,18 +196,20 @@ export class Holdings {
       }
     } finally {
       cancelSlow();
-      this.#slow.delete(cancelSlow);
+      this.#slowTimers.delete(cancelSlow);
       this.#aborts.delete(partition);
     }
     if (this.#closed) return;
-    this.#do(this.#queue.ended(partition, succeeded && !abort.signal.aborted, clock.now()));
+    this.#applyEffects(
+      this.#queue.ended(partition, succeeded && !abort.signal.aborted, clock.now()),
+    );
     this.#next();
   }
 
-  /** What is whole within one turn is told by one command. */
+  /** Batches the replicas that complete in one microtask into one command. */
   #done(partition: number, added: number): void {
     const begun = this.#sources.get(partition)?.used.length === 0;
-    this.#whole.set(partition, { added, begun });
+    this.#complete.set(partition, { added, begun });
     this.#copied.push(begun ? [partition, added, "begun"] : [partition, added]);
     if (this.#copied.length > 1) return;
     queueMicrotask(() => {

@@ -1,5 +1,5 @@
 /**
- * Entries and questions between the member that gives a partition and the one that takes it.
+ * The messages of a provider transfer.
  *
  * @module
  */
@@ -8,33 +8,33 @@ import { crc32 } from "../../kit/pure/crc32.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { DataEntry } from "./provider.ts";
 
-/** Asks for the next entries of a partition. */
-export interface PageQuestion {
+/** Requests the next entries of a partition. */
+export interface PageRequest {
   readonly type: "provide";
   readonly partition: number;
-  /** The name of who takes. */
+  /** The receiver's name. */
   readonly to: string;
-  /** Of a state in which it is to get the partition. */
+  /** The version of a state that assigns the partition to the receiver. */
   readonly version: number;
-  /** Unique: another one begins anew. */
+  /** A unique ID. A new one restarts the transfer. */
   readonly attempt: string;
-  /** Counts from 0. The same again: the answer was lost. `keep`: the next one is asked for later; `end`: never. */
+  /** The page number, from 0; repeated if a response was lost. `keep` is a keepalive, and `end` closes the transfer. */
   readonly page: number | "keep" | "end";
 }
 
-/** The next entries; none: they take their time. */
+/** A batch of entries. May be empty if the export is slow or rate-limited. */
 export interface Page {
   readonly type: "page";
   readonly entries: readonly WireEntry[];
   readonly isLast: boolean;
-  /** Of all entries of the attempt so far. */
+  /** The running checksum of the attempt. */
   readonly checksum: number;
 }
 
-/** What the giving member says. */
-export type PageAnswer =
+/** The sender's response. */
+export type PageResponse =
   | Page
-  /** It does not have all of the partition, or not this attempt any more. */
+  /** The sender has no in-sync replica, or no longer knows the attempt. */
   | { readonly type: "gone" }
   | { readonly type: "failed"; readonly why: string };
 
@@ -44,16 +44,16 @@ export type WireEntry =
   | readonly [key: string, base64: string, isBytes: 1];
 
 /** The longest entry: key and value together. */
-const MOST_BYTES = 1024 * 1024;
+const MAX_BYTES = 1024 * 1024;
 
 const encoder = new TextEncoder();
 
-/** Whether a question between members is one of these. */
-export function isPageQuestion(question: unknown): question is PageQuestion {
-  return (question as { readonly type?: unknown } | null)?.type === "provide";
+/** Whether a request between members belongs to a provider transfer. */
+export function isPageRequest(request: unknown): request is PageRequest {
+  return (request as { readonly type?: unknown } | null)?.type === "provide";
 }
 
-/** Writes what an export yielded. @throws {TypeError | RangeError} When that is no entry, or too long. */
+/** Encodes an exported entry. @throws {TypeError | RangeError} When that is no entry, or too long. */
 export function wireOf(entry: unknown): { readonly wire: WireEntry; readonly bytes: number } {
   const [key, value] = Array.isArray(entry) && entry.length === 2 ? entry : [];
   const isBytes = value instanceof Uint8Array;
@@ -66,7 +66,7 @@ export function wireOf(entry: unknown): { readonly wire: WireEntry; readonly byt
   }
   const bytes = encoder.encode(key).length +
     (isBytes ? value.length : encoder.encode(value as string).length);
-  if (bytes > MOST_BYTES) {
+  if (bytes > MAX_BYTES) {
     throw new RangeError(
       `Cannot send the entry ${
         shown(key)
@@ -76,12 +76,12 @@ export function wireOf(entry: unknown): { readonly wire: WireEntry; readonly byt
   return { wire: isBytes ? [key, encodeBase64(value), 1] : [key, value as string], bytes };
 }
 
-/** CRC-32 of entries, going on from that of those before. */
+/** CRC-32 of entries, continuing from the previous checksum. */
 export function checksumOf(entries: readonly WireEntry[], before: number): number {
   return crc32(encoder.encode(JSON.stringify(entries)), { before });
 }
 
-/** Reads an entry. */
+/** Decodes an entry. */
 export function entryOf([key, text, isBytes]: WireEntry): DataEntry {
   return [key, isBytes === 1 ? decodeBase64(text) : text];
 }

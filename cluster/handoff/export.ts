@@ -14,28 +14,28 @@ export interface ExportOptions {
   readonly partition: number;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly pace: RateLimiter;
-  /** A page is answered after so long, with what there is by then. */
+  readonly rateLimiter: RateLimiter;
+  /** After this time a page is sent even if it is not full. */
   readonly pageMs: number;
 }
 
-/** Bytes of entries in one page, nearly: questions of others wait behind it. */
+/** The approximate page size. Other requests queue behind a page. */
 const PAGE_BYTES = 256 * 1024;
-/** What an entry costs beside its bytes. */
+/** The overhead per entry. */
 const ENTRY_BYTES = 16;
-/** An export that yields nothing for so long hangs. */
-const HANGS_MS = 60_000;
-/** Entries that are to wait for less than this go together: a timer for each would cost more than the entry. */
-const TOGETHER_MS = 10;
+/** An export that yields nothing for this long fails. */
+const STALL_TIMEOUT_MS = 60_000;
+/** Shorter delays are skipped, because a timer would cost more than the entry. */
+const MIN_DELAY_MS = 10;
 
-/** An entry that has its place in the pace. */
+/** An entry with its send time from the rate limiter. */
 interface Ready {
   readonly wire: WireEntry;
   readonly bytes: number;
   readonly atMs: number;
 }
 
-/** What one member gives another of one partition: one run through the user's `export()`, in numbered pages. */
+/** One pass through the application's `export()` for one receiver, in numbered pages. */
 export class Export {
   readonly #options: ExportOptions;
   readonly #abort: AbortController;
@@ -45,8 +45,8 @@ export class Export {
   #ready: Ready | undefined;
   #number = -1;
   #page: Promise<Page> | undefined;
-  /** The one after that, so that no time is lost while a page travels. */
-  #ahead: Promise<Page> | undefined;
+  /** The next page, read while the current one is in flight. */
+  #prefetched: Promise<Page> | undefined;
   #done = false;
   #checksum = 0;
   /** What was read so far. */
@@ -60,22 +60,24 @@ export class Export {
   /** The next page, or the last one again; `undefined`: it is neither. @throws What the user's `export()` throws. */
   page(number: number): Promise<Page> | undefined {
     if (number === this.#number) return this.#page;
-    if (number !== this.#number + 1 || (number > 0 && this.#ahead === undefined)) return undefined;
+    if (number !== this.#number + 1 || (number > 0 && this.#prefetched === undefined)) {
+      return undefined;
+    }
     this.#number = number;
-    const page = this.#page = this.#ahead ?? detached(() => this.#collect());
-    this.#ahead = undefined;
+    const page = this.#page = this.#prefetched ?? detached(() => this.#collect());
+    this.#prefetched = undefined;
     page.then(({ isLast }) => {
       if (isLast) return;
-      this.#ahead = detached(() => this.#collect());
-      this.#ahead.catch(() => {}); // heard of when it is asked for
+      this.#prefetched = detached(() => this.#collect());
+      this.#prefetched.catch(() => {}); // reported when the page is requested
     }, () => {});
     return page;
   }
 
-  /** Nobody wants the rest. */
+  /** Cancels the export. */
   end(): void {
     if (this.#abort.signal.aborted || this.#done) return;
-    this.#abort.abort(new Error("Nobody takes the rest of the partition"));
+    this.#abort.abort(new Error("The partition transfer was cancelled"));
     const { logger, partition } = this.#options;
     callGuarded(
       () => detached(() => this.#iterator?.return?.()),
@@ -95,7 +97,7 @@ export class Export {
         if (this.#ready === undefined) break;
         const { atMs, wire } = this.#ready;
         const waitMs = Math.min(atMs, dueMs) - clock.now();
-        if (waitMs > TOGETHER_MS) {
+        if (waitMs > MIN_DELAY_MS) {
           await new Promise<void>((resolve) => void clock.setTimer(waitMs, resolve));
         }
         if (atMs > dueMs) break;
@@ -114,17 +116,17 @@ export class Export {
 
   /** @returns `undefined` at the end, or when it is `late`. */
   async #take(late: Promise<"late">): Promise<Ready | undefined> {
-    const { clock, pace } = this.#options;
+    const { clock, rateLimiter } = this.#options;
     if (this.#next === undefined) {
       this.#iterator ??= this.#begin();
       this.#nextSinceMs = clock.now();
       this.#next = Promise.resolve(this.#iterator.next());
-      this.#next.catch(() => {}); // heard of with the next page
+      this.#next.catch(() => {}); // reported with the next page
     }
     const result = await Promise.race([this.#next, late]);
     if (result === "late") {
-      if (clock.now() - this.#nextSinceMs < HANGS_MS) return undefined;
-      throw new Error(`export() yielded nothing for ${HANGS_MS / 1_000} s`);
+      if (clock.now() - this.#nextSinceMs < STALL_TIMEOUT_MS) return undefined;
+      throw new Error(`export() yielded nothing for ${STALL_TIMEOUT_MS / 1_000} s`);
     }
     this.#next = undefined;
     if (result.done === true) {
@@ -132,7 +134,7 @@ export class Export {
       return undefined;
     }
     const { wire, bytes } = wireOf(result.value);
-    return { wire, bytes, atMs: pace.take(bytes, clock.now()) };
+    return { wire, bytes, atMs: rateLimiter.take(bytes, clock.now()) };
   }
 
   #begin(): Iterator<DataEntry> | AsyncIterator<DataEntry> {

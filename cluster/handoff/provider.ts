@@ -1,9 +1,9 @@
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 
-/** One entry that travels: 1 MiB at most, key and value together. */
+/** A transferred entry: 1 MiB at most, key and value together. */
 export type DataEntry = readonly [key: string, value: string | Uint8Array];
 
-/** How fast a member gives data away, over all that take from it. */
+/** Rate limits for all outgoing transfers of a member together. */
 export interface DataLimits {
   /** More than 0. @default {undefined} no limit */
   readonly entriesPerSecond?: number;
@@ -12,8 +12,8 @@ export interface DataLimits {
 }
 
 /**
- * Data in your own files or tables, which the library carries when a partition moves. It copies and does not replicate. With `replicas: 1`
- * nobody leads a partition while it moves; with more, write to all `replicas()`, and to `partitions[n].adding`, yourself.
+ * Data in your own files or tables, which the library migrates when a partition moves. It copies and does not replicate. With `replicas: 1`
+ * a partition has no leader while it moves; with more, write to all `replicas()`, and to `partitions[n].adding`, yourself.
  *
  * @example Usage
  * ```ts
@@ -49,26 +49,26 @@ export interface DataLimits {
  */
 export interface DataProvider {
   /**
-   * Whether the data is still there after a restart of the process. Then a member keeps its partitions through restarts and a stop of all.
+   * Whether the data survives a restart of the process. Then a member keeps its partitions through restarts and a full shutdown.
    * `true` needs a directory, `raft({ dir })` or `etcd({ dir })`, in which it remembers them: without one the start throws a `TypeError`.
    */
   readonly durable: boolean;
-  /** All entries of a partition. What it throws is logged, and it is called again. `signal` aborts when nobody wants the rest. */
+  /** Yields all entries of a partition. Errors are logged and retried. `signal` aborts if the transfer is cancelled. */
   export(
     partition: PartitionId,
     options: { readonly signal: AbortSignal },
   ): Iterable<DataEntry> | AsyncIterable<DataEntry>;
   /**
-   * Takes all entries, to their end, and resolves once they are kept. The next ones are sent for when you ask for them. When the data cannot
-   * come, the loop over `entries` throws; then `remove` is called, and this again.
+   * Consumes all entries and resolves once they are stored. Entries are fetched on demand. If the transfer fails,
+   * iterating `entries` throws; then `remove` is called and the import is retried.
    */
   import(
     partition: PartitionId,
     entries: AsyncIterable<DataEntry>,
     options: { readonly signal: AbortSignal },
   ): unknown;
-  /** Deletes a partition, also one that is not there: before each import, and when others have it. */
+  /** Deletes a partition, which may not exist. Called before each import and after the partition is unassigned. */
   remove(partition: PartitionId): unknown;
-  /** How fast this member gives data away. @default {undefined} as fast as others take it */
+  /** Rate limits for outgoing transfers. @default {undefined} no limit */
   readonly limits?: DataLimits;
 }

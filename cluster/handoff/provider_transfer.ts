@@ -1,38 +1,39 @@
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { memberOf } from "../../coordination/core/state.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
-import type { HoldingCall } from "./assignments.ts";
-import type { ResolvedOptions } from "../options.ts";
-import type { PageAnswer } from "./entries.ts";
-import { Giving } from "./sender.ts";
+import type { RuntimeContext } from "../runtime_context.ts";
+import type { AssignmentCall } from "./assignments.ts";
+import type { ResolvedOptions } from "../resolved_options.ts";
+import type { PageResponse } from "./entries.ts";
+import { PartitionSender } from "./sender.ts";
 import type { DataProvider } from "./provider.ts";
-import { type Source, takePartition } from "./receiver.ts";
+import { receivePartition, type Source } from "./receiver.ts";
+import type { SoleReplicas } from "./sole_replicas.ts";
 
-/** What {@link carryByProvider} is to do. */
-export interface CarryOptions {
+/** Options of {@link applyProviderAssignment}. */
+export interface ProviderAssignmentOptions {
   readonly provider: DataProvider;
-  /** The own name. */
+  /** This member's name. */
   readonly name: string;
-  /** Names this process: unique. */
+  /** A unique ID of this process. */
   readonly writer: string;
   readonly partition: number;
-  readonly call: HoldingCall;
+  readonly call: AssignmentCall;
 }
 
-/** @throws {TypeError} When data outlives the process, and the knowledge of who has which does not. */
-export function assertRemembered({ provide, coordination }: ResolvedOptions): void {
-  const { dir, simulatedHost: place } = backendOf(coordination)!;
-  if (provide?.durable !== true || dir !== undefined || place !== undefined) return;
+/** @throws {TypeError} If the data is durable but the replica assignments are not. */
+export function assertPersistentAssignments({ provide, coordination }: ResolvedOptions): void {
+  const { dir, simulatedHost } = backendOf(coordination)!;
+  if (provide?.durable !== true || dir !== undefined || simulatedHost !== undefined) return;
   throw new TypeError(
     `Cannot start as 'provide.durable' needs a directory, where the member remembers which partitions it has: add coordination: ${coordination.name}({ dir }), on the disk of your data`,
   );
 }
 
-/** What gives the partitions of a member to others. */
-export function givingOf(runtime: MemberRuntime): Giving {
-  const { clock, strategy, soleReplicas: soleCopies, options: { provide, logger } } = runtime;
-  return new Giving({
+/** Creates the sender for a member's outgoing transfers. */
+export function createSender(runtime: RuntimeContext, soleReplicas: SoleReplicas): PartitionSender {
+  const { clock, strategy, options: { provide, logger } } = runtime;
+  return new PartitionSender({
     provider: provide,
     clock,
     logger,
@@ -41,16 +42,16 @@ export function givingOf(runtime: MemberRuntime): Giving {
       runtime.state.partitions[partition]?.synced
         .some(({ member }) => member === strategy.member) === true,
     mayBegin: (partition, version) =>
-      runtime.state.version >= version && soleCopies.isQuiet(partition),
+      runtime.state.version >= version && soleReplicas.isQuiesced(partition),
   });
 }
 
-/** Gets or deletes the data of a partition, as the user's `provide` says. */
-export async function carryByProvider(
-  runtime: MemberRuntime,
-  { provider, name, writer, partition, call: { type, from, signal } }: CarryOptions,
+/** Imports or deletes a partition through the application's `provide`. */
+export async function applyProviderAssignment(
+  runtime: RuntimeContext & { readonly sender: PartitionSender },
+  { provider, name, writer, partition, call: { type, from, signal } }: ProviderAssignmentOptions,
 ): Promise<void> {
-  runtime.giving.forget(partition);
+  runtime.sender.forget(partition);
   if (type === "unassigned" || (from.length === 0 && !provider.durable)) {
     await provider.remove(partition as PartitionId);
   }
@@ -58,14 +59,14 @@ export async function carryByProvider(
   let attempts = 0;
   const { clock, strategy } = runtime;
   const find = (id: string): Source | undefined => {
-    const { state } = runtime.seen;
+    const { state } = runtime;
     const member = memberOf(state, id);
-    const isWhole = state.partitions[partition]!.synced.some((one) => one.member === id);
-    return member === undefined || !isWhole
+    const isComplete = state.partitions[partition]!.synced.some((one) => one.member === id);
+    return member === undefined || !isComplete
       ? undefined
       : { addr: member.addr, live: member.session !== undefined };
   };
-  await takePartition({
+  await receivePartition({
     provider,
     partition,
     from,
@@ -74,7 +75,7 @@ export async function carryByProvider(
     attempt: () => `${writer} ${clock.now()} ${++attempts}`,
     clock,
     find,
-    ask: async (addr, question) => await strategy.request(addr, question) as PageAnswer,
+    send: async (addr, request) => await strategy.request(addr, request) as PageResponse,
     signal,
   });
 }

@@ -1,9 +1,9 @@
 import type { DataLimits } from "./provider.ts";
 
-/** Time that went unused counts for so long. */
+/** The burst allowance. */
 const CREDIT_MS = 50;
 
-/** When the next entry may go, so that a member gives away no more in a second than it is to. */
+/** Schedules entries so that a member stays within its transfer limits. */
 export class RateLimiter {
   readonly #msPerEntry: number;
   readonly #msPerByte: number;
@@ -15,7 +15,7 @@ export class RateLimiter {
     this.#msPerByte = 1_000 / bytesPerSecond;
   }
 
-  /** Takes the place of one entry. @returns When it may go; not after `nowMs`: at once. */
+  /** Reserves capacity for one entry. @returns Its earliest send time, which may be in the past. */
   take(bytes: number, nowMs: number): number {
     const entriesMs = Math.max(this.#entriesMs, nowMs - CREDIT_MS);
     const bytesMs = Math.max(this.#bytesMs, nowMs - CREDIT_MS);

@@ -1,52 +1,52 @@
 /**
- * Gets the data of a partition from a member that has everything.
+ * Fetches a partition from an in-sync replica.
  *
  * @module
  */
 import { abortable } from "../../kit/abortable.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
-import { checksumOf, entryOf, type Page, type PageAnswer, type PageQuestion } from "./entries.ts";
+import { checksumOf, entryOf, type Page, type PageRequest, type PageResponse } from "./entries.ts";
 import type { DataEntry, DataProvider } from "./provider.ts";
 
-/** Options of {@link takePartition}. */
-export interface TakingOptions {
+/** Options of {@link receivePartition}. */
+export interface ReceiveOptions {
   readonly provider: DataProvider;
   readonly partition: number;
-  /** Who has everything, in the order in which they are to be asked. */
+  /** The in-sync replicas, in order of preference. */
   readonly from: readonly string[];
-  /** The own name. */
+  /** This member's name. */
   readonly to: string;
-  /** Of a state in which this member is to get the partition. */
+  /** The version of a state that assigns the partition to the receiver. */
   readonly version: number;
-  /** Names an attempt: unique over all processes. */
+  /** Creates an attempt ID that is unique across processes. */
   readonly attempt: () => string;
   readonly clock: Clock;
-  /** A member that still has everything; `undefined`: it has not. */
+  /** Looks up a source; `undefined` if it is no longer in sync. */
   readonly find: (member: string) => Source | undefined;
-  readonly ask: (addr: string, question: PageQuestion) => Promise<PageAnswer>;
+  readonly send: (addr: string, request: PageRequest) => Promise<PageResponse>;
   readonly signal: AbortSignal;
 }
 
-/** Where a member is that has everything. */
+/** A member with an in-sync replica. */
 export interface Source {
   readonly addr: string;
-  /** Whether the others hear it. */
+  /** Whether it has a session. */
   readonly live: boolean;
 }
 
-/** A question without an answer is asked again after so long, at most. */
+/** The longest delay before a request is retried. */
 const RETRY_MS = 250;
-/** A member that lives but gives no answer for so long is passed over. */
-const MOST_SILENT_MS = 30_000;
-/** So often a member whose entries are still worked on is told to keep the rest. */
-const KEEP_MS = 15_000;
+/** A live source that does not respond for this long is skipped. */
+const RESPONSE_TIMEOUT_MS = 30_000;
+/** The interval of keepalives, which hold the export open during a slow import. */
+const KEEPALIVE_MS = 15_000;
 
-/** Has a partition imported. @throws What the import throws, or why nobody could give all. */
-export async function takePartition(options: TakingOptions): Promise<void> {
+/** Imports a partition. @throws The import's error, or that of the last source. */
+export async function receivePartition(options: ReceiveOptions): Promise<void> {
   const { provider, from, signal } = options;
   const partition = options.partition as PartitionId;
-  let failure: unknown = new Error("Whoever had the partition is gone");
+  let failure: unknown = new Error("No in-sync replica of the partition is live");
   for (const source of from) {
     if (options.find(source)?.live !== true) continue;
     await provider.remove(partition);
@@ -55,7 +55,7 @@ export async function takePartition(options: TakingOptions): Promise<void> {
     try {
       await provider.import(partition, pages.entries(), { signal });
       signal.throwIfAborted();
-      if (pages.isWhole) return;
+      if (pages.isComplete) return;
       if (pages.failure === undefined) {
         throw new Error("import() returned before it had taken all entries: loop to their end");
       }
@@ -71,37 +71,37 @@ export async function takePartition(options: TakingOptions): Promise<void> {
 
 /** The entries of one attempt. */
 class Pages {
-  readonly #options: TakingOptions;
+  readonly #options: ReceiveOptions;
   readonly #source: string;
   readonly #attempt: string;
-  #cancelKeep: () => void = () => {};
-  /** Whether all were taken. */
-  isWhole = false;
-  /** Why no more can come. */
+  #cancelKeepAlive: () => void = () => {};
+  /** Whether all entries were consumed. */
+  isComplete = false;
+  /** Why the transfer failed. */
   failure: Error | undefined;
 
-  constructor(source: string, options: TakingOptions) {
+  constructor(source: string, options: ReceiveOptions) {
     this.#options = options;
     this.#source = source;
     this.#attempt = options.attempt();
-    this.#keep();
+    this.#keepAlive();
   }
 
   async *entries(): AsyncGenerator<DataEntry, void, void> {
     for (let number = 0, checksum = 0, isLast = false; !isLast; number++) {
       const page = await this.#page(number);
       checksum = checksumOf(page.entries, checksum);
-      if (checksum !== page.checksum) throw this.#fail("sent other entries than arrived");
+      if (checksum !== page.checksum) throw this.#fail("sent entries that fail the checksum");
       for (const entry of page.entries) yield entryOf(entry);
       isLast = page.isLast;
     }
-    this.isWhole = true;
+    this.isComplete = true;
   }
 
-  /** Nothing more is wanted. */
+  /** Closes the transfer. */
   end(): void {
-    this.#cancelKeep();
-    this.#tell("end");
+    this.#cancelKeepAlive();
+    this.#notify("end");
   }
 
   async #page(page: number): Promise<Page> {
@@ -111,19 +111,19 @@ class Pages {
       signal.throwIfAborted();
       const source = find(this.#source);
       if (source === undefined) throw this.#fail("does not have it any more");
-      // Who is only cut off may go on where it was, if nobody else can give it.
+      // If there is no other source, wait: after a network partition this one can resume.
       if (!source.live && from.some((one) => find(one)?.live)) throw this.#fail("is down");
-      let answer: PageAnswer | undefined;
+      let response: PageResponse | undefined;
       try {
-        if (source.live) answer = await abortable(this.#ask(source.addr, page), signal);
+        if (source.live) response = await abortable(this.#request(source.addr, page), signal);
       } catch {
         signal.throwIfAborted();
       }
-      if (answer?.type === "page") return answer;
-      if (answer?.type === "failed") throw this.#fail(`cannot give it: ${answer.why}`);
-      // At the beginning it may not know yet that it has everything.
-      if (answer?.type === "gone" && page > 0) throw this.#fail("does not know how far it was");
-      if (clock.now() - sinceMs >= MOST_SILENT_MS) throw this.#fail("does not answer");
+      if (response?.type === "page") return response;
+      if (response?.type === "failed") throw this.#fail(`cannot export it: ${response.why}`);
+      // At page 0 the source may not know yet that it is in sync.
+      if (response?.type === "gone" && page > 0) throw this.#fail("lost the transfer's position");
+      if (clock.now() - sinceMs >= RESPONSE_TIMEOUT_MS) throw this.#fail("does not answer");
       const pauseMs = Math.min(RETRY_MS, 5 + clock.now() - sinceMs);
       await abortable(
         new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve)),
@@ -139,20 +139,20 @@ class Pages {
     );
   }
 
-  #keep(): void {
-    this.#cancelKeep = this.#options.clock.setTimer(KEEP_MS, () => {
-      this.#tell("keep");
-      this.#keep();
+  #keepAlive(): void {
+    this.#cancelKeepAlive = this.#options.clock.setTimer(KEEPALIVE_MS, () => {
+      this.#notify("keep");
+      this.#keepAlive();
     });
   }
 
-  #tell(page: "keep" | "end"): void {
+  #notify(page: "keep" | "end"): void {
     const source = this.#options.find(this.#source);
-    if (source?.live) this.#ask(source.addr, page).catch(() => {});
+    if (source?.live) this.#request(source.addr, page).catch(() => {});
   }
 
-  #ask(addr: string, page: PageQuestion["page"]): Promise<PageAnswer> {
-    const { partition, to, version, ask } = this.#options;
-    return ask(addr, { type: "provide", partition, to, version, attempt: this.#attempt, page });
+  #request(addr: string, page: PageRequest["page"]): Promise<PageResponse> {
+    const { partition, to, version, send } = this.#options;
+    return send(addr, { type: "provide", partition, to, version, attempt: this.#attempt, page });
   }
 }

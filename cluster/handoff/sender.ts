@@ -2,48 +2,48 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import type { Transfer } from "../../store/transfer.ts";
-import type { PageAnswer, PageQuestion } from "./entries.ts";
+import type { PageRequest, PageResponse } from "./entries.ts";
 import { Export } from "./export.ts";
 import { RateLimiter } from "./rate_limiter.ts";
 import type { DataProvider } from "./provider.ts";
 
-/** Options of {@link Giving}. */
-export interface GivingOptions {
+/** Options of {@link PartitionSender}. */
+export interface PartitionSenderOptions {
   readonly provider: DataProvider | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly leaseMs: number;
-  /** Whether this member has all of a partition. */
+  /** Whether this member has an in-sync replica of a partition. */
   readonly holds: (partition: number) => boolean;
-  /** Whether no write can miss the receiver any more, which knows the state of that version. */
+  /** Whether the export can start without missing a write, given the receiver's state version. */
   readonly mayBegin: (partition: number, version: number) => boolean;
 }
 
-/** Who asks for nothing for so long takes no more. */
-const SILENT_MS = 60_000;
+/** A transfer without a request for this long is cancelled. */
+const IDLE_TIMEOUT_MS = 60_000;
 
 interface Receiver {
   readonly attempt: string;
   readonly partition: number;
   readonly to: string;
   readonly entries: Export;
-  heardMs: number;
+  lastRequestMs: number;
   cancel: () => void;
 }
 
-/** Gives partitions to members that are to hold them, page by page as they ask. */
-export class Giving {
-  readonly #options: GivingOptions;
-  /** Shared by all that gives data away. */
-  readonly pace: RateLimiter;
+/** Serves partitions to new replicas, one requested page at a time. */
+export class PartitionSender {
+  readonly #options: PartitionSenderOptions;
+  /** Shared by all outgoing transfers. */
+  readonly rateLimiter: RateLimiter;
   readonly #receivers = new Map<string, Receiver>();
   /** Partitions whose failure was logged. */
   readonly #failed = new Set<number>();
   #closed = false;
 
-  constructor(options: GivingOptions) {
+  constructor(options: PartitionSenderOptions) {
     this.#options = options;
-    this.pace = new RateLimiter(options.provider?.limits);
+    this.rateLimiter = new RateLimiter(options.provider?.limits);
   }
 
   get transfers(): readonly Transfer[] {
@@ -51,13 +51,12 @@ export class Giving {
       .map(({ partition, to, entries }) => ({ partition, to, ...entries.read }));
   }
 
-  /** Answers another member. */
-  async answer({ partition, to, version, attempt, page }: PageQuestion): Promise<PageAnswer> {
+  async handle({ partition, to, version, attempt, page }: PageRequest): Promise<PageResponse> {
     const { provider, clock, logger, holds, mayBegin } = this.#options;
     if (provider === undefined) return { type: "failed", why: "it has no option 'provide'" };
     const key = `${partition} ${to}`;
     const known = this.#receivers.get(key);
-    const gone: PageAnswer = { type: "gone" };
+    const gone: PageResponse = { type: "gone" };
     if (this.#closed || !holds(partition)) {
       this.#end(key);
       return gone;
@@ -72,14 +71,14 @@ export class Giving {
       to,
       attempt,
     });
-    receiver.heardMs = clock.now();
+    receiver.lastRequestMs = clock.now();
     if (page === "keep") return gone;
     try {
-      const answer = await receiver.entries.page(page) ?? gone;
-      // What was deleted meanwhile may be missing in it.
+      const response = await receiver.entries.page(page) ?? gone;
+      // The page may be incomplete if the partition was deleted meanwhile.
       if (this.#receivers.get(key) !== receiver || !holds(partition)) return gone;
-      if (answer.type === "page" && answer.isLast) this.#failed.delete(partition);
-      return answer;
+      if (response.type === "page" && response.isLast) this.#failed.delete(partition);
+      return response;
     } catch (error) {
       if (this.#receivers.get(key) !== receiver) return gone;
       this.#end(key);
@@ -94,7 +93,7 @@ export class Giving {
     }
   }
 
-  /** Nobody can take a partition from here any more. */
+  /** Cancels the transfers of a partition. */
   forget(partition: number): void {
     this.#failed.delete(partition);
     for (const [key, receiver] of [...this.#receivers]) {
@@ -102,7 +101,7 @@ export class Giving {
     }
   }
 
-  /** Ends everything. */
+  /** Cancels all transfers. */
   close(): void {
     this.#closed = true;
     for (const key of [...this.#receivers.keys()]) this.#end(key);
@@ -120,10 +119,17 @@ export class Giving {
       partition,
       clock,
       logger,
-      pace: this.pace,
+      rateLimiter: this.rateLimiter,
       pageMs: leaseMs / 4,
     });
-    const receiver = { partition, to, attempt, entries, heardMs: clock.now(), cancel: () => {} };
+    const receiver = {
+      partition,
+      to,
+      attempt,
+      entries,
+      lastRequestMs: clock.now(),
+      cancel: () => {},
+    };
     this.#receivers.set(key, receiver);
     this.#watch(key, receiver);
     return receiver;
@@ -131,7 +137,7 @@ export class Giving {
 
   #watch(key: string, receiver: Receiver): void {
     const { clock } = this.#options;
-    const leftMs = receiver.heardMs + SILENT_MS - clock.now();
+    const leftMs = receiver.lastRequestMs + IDLE_TIMEOUT_MS - clock.now();
     if (leftMs <= 0) return this.#end(key);
     receiver.cancel = clock.setTimer(leftMs, () => this.#watch(key, receiver));
   }

@@ -5,46 +5,45 @@ import type { PartitionRecord } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { awaitOtherReplicas } from "../../store/leaving.ts";
 
-/** How a member ends. */
-export interface HandOnOptions {
-  /** Whether it gives away its copies, too: it does not come back. */
-  readonly forGood: boolean;
+/** Options of {@link handOff}. */
+export interface HandoffOptions {
+  /** Whether the member leaves permanently, and so hands off its replicas too. */
+  readonly permanent: boolean;
   readonly drainTimeoutMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
 }
 
-/** Waits as long as something is so, and there is time. */
-type Wait = (goesOn: () => boolean) => Promise<void>;
+/** Waits while a condition holds, until the deadline or a loss of quorum. */
+type Wait = (condition: () => boolean) => Promise<void>;
 
-/** How often it looks whether it may end. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
-/** Gives away what a member has. It ends all the same if that takes too long, or if nobody is there to take it. */
-export async function handOn(runtime: MemberRuntime, options: HandOnOptions): Promise<void> {
-  const { forGood, drainTimeoutMs, clock, logger, signal } = options;
+/** Hands off leaderships and replicas. Gives up at the deadline, or if no member can take them. */
+export async function handOff(runtime: MemberRuntime, options: HandoffOptions): Promise<void> {
+  const { permanent, drainTimeoutMs, clock, logger, signal } = options;
   const { strategy, requests } = runtime;
   const limit = new AbortController();
   const stop = () => limit.abort(signal?.reason);
   signal?.addEventListener("abort", stop, { once: true });
   if (signal?.aborted) stop();
   const cancel = clock.setTimer(drainTimeoutMs, stop);
-  const wait: Wait = async (goesOn) => {
-    while (goesOn() && strategy.hasQuorum && !limit.signal.aborted) {
-      await new Promise<void>((resolve) => void clock.setTimer(LOOK_MS, resolve));
+  const wait: Wait = async (condition) => {
+    while (condition() && strategy.hasQuorum && !limit.signal.aborted) {
+      await new Promise<void>((resolve) => void clock.setTimer(POLL_MS, resolve));
     }
   };
   try {
     if (strategy.session !== 0 && strategy.hasQuorum) {
-      await giveAway(runtime, forGood, wait);
+      await handOffPartitions(runtime, permanent, wait);
       const untilMs = clock.now() + strategy.leaseMs;
       await wait(() => requests.size > 0 && clock.now() < untilMs);
       if (!limit.signal.aborted) await stopLeading(runtime, wait);
     }
     if (limit.signal.aborted && !signal?.aborted) {
       logger.warn(
-        `closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${leftOver(runtime)}`,
+        `closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${describeUnfinished(runtime)}`,
       );
     }
     const drained = [...runtime.drains].map(async (drain) => await drain(limit.signal));
@@ -55,50 +54,54 @@ export async function handOn(runtime: MemberRuntime, options: HandOnOptions): Pr
   }
 }
 
-async function giveAway(runtime: MemberRuntime, forGood: boolean, wait: Wait): Promise<void> {
-  const { strategy, persistence: keeping, options: { provide } } = runtime;
+async function handOffPartitions(
+  runtime: MemberRuntime,
+  permanent: boolean,
+  wait: Wait,
+): Promise<void> {
+  const { strategy, persistence, options: { provide } } = runtime;
   const { member } = strategy;
   const staying = () =>
     runtime.state.members.filter(({ id, session, leaving }) =>
       id !== member && session !== undefined && leaving === undefined
     );
   if (staying().length === 0) return;
-  const { durable, disk } = keeping.profile;
+  const { durable, disk } = persistence.profile;
   const holds = ({ synced }: PartitionRecord) => synced.some((one) => one.member === member);
   const wouldBeLost = (partition: PartitionRecord) =>
     ((partition.stored !== undefined && !disk) || (provide !== undefined && !durable)) &&
     partition.synced.length === 1 && holds(partition);
-  // The planner moves a last copy only for who leaves for good.
-  let givesAll = forGood || runtime.state.partitions.some(wouldBeLost);
-  let isSaid = false;
-  const say = () =>
-    runtime.propose({ type: "leave", member, returns: !givesAll }).then(
-      () => isSaid = true,
+  // The planner moves a last replica only for a member that leaves permanently.
+  let movesReplicas = permanent || runtime.state.partitions.some(wouldBeLost);
+  let isAnnounced = false;
+  const announce = () =>
+    runtime.propose({ type: "leave", member, returns: !movesReplicas }).then(
+      () => isAnnounced = true,
       () => {},
     );
   const isNeeded = () => {
-    const takers = new Set(staying().flatMap(({ id, weight }) => weight > 0 ? id : []));
+    const targets = new Set(staying().flatMap(({ id, weight }) => weight > 0 ? id : []));
     const own = runtime.state.partitions.filter(holds);
     const left = ({ synced }: PartitionRecord) =>
-      synced.filter((one) => takers.has(one.member)).length;
-    // Many end at once, and enough stay: those must be able to go on writing.
+      synced.filter((one) => targets.has(one.member)).length;
+    // When many members stop at once, the rest need enough replicas to keep accepting writes.
     const short = own.filter((one) => {
       const { floor = 1 } = one;
-      return floor > 1 && floor <= takers.size && left(one) < floor;
+      return floor > 1 && floor <= targets.size && left(one) < floor;
     });
-    if (!givesAll && short.some((one) => left(one) === 0)) {
-      givesAll = true;
-      void say();
+    if (!movesReplicas && short.some((one) => left(one) === 0)) {
+      movesReplicas = true;
+      void announce();
     }
-    if (givesAll) return takers.size > 0 && own.length > 0;
+    if (movesReplicas) return targets.size > 0 && own.length > 0;
     return short.length > 0 || own.some((one) => one.leader?.member === member && left(one) > 0);
   };
-  if (givesAll) await awaitOtherReplicas(runtime, runtime.options, wait);
-  void say();
-  await wait(() => staying().length > 0 && (!isSaid || isNeeded() || strategy.hasVote));
+  if (movesReplicas) await awaitOtherReplicas(runtime, runtime.options, wait);
+  void announce();
+  await wait(() => staying().length > 0 && (!isAnnounced || isNeeded() || strategy.hasVote));
 }
 
-/** What nobody could take over ends all the same, and may save what it has. */
+/** Releases the leaderships that no member took over, so that their work can save its state. */
 async function stopLeading(runtime: MemberRuntime, wait: Wait): Promise<void> {
   const { strategy, leaderships } = runtime;
   const tokens = runtime.state.partitions.map((_, id) => leaderships.tokenOf(id));
@@ -111,8 +114,8 @@ async function stopLeading(runtime: MemberRuntime, wait: Wait): Promise<void> {
   await wait(leads);
 }
 
-function leftOver({ seen, strategy: { member } }: MemberRuntime): string {
-  const { length } = seen.state.partitions.filter(({ data, synced }) =>
+function describeUnfinished({ state, strategy: { member } }: MemberRuntime): string {
+  const { length } = state.partitions.filter(({ data, synced }) =>
     data === true && synced.length === 1 && synced[0]!.member === member
   );
   return length === 0

@@ -1,5 +1,5 @@
 /**
- * The routes that change something, for those who know the secret.
+ * The admin routes, which require the cluster's secret.
  *
  * @module
  */
@@ -9,23 +9,22 @@ import { shown } from "../../kit/pure/words.ts";
 import { decodeText } from "../../kit/text.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { parsePartition, type PartitionId } from "../../coordination/placement/partition_id.ts";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterAdmin } from "../facade.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { hasBearerSecret } from "./bearer.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { Observed } from "./http_context.ts";
+import type { HttpContext } from "./http_context.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
-/** One thing that can be ordered. */
-export interface Order {
-  /** Any other is refused: a misspelt `dryRun` must not move data. */
+export interface AdminOperation {
+  /** The accepted body fields. Others are rejected: a misspelt `dryRun` must not move data. */
   readonly fields: readonly string[];
-  readonly run: (cluster: Cluster, body: Body, signal: AbortSignal) => Promise<unknown>;
+  readonly run: (cluster: ClusterAdmin, body: Body, signal: AbortSignal) => Promise<unknown>;
 }
 
-/** By their paths. */
-export const ORDERS: Readonly<Record<string, Order>> = {
+/** The handlers by path. */
+export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
   "/drain": {
     fields: ["member"],
     run: (cluster, body, signal) => cluster.drain(nameIn(body, "member"), { signal }),
@@ -64,29 +63,37 @@ export const ORDERS: Readonly<Record<string, Order>> = {
   "/recover": { fields: [], run: (cluster, _, signal) => cluster.recover({ signal }) },
 };
 
-/** Checks a request and carries it out. */
-export async function obey(
+/** Authenticates, validates and executes a request. */
+export async function handleAdminRequest(
   c: Context,
-  order: Order,
-  { cluster, options: { secret }, runtime }: Observed,
+  operation: AdminOperation,
+  { cluster, options: { secret }, runtime }: HttpContext,
   limits: Required<ApiOptions>,
 ): Promise<Response> {
-  if (secret === undefined) return c.json({ error: "orders need a cluster with a 'secret'" }, 403);
+  if (secret === undefined) {
+    return c.json({ error: "admin requests need a cluster with a 'secret'" }, 403);
+  }
   if (!hasBearerSecret(c.req.header("authorization"), secret)) {
     return c.json({ error: "give the cluster's secret as 'authorization: Bearer …'" }, 401, {
       "www-authenticate": "Bearer",
     });
   }
-  const text = await textOf(c, limits);
+  const text = await readBody(c, limits);
   if (typeof text !== "string") return text;
   try {
-    const body = parse(text, order.fields);
-    if (order !== ORDERS["/recover"] && body.dryRun !== true && !runtime()?.strategy.hasQuorum) {
-      throw new ClusterError("noMajority", `Cannot obey: ${cluster.health.reasons.join("; ")}`);
+    const body = parse(text, operation.fields);
+    if (
+      operation !== ADMIN_OPERATIONS["/recover"] && body.dryRun !== true &&
+      !runtime()?.strategy.hasQuorum
+    ) {
+      throw new ClusterError(
+        "noMajority",
+        `Cannot execute the request: ${cluster.health.reasons.join("; ")}`,
+      );
     }
-    // Deno warns on the console of whoever reads a request's signal, which would only end the waiting.
+    // Deno prints a warning when a request's signal is read, and the signal would only cancel the wait.
     const { signal } = "Deno" in globalThis ? new AbortController() : c.req.raw;
-    const result = await order.run(cluster, body, signal) ?? null;
+    const result = await operation.run(cluster, body, signal) ?? null;
     return c.json({ success: true, result, epoch: cluster.version });
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
@@ -99,8 +106,8 @@ export async function obey(
   }
 }
 
-/** The body, or the refusal of one that is too long or too slow. */
-async function textOf(
+/** Returns the body, or an error response if it is too large or too slow. */
+async function readBody(
   c: Context,
   { maxBodyBytes, bodyTimeoutMs }: Required<ApiOptions>,
 ): Promise<string | Response> {
@@ -122,10 +129,10 @@ async function textOf(
   } catch {
     return late.signal.aborted
       ? c.json({ error: `the body must come within ${bodyTimeoutMs} ms` }, 408)
-      : c.json({ error: "the body broke off" }, 400);
+      : c.json({ error: "the body was truncated" }, 400);
   } finally {
     clearTimeout(timer);
-    reader.releaseLock(); // cancelled, some servers would hang up before they answer
+    reader.releaseLock(); // after cancel(), some servers would disconnect without responding
   }
 }
 
@@ -153,7 +160,7 @@ function nameIn(body: Body, field: string): string {
   refuse(field, "the name of a member", name);
 }
 
-function subjectIn({ key, partition }: Body, { partitions }: Cluster): string | PartitionId {
+function subjectIn({ key, partition }: Body, { partitions }: ClusterAdmin): string | PartitionId {
   if (partition === undefined) return typeof key === "string" ? key : refuse("key", "a text", key);
   if (key !== undefined) refuse("key", "left out beside 'partition'", key);
   return parsePartition(

@@ -1,5 +1,5 @@
 /**
- * A cluster over HTTP, for tools and clients: which route is answered by what.
+ * The routing table of the HTTP API.
  *
  * @module
  */
@@ -7,24 +7,23 @@ import { type Context, Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
 import { mountStatus } from "../status/monitor.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
-import type { Observed } from "./http_context.ts";
-import { obey, ORDERS } from "./admin.ts";
+import type { HttpContext } from "./http_context.ts";
+import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
 import type { Streams } from "./streams.ts";
 
-/** Makes the routes. */
-export function apiRoutes(observed: Observed, options: ApiOptions): Hono {
-  const { cluster, counts } = observed;
+export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
+  const { cluster, counts } = context;
   const limits = limitsOf(options);
   const app = new App();
   mountStatus(app, cluster);
-  const route = (path: string, methods: readonly string[], answer: Read) => {
+  const route = (path: string, methods: readonly string[], handler: Read) => {
     const allow = methods.join(", ");
     app.all(path, async (c) => {
       c.header("cache-control", "no-cache");
       c.header("x-content-type-options", "nosniff");
       const response = methods.includes(c.req.method)
-        ? await answer(c, observed)
+        ? await handler(c, context)
         : c.json({ error: `only ${allow} is answered here` }, 405, { allow });
       counts.addRequest(path, response.status);
       return response;
@@ -33,8 +32,8 @@ export function apiRoutes(observed: Observed, options: ApiOptions): Hono {
   for (const [path, read] of Object.entries({ ...READS, ...forClients(limits.maxStreams) })) {
     route(path, ["GET", "HEAD"], read);
   }
-  for (const [path, order] of Object.entries(ORDERS)) {
-    route(path, ["POST"], (c) => obey(c, order, observed, limits));
+  for (const [path, operation] of Object.entries(ADMIN_OPERATIONS)) {
+    route(path, ["POST"], (c) => handleAdminRequest(c, operation, context, limits));
   }
   route("/join", ["POST"], (c) => {
     const how = `Cluster.join({ seeds: ["${cluster.self.addr}"] })`;
@@ -58,12 +57,12 @@ export function apiRoutes(observed: Observed, options: ApiOptions): Hono {
   return app;
 }
 
-/** Loaded when the first client comes. */
+/** The routes for clients, loaded on first use. */
 function forClients(maxStreams: number): Readonly<Record<string, Read>> {
   let streams: Promise<Streams> | undefined;
-  const read = (name: "topology" | "watch" | "events"): Read => async (c, observed) => {
-    if (observed.cluster.partitions.length === 0) return notJoined(c);
-    streams ??= import("./streams.ts").then(({ Streams }) => new Streams(observed, maxStreams));
+  const read = (name: "topology" | "watch" | "events"): Read => async (c, context) => {
+    if (context.cluster.partitions.length === 0) return notJoined(c);
+    streams ??= import("./streams.ts").then(({ Streams }) => new Streams(context, maxStreams));
     return (await streams)[name](c);
   };
   return {

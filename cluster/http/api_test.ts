@@ -7,7 +7,7 @@ import { listen } from "../../transport/mod.ts";
 import { Cluster } from "../cluster.ts";
 import { memory } from "../../coordination/memory/memory.ts";
 import { settled } from "./_harness.ts";
-import { ORDERS } from "./admin.ts";
+import { ADMIN_OPERATIONS } from "./admin.ts";
 import { READS } from "./reads.ts";
 
 const secret = "wonder";
@@ -33,7 +33,7 @@ function order(body: unknown, bearer = secret): RequestInit {
 }
 
 describe("cluster.api()", () => {
-  it("M119 M131 has the document that clients of the Go ClusterKit read, with a true tag", async () => {
+  it("has the document that clients of the Go ClusterKit read, with a true tag", async () => {
     const { a, b } = await two();
     const { body, headers } = await ask(a.api(), "/");
     assertEquals(body.hash_config, {
@@ -67,7 +67,7 @@ describe("cluster.api()", () => {
     assertEquals(await again(etag), 200);
   });
 
-  it("M128 M137 mounted anywhere: JSON with the epoch, 405 and 404; the app keeps its routes", async () => {
+  it("mounted anywhere: JSON with the epoch, 405 and 404; the app keeps its routes", async () => {
     const { a } = await two();
     const app = new Hono().route("/c", a.api()).get(
       "/c/own",
@@ -87,7 +87,7 @@ describe("cluster.api()", () => {
     assertEquals(await (await atRoot.request("/nope")).text(), "404 Not Found");
   });
 
-  it("M117 M133 M134 M135 tells where keys are, who decides, and members page by page", async () => {
+  it("tells where keys are, who decides, and members page by page", async () => {
     const { a, b } = await two();
     const get = async (path: string) => (await ask(b.api(), path)).body;
     const where = await get("/where?key=ключ");
@@ -104,7 +104,7 @@ describe("cluster.api()", () => {
     assertEquals([second.nodes[0].id, second.has_more], ["a", false]);
   });
 
-  it("M129 M130 tells the truth before the start, when cut off, and after the end", async () => {
+  it("tells the truth before the start, when cut off, and after the end", async () => {
     const statuses = (cluster: Cluster) =>
       Promise.all(
         ["/health", "/health/detailed", "/ready", "/"].map(async (path) =>
@@ -134,7 +134,7 @@ describe("cluster.api()", () => {
   it("takes orders from those who know the secret, and from nobody where there is none", async () => {
     const { a } = await two();
     const api = a.api();
-    for (const path of Object.keys(ORDERS)) {
+    for (const path of Object.keys(ADMIN_OPERATIONS)) {
       for (const wrong of ["", "wonde", "wonders"]) {
         assertEquals((await ask(api, path, order({}, wrong))).status, 401);
       }
@@ -155,13 +155,13 @@ describe("cluster.api()", () => {
     );
   });
 
-  it("M132 refuses every odd parameter, and changes nothing by it", async () => {
+  it("refuses every odd parameter, and changes nothing by it", async () => {
     const { a, coordination } = await two();
     const [{ version }, api] = [a, a.api()];
     const texts = ["", "NaN", "-1", "1e9", "0x1", "∞", "__proto__", "\0\r\n", "9".repeat(20_000)];
     const odd: unknown[] = [...texts, -1, 1e308, null, [], [1], {}, { toString: 1 }];
     const good = { member: "a", to: "a", partition: 0, dryRun: true, forMs: 1 };
-    for (const [path, { fields }] of Object.entries(ORDERS)) {
+    for (const [path, { fields }] of Object.entries(ADMIN_OPERATIONS)) {
       const others = Object.fromEntries(
         Object.entries(good).filter(([name]) => fields.includes(name)),
       );
@@ -201,7 +201,7 @@ describe("cluster.api()", () => {
     assertEquals(a.members.length, 3);
   });
 
-  it("M136 reads no further than the limit, and waits no longer", async () => {
+  it("reads no further than the limit, and waits no longer", async () => {
     const { a } = await settled(["a"], { secret });
     let chunks = 0;
     const long = new ReadableStream({

@@ -1,8 +1,8 @@
 const encoder = new TextEncoder();
 
 /**
- * Whether a header `authorization` gives the secret, as it is or as `encodeURIComponent` writes it: headers carry only ASCII safely. The time
- * that it takes tells nothing of the secret but its length.
+ * Whether an `authorization` header has the secret, verbatim or percent-encoded, since headers carry only ASCII
+ * safely. Timing reveals only the secret's length.
  */
 export function hasBearerSecret(authorization: string | null | undefined, secret: string): boolean {
   const given = /^bearer +(.*)$/is.exec(authorization ?? "")?.[1] ?? "";

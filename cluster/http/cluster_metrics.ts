@@ -16,21 +16,21 @@ import {
 } from "../../metrics/_pulled.ts";
 import type { Member, Partition } from "../../coordination/view.ts";
 import { countedView, perMember, wantedReplicas } from "./documents.ts";
-import type { Observed } from "./http_context.ts";
+import type { HttpContext } from "./http_context.ts";
 
 type Table<Read> = Readonly<Record<string, readonly [help: string, read: Read]>>;
 type Labelled<V> = readonly (readonly [Sample[0], V])[];
 
 /** Makes the metrics, in a registry of their own. */
-export function clusterMetrics(observed: Observed): OwnRegistry {
+export function clusterMetrics(context: HttpContext): OwnRegistry {
   const registry = new OwnRegistry();
   const to = { registry, failures: new FailedReads(registry, undefined) };
   for (const [kind, table] of [["gauge", gauges], ["counter", counters]] as const) {
-    for (const [name, [help, read]] of Object.entries(table(observed))) {
+    for (const [name, [help, read]] of Object.entries(table(context))) {
       pulled(kind, `clusterkit_${name}`, { ...to, help, read });
     }
   }
-  for (const [name, [help, durations]] of Object.entries(histograms(observed))) {
+  for (const [name, [help, durations]] of Object.entries(histograms(context))) {
     const read = () =>
       durations().map(([labels, { stats }]) => [labels, inSeconds(stats)] as const);
     pulledHistograms(`clusterkit_${name}`, { ...to, help, read });
@@ -42,13 +42,13 @@ function by<V>(label: string, values: Iterable<readonly [string, V]> = []): Labe
   return [...values].map(([name, value]) => [{ [label]: name }, value]);
 }
 
-function gauges(observed: Observed): Table<PulledOptions["read"]> {
-  const { cluster, runtime, counts } = observed;
+function gauges(context: HttpContext): Table<PulledOptions["read"]> {
+  const { cluster, runtime, counts } = context;
   const members = (counted: (one: Member) => boolean) =>
-    countedView(observed).members.filter(counted).length;
+    countedView(context).members.filter(counted).length;
   const partitions = (counted: (one: Partition) => boolean) =>
-    countedView(observed).partitions.filter(counted).length;
-  const decider = () => runtime()?.strategy.controller;
+    countedView(context).partitions.filter(counted).length;
+  const controller = () => runtime()?.strategy.controller;
   return {
     health_status: ["1 for the status that the cluster has, as this member sees it", () => {
       const now = cluster.health.status;
@@ -58,51 +58,51 @@ function gauges(observed: Observed): Table<PulledOptions["read"]> {
     }],
     ready: ["Whether this member can take requests", () => Number(cluster.health.ready)],
     has_majority: [
-      "Whether this member hears who decides",
+      "Whether this member can reach a quorum",
       () => Number(runtime()?.strategy.hasQuorum === true),
     ],
     nodes_total: ["Members", () => cluster.members.length],
-    healthy_nodes: ["Members that are heard from", () => members(({ live }) => live)],
-    members_down: ["Members that are silent", () => runtime() ? downMembers(runtime()!).length : 0],
+    healthy_nodes: ["Members that are live", () => members(({ live }) => live)],
+    members_down: ["Members that are down", () => runtime() ? downMembers(runtime()!).length : 0],
     partitions_assigned: [
       "Partitions that a member holds",
       () => by("node_id", perMember(cluster, ({ replicas }) => replicas)),
     ],
     partitions_leader: [
       "Partitions that a member leads",
-      () => by("node_id", perMember(countedView(observed), ({ leader }) => [leader])),
+      () => by("node_id", perMember(countedView(context), ({ leader }) => [leader])),
     ],
     partitions_without_leader: [
-      "Partitions that nobody leads",
+      "Partitions without a leader",
       () => partitions(({ leader }) => leader === undefined),
     ],
-    partitions_under_replicated: ["Partitions with too few copies on live members", () => {
+    partitions_under_replicated: ["Partitions with too few replicas on live members", () => {
       const holders = runtime()?.state.members
         .filter(({ weight, isNew, leaving }) => weight > 0 && !isNew && leaving !== "for-good");
-      const wanted = Math.min(wantedReplicas(observed), holders?.length ?? 0);
+      const wanted = Math.min(wantedReplicas(context), holders?.length ?? 0);
       return partitions(({ replicas }) => replicas.filter(({ live }) => live).length < wanted);
     }],
     partitions_moving: [
-      "Partitions of which a copy is being made",
+      "Partitions with a replica being added",
       () => partitions(({ adding }) => adding !== undefined),
     ],
     hook_queue_length: ["Hooks that wait or run", () => runtime()?.assignments.waiting ?? 0],
     http_streams: ["Open streams of views and events", () => counts.streams],
     epoch: ["Version of the view", () => cluster.version],
-    raft_term: ["Term of who decides", () => decider()?.term],
-    raft_commit_index: ["Last index committed", () => decider()?.commitIndex],
-    raft_applied_index: ["Last index applied", () => decider()?.appliedIndex],
+    raft_term: ["Term of the controller", () => controller()?.term],
+    raft_commit_index: ["Last index committed", () => controller()?.commitIndex],
+    raft_applied_index: ["Last index applied", () => controller()?.appliedIndex],
   };
 }
 
-function counters({ cluster, runtime, counts }: Observed): Table<PulledOptions["read"]> {
+function counters({ cluster, runtime, counts }: HttpContext): Table<PulledOptions["read"]> {
   return {
-    rebalance_total: ["Rebalancings that this member saw", () => counts.rebalances.stats.count],
-    partition_migrations_total: ["Copies that moved", () => counts.moved],
-    partitions_lost_total: ["Partitions that went on without a whole copy", () => counts.lost],
+    rebalance_total: ["Rebalances that this member saw", () => counts.rebalances.stats.count],
+    partition_migrations_total: ["Replicas that moved", () => counts.moved],
+    partitions_lost_total: ["Partitions that lost all in-sync replicas", () => counts.lost],
     leader_changes_total: ["New leaders of partitions", () => counts.leaderChanges],
     health_check_failures_total: [
-      "How often a member fell silent",
+      "How often a member went down unexpectedly",
       () => cluster.members.map(({ name }) => [{ node_id: name }, counts.downs.get(name) ?? 0]),
     ],
     hook_errors_total: ["Calls of hooks that threw", () => by("hook", counts.hookErrors)],
@@ -111,7 +111,7 @@ function counters({ cluster, runtime, counts }: Observed): Table<PulledOptions["
       () => by("outcome", Object.entries(counts.forwarded)),
     ],
     http_requests_total: [
-      "Answers of the API",
+      "Responses of the API",
       () =>
         [...counts.requests].flatMap(([route, byStatus]) =>
           [...byStatus].map(([status, count]): Sample => [{ route, code: String(status) }, count])
@@ -124,9 +124,9 @@ function counters({ cluster, runtime, counts }: Observed): Table<PulledOptions["
   };
 }
 
-function histograms({ runtime, counts }: Observed): Table<() => Labelled<Durations>> {
+function histograms({ runtime, counts }: HttpContext): Table<() => Labelled<Durations>> {
   return {
-    rebalance_duration_seconds: ["How long rebalancings took", () => [[{}, counts.rebalances]]],
+    rebalance_duration_seconds: ["How long rebalances took", () => [[{}, counts.rebalances]]],
     hook_duration_seconds: ["How long hooks took", () => by("hook", counts.hookDurations)],
     etcd_operation_duration_seconds: [
       "How long calls to etcd took",

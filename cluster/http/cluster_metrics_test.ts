@@ -19,7 +19,7 @@ async function assertShows(cluster: Cluster, ...lines: string[]): Promise<void> 
 }
 
 describe("cluster.metricsRoutes()", () => {
-  it("M140 M141 follows a crash and an eviction", async () => {
+  it("follows a crash and an eviction", async () => {
     const { a, coordination } = await settled(["a", "b", "c"], {
       partitions: 9,
       evictAfterMs: 12_000,
@@ -93,7 +93,7 @@ describe("cluster.metricsRoutes()", () => {
     await assertShows(a, "partitions_lost_total 4", "partitions_without_leader 0");
   });
 
-  it("M144 counts hooks, and tells tracers of them", async () => {
+  it("counts hooks, and tells tracers of them", async () => {
     const traced: unknown[] = [];
     const trace = (message: unknown) => traced.push((message as { error?: Error }).error?.message);
     subscribe("ck.cluster.hook", trace);
@@ -109,7 +109,7 @@ describe("cluster.metricsRoutes()", () => {
     );
   });
 
-  it("M139 names stay text, paths make no labels, and JSON has true counts", async () => {
+  it("names stay text, paths make no labels, and JSON has true counts", async () => {
     const { a } = await settled(['x"} 1\\', "__proto__"]);
     const stats = await (await a.api().request("/partitions/stats")).json();
     assertEquals(Object.keys(stats.partitions_per_node), ["__proto__", 'x"} 1\\']);
@@ -131,7 +131,7 @@ describe("cluster.metricsRoutes()", () => {
   });
 
   it(
-    "M142 are in the user's registry until the end, and all in the manual",
+    "are in the user's registry until the end, and all in the manual",
     needs("read"),
     async () => {
       const registry = new Registry();

@@ -4,17 +4,17 @@
  * @module
  */
 import { Durations } from "../../kit/pure/durations.ts";
-import type { HookEvent, Hooks } from "../hooks.ts";
+import type { HookArgument, MemberHooks } from "../hook_calls.ts";
 import type { ClusterEvent } from "../observe/event_map.ts";
 
 /** From 1 ms to an hour. */
 const BOUNDS_MS = [1, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 600_000, 3_600_000];
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"] as const;
 
-/** What became of a request that was to be passed on. */
-export type Forwarding = "answered" | "refused" | "unknown";
+/** The outcome of a forwarded request. */
+export type ForwardOutcome = "answered" | "refused" | "unknown";
 
-/** Tells subscribers of `node:diagnostics_channel`, where the runtime has it. */
+/** Publishes to `node:diagnostics_channel`, where the runtime has it. */
 function publish(name: "event" | "hook" | "forward", message: object): void {
   const channel = globalThis.process?.getBuiltinModule?.("node:diagnostics_channel")
     .channel(`ck.cluster.${name}`);
@@ -32,12 +32,12 @@ export class ClusterCounts {
   readonly rebalances: Durations = new Durations(BOUNDS_MS);
   readonly hookDurations: Map<string, Durations> = new Map();
   readonly hookErrors: Map<string, number> = new Map();
-  /** How often each member fell silent. */
+  /** How often each member went down unexpectedly. */
   readonly downs: Map<string, number> = new Map();
   /** By route, then by status. */
   readonly requests: Map<string, Map<number, number>> = new Map();
-  readonly forwarded: Record<Forwarding, number> = { answered: 0, refused: 0, unknown: 0 };
-  /** They hear every event, whatever its type. */
+  readonly forwarded: Record<ForwardOutcome, number> = { answered: 0, refused: 0, unknown: 0 };
+  /** Listeners for all event types. */
   readonly listeners: Set<(event: ClusterEvent) => void> = new Set();
   moved: number = 0;
   lost: number = 0;
@@ -46,7 +46,7 @@ export class ClusterCounts {
   /** When the view last changed, in wall time. */
   changedMs: number = 0;
 
-  /** @param cluster Named in what tracers hear. */
+  /** @param cluster Included in diagnostics messages. */
   constructor(cluster: object) {
     this.#cluster = cluster;
   }
@@ -68,25 +68,25 @@ export class ClusterCounts {
     publish("event", { cluster: this.#cluster, type, detail });
   }
 
-  /** Counts an answer of the API. */
+  /** Counts an API response. */
   addRequest(route: string, status: number): void {
     if (!this.requests.has(route)) this.requests.set(route, new Map());
     increment(this.requests.get(route)!, status);
   }
 
   /** Counts a call of `forward()`. */
-  addForward(request: Request, outcome: Forwarding, durationMs: number): void {
+  addForward(request: Request, outcome: ForwardOutcome, durationMs: number): void {
     this.forwarded[outcome]++;
     publish("forward", { cluster: this.#cluster, request, outcome, durationMs });
   }
 
   /** The same hooks, with their times and failures counted. */
-  timed(hooks: Hooks): Hooks {
+  timed(hooks: MemberHooks): MemberHooks {
     const given = HOOKS.filter((hook) => hooks[hook] !== undefined);
     return Object.fromEntries(given.map((hook) => [hook, this.#timed(hooks, hook)]));
   }
 
-  #timed(hooks: Hooks, hook: typeof HOOKS[number]): (event: HookEvent) => unknown {
+  #timed(hooks: MemberHooks, hook: typeof HOOKS[number]): (event: HookArgument) => unknown {
     const durations = new Durations(BOUNDS_MS);
     this.hookDurations.set(hook, durations);
     this.hookErrors.set(hook, 0);

@@ -1,28 +1,28 @@
 /**
- * The JSON of the Go ClusterKit, with true values.
+ * JSON documents in the format of the Go ClusterKit.
  *
  * @module
  */
 import { confirmedController, confirmedView } from "../observe/confirmed.ts";
 import { partitionName } from "../../coordination/placement/partition_id.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
-import type { Observed } from "./http_context.ts";
+import type { HttpContext } from "./http_context.ts";
 
-/** Copies that each partition is to have, members allowing. */
-export function wantedReplicas({ runtime, options }: Observed): number {
-  const wishes = runtime()?.state.members.map(({ replicas }) => replicas) ?? [];
-  return Math.max(0, ...wishes) || options.replicas;
+/** The replication factor. */
+export function wantedReplicas({ runtime, options }: HttpContext): number {
+  const configured = runtime()?.state.members.map(({ replicas }) => replicas) ?? [];
+  return Math.max(0, ...configured) || options.replicas;
 }
 
 /** The view from which numbers are reported; see {@link confirmedView}. */
-export function countedView({ cluster, runtime }: Observed): ClusterView {
+export function countedView({ cluster, runtime }: HttpContext): ClusterView {
   const running = runtime();
   return running === undefined ? cluster : confirmedView(running);
 }
 
 /** What the Go clients read to find the leader of a key by themselves. */
-export function clusterJson(observed: Observed): object {
-  const { cluster: { members, partitions, version }, options, runtime } = observed;
+export function clusterJson(context: HttpContext): object {
+  const { cluster: { members, partitions, version }, options, runtime } = context;
   const hash = runtime()?.state.hash || (options.hash ?? "xxh64");
   return {
     epoch: version,
@@ -38,7 +38,7 @@ export function clusterJson(observed: Observed): object {
       config: {
         cluster_name: options.clusterName,
         partition_count: partitions.length,
-        replication_factor: wantedReplicas(observed),
+        replication_factor: wantedReplicas(context),
       },
     },
     hash_config: {
@@ -74,7 +74,7 @@ export function partitionJson({ id, leader, replicas }: Partition): object {
   };
 }
 
-/** How many partitions each member has; `holders` says who counts. */
+/** How many partitions each member has; `holders` selects the members to count. */
 export function perMember(
   { members, partitions }: ClusterView,
   holders: (partition: Partition) => readonly (Member | undefined)[],
@@ -87,28 +87,28 @@ export function perMember(
 }
 
 /** The role of this member, spelt as in Go: `Leader`, `Follower`. */
-export function roleOf({ runtime }: Observed): string {
+export function roleOf({ runtime }: HttpContext): string {
   const role = confirmedController(runtime())?.state ?? "unknown";
   return role[0]!.toUpperCase() + role.slice(1);
 }
 
-function summary(observed: Observed) {
-  const { cluster, runtime, counts } = observed;
+function summary(context: HttpContext) {
+  const { cluster, runtime, counts } = context;
   return {
     epoch: cluster.version,
     node_count: cluster.members.length,
     partition_count: cluster.partitions.length,
     is_leader: confirmedController(runtime())?.self === true,
-    raft_state: roleOf(observed),
+    raft_state: roleOf(context),
     last_sync: new Date(counts.changedMs).toISOString(),
     uptime_seconds: Math.floor((performance.now() - counts.startedMs) / 1_000),
   };
 }
 
-/** `cluster.health`, and who says it. */
-export function healthJson(observed: Observed): object {
-  const { health, self: { name } } = observed.cluster;
-  const facts = summary(observed);
+/** `cluster.health`, with the reporting member's identity. */
+export function healthJson(context: HttpContext): object {
+  const { health, self: { name } } = context.cluster;
+  const facts = summary(context);
   return {
     healthy: health.status === "healthy",
     ...health,
@@ -120,9 +120,9 @@ export function healthJson(observed: Observed): object {
 }
 
 /** The few metrics that the Go ClusterKit has. */
-export function metricsJson(observed: Observed): object {
-  const answers = [...observed.counts.requests.values()].flatMap((byStatus) => [...byStatus]);
-  const from = (least: number) =>
-    answers.reduce((sum, [status, count]) => status >= least ? sum + count : sum, 0);
-  return { ...summary(observed), request_count: from(0), error_count: from(400) };
+export function metricsJson(context: HttpContext): object {
+  const responses = [...context.counts.requests.values()].flatMap((byStatus) => [...byStatus]);
+  const from = (min: number) =>
+    responses.reduce((sum, [status, count]) => status >= min ? sum + count : sum, 0);
+  return { ...summary(context), request_count: from(0), error_count: from(400) };
 }

@@ -1,8 +1,8 @@
 import { isSafe } from "./retry.ts";
 
 /**
- * A `fetch` that sends what may change something at most once, so that a refused connection proves that nothing was done. When a connection that
- * was used before breaks, Deno repeats every request whose body is no stream, and Bun every PUT and DELETE; both tell only of the second try.
+ * A `fetch` that sends an unsafe request at most once, so that a refused connection proves that nothing was done. When a connection that
+ * was used before breaks, Deno repeats every request whose body is no stream, and Bun every PUT and DELETE; both report only the second attempt.
  */
 export function fetchOnce(url: string, init: RequestInit): Promise<Response> {
   const { method = "GET", body = null } = init;

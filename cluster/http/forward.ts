@@ -1,5 +1,5 @@
 /**
- * Has the leader answer a request that came to another member.
+ * Proxies a request to a partition's leader.
  *
  * @module
  */
@@ -7,35 +7,43 @@ import { abortable } from "../../kit/abortable.ts";
 import { endToEnd } from "../../transport/_headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import type { ClusterView, Member } from "../../coordination/view.ts";
-import type { Forwarding } from "./counts.ts";
+import type { ForwardOutcome } from "./counts.ts";
 import { directFetch } from "./direct_fetch.ts";
-import { KeptBody } from "./kept_body.ts";
-import { backoffMs, EPOCH_HEADER, isSafe, outcomeOf, pause, refusedAt, wordsOf } from "./retry.ts";
+import { ReplayableBody } from "./replayable_body.ts";
+import {
+  backoffMs,
+  EPOCH_HEADER,
+  isSafe,
+  outcomeOf,
+  pause,
+  refusedAt,
+  rootMessageOf,
+} from "./retry.ts";
 
-/** Says that a request was passed on already. */
-const PASSED_ON = "x-cluster-forwarded";
+/** Marks a request that was already forwarded. */
+const FORWARDED_HEADER = "x-cluster-forwarded";
 
 /** What {@link forwarded} needs. */
 export interface ForwardOptions {
-  /** Read anew each time. */
+  /** A live view, read on each attempt. */
   readonly view: Pick<ClusterView, "version" | "members">;
-  /** Who leads now. */
+  /** Returns the current leader. */
   readonly leader: () => Member | undefined;
-  /** Tells of changes of the view, until what it returns is called. */
+  /** Subscribes to view changes and returns an unsubscribe function. */
   readonly subscribe: (change: () => void) => () => void;
-  /** What members show each other at their `addr`. */
+  /** The TLS options for a member's `addr`. */
   readonly tls: ClientTlsOptions | undefined;
   /** How long it waits for a leader, and for the answer of one that is down. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
-/** What the caller is answered, and why. */
+/** The response for the caller, and its outcome. */
 export interface Forwarded {
   readonly response: Response;
-  readonly outcome: Forwarding;
+  readonly outcome: ForwardOutcome;
 }
 
-/** Sends a request to the leader, and again only if that cannot do anything twice. @throws What the request's signal aborts with. */
+/** Sends a request to the leader, and retries only when that is safe. @throws What the request's signal aborts with. */
 export async function forwarded(request: Request, options: ForwardOptions): Promise<Forwarded> {
   if (typeof request?.headers?.has !== "function" || request.bodyUsed) {
     throw new TypeError("Cannot forward as 'request' must be a Request whose body was not read");
@@ -47,9 +55,11 @@ export async function forwarded(request: Request, options: ForwardOptions): Prom
       headers: { "retry-after": "1", [EPOCH_HEADER]: String(options.view.version) },
     }),
   });
-  if (request.headers.has(PASSED_ON)) return refusal("this member does not lead the key now");
-  const body = new KeptBody(request);
-  const untilMs = performance.now() + options.patienceMs;
+  if (request.headers.has(FORWARDED_HEADER)) {
+    return refusal("this member does not lead the key now");
+  }
+  const body = new ReplayableBody(request);
+  const untilMs = performance.now() + options.timeoutMs;
   for (let failures = 0;; failures++) {
     request.signal.throwIfAborted();
     const leader = options.leader();
@@ -62,13 +72,13 @@ export async function forwarded(request: Request, options: ForwardOptions): Prom
         why = `${leader.name} does not lead this key now`;
       } catch (error) {
         request.signal.throwIfAborted();
-        why = `${leader.name} leads this key and did not answer (${wordsOf(error)})`;
+        why = `${leader.name} leads this key and did not answer (${rootMessageOf(error)})`;
         if (outcomeOf(error) !== "not-done" && !isSafe(request.method)) return unknown(why);
       }
       body.stop();
     }
     const leftMs = untilMs - performance.now();
-    if (leftMs <= 0 || !body.isKept) return refusal(why);
+    if (leftMs <= 0 || !body.isReplayable) return refusal(why);
     if (options.leader() !== leader) continue;
     await pause(Math.min(leftMs, backoffMs(failures)), request.signal, options.subscribe);
   }
@@ -79,21 +89,21 @@ function unknown(why: string): Forwarded {
   return { outcome: "unknown", response: Response.json({ error }, { status: 502 }) };
 }
 
-/** A leader may take as long as it likes, while it lives. One that leaves in order still answers what it has begun. */
+/** A live leader has no response timeout. One that leaves gracefully still finishes its requests. */
 async function attempt(
   request: Request,
-  body: KeptBody,
+  body: ReplayableBody,
   leader: Member,
-  { view, subscribe, tls, patienceMs }: ForwardOptions,
+  { view, subscribe, tls, timeoutMs }: ForwardOptions,
 ): Promise<Response> {
   const abort = new AbortController();
   const { signal } = abort;
-  const givenUp = () => abort.abort(request.signal.reason);
-  request.signal.addEventListener("abort", givenUp);
+  const onAbort = () => abort.abort(request.signal.reason);
+  request.signal.addEventListener("abort", onAbort);
   let timer: ReturnType<typeof setTimeout> | undefined;
   const unsubscribe = subscribe(() => {
     if (view.members.some(({ name, live }) => live && name === leader.name)) return;
-    const graceMs = isSafe(request.method) ? 0 : patienceMs;
+    const graceMs = isSafe(request.method) ? 0 : timeoutMs;
     timer ??= setTimeout(() => abort.abort(new Error("it is down")), graceMs);
   });
   try {
@@ -103,7 +113,7 @@ async function attempt(
   } finally {
     clearTimeout(timer);
     unsubscribe();
-    request.signal.removeEventListener("abort", givenUp);
+    request.signal.removeEventListener("abort", onAbort);
   }
 }
 
@@ -115,7 +125,7 @@ async function send(
 ): Promise<Response> {
   const { host, protocol, pathname, search } = new URL(request.url);
   const headers = endToEnd(request.headers);
-  headers.set(PASSED_ON, "1");
+  headers.set(FORWARDED_HEADER, "1");
   // The caller and its middleware may read the response.
   headers.set("accept-encoding", "identity");
   headers.delete("expect"); // this member's server has answered it

@@ -209,7 +209,7 @@ describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
       tls: { ...tls, requestClientCert: true },
     });
     const { a } = await settled(["a"]);
-    const options = { view: a, tls, subscribe: () => () => {}, patienceMs: 5 };
+    const options = { view: a, tls, subscribe: () => () => {}, timeoutMs: 5 };
     const request = () => new Request("http://shop.test/", { method: "POST", body: "sealed" });
     const { response } = await forwarded(request(), {
       ...options,

@@ -1,11 +1,11 @@
-import type { Cluster } from "../cluster.ts";
+import type { ClusterAdmin } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
-import type { ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../resolved_options.ts";
 import type { ClusterCounts } from "./counts.ts";
 
 /** A member, as its routes and metrics read it. */
-export interface Observed {
-  readonly cluster: Cluster;
+export interface HttpContext {
+  readonly cluster: ClusterAdmin;
   readonly options: ResolvedOptions;
   /** `undefined` before the start. */
   readonly runtime: () => MemberRuntime | undefined;

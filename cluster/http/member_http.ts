@@ -1,47 +1,49 @@
 /**
- * All that a member does over HTTP for others than members.
+ * A member's HTTP surface for applications, clients and tools.
  *
  * @module
  */
 import { Hono as App } from "hono";
 import type { Registry } from "../../metrics/registry.ts";
 import { type Hono, metricsRoutes } from "../../metrics/routes.ts";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterAdmin } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { internalsOf } from "../internals.ts";
-import type { ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../resolved_options.ts";
 import { apiRoutes } from "./api.ts";
 import { clusterMetrics } from "./cluster_metrics.ts";
 import { ClusterCounts } from "./counts.ts";
 import { metricsJson } from "./documents.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { Observed } from "./http_context.ts";
+import type { HttpContext } from "./http_context.ts";
 
 /** The API, the metrics and `forward()` of one member. */
 export class MemberHttp {
-  readonly #observed: Observed;
+  readonly #context: HttpContext;
   readonly registry: Registry;
   #runtime: MemberRuntime | undefined;
   #forward: typeof import("./forward.ts") | undefined;
   readonly counts: ClusterCounts;
-  /** Takes the metrics out of the user's registry. Idempotent. */
-  readonly forget: () => void;
+  /** Removes the metrics from the user's registry. Idempotent. */
+  readonly unregisterMetrics: () => void;
 
   /** @throws {Error} When the user's registry has the name of a metric. It is then unchanged. */
-  constructor(cluster: Cluster, options: ResolvedOptions) {
+  constructor(cluster: ClusterAdmin, options: ResolvedOptions) {
     const counts = this.counts = new ClusterCounts(cluster);
-    this.#observed = { cluster, options, counts, runtime: () => this.#runtime };
-    const own = this.registry = clusterMetrics(this.#observed);
-    this.forget = options.registry ? own.registerIn(options.registry, "a cluster") : () => {};
+    this.#context = { cluster, options, counts, runtime: () => this.#runtime };
+    const own = this.registry = clusterMetrics(this.#context);
+    this.unregisterMetrics = options.registry
+      ? own.registerIn(options.registry, "a cluster")
+      : () => {};
     internalsOf(cluster, "serve HTTP").onStart((runtime) => {
       this.#runtime = runtime;
-      runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), this.forget);
+      runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), this.unregisterMetrics);
     });
   }
 
   /** See `Cluster.api()`. */
   api(options: ApiOptions): Hono {
-    return apiRoutes(this.#observed, options);
+    return apiRoutes(this.#context, options);
   }
 
   /** See `Cluster.metricsRoutes()`. */
@@ -51,15 +53,15 @@ export class MemberHttp {
       .get("/metrics", async (c, next) => {
         c.header("vary", "accept");
         if (!c.req.header("accept")?.startsWith("application/json")) return await next();
-        return c.json(metricsJson(this.#observed));
+        return c.json(metricsJson(this.#context));
       })
       .route("/", metricsRoutes(this.registry))
       .all("/metrics", (c) => c.json({ error: `only ${allow} is answered here` }, 405, { allow }));
   }
 
   /** See `Cluster.forward()`. */
-  async forward(of: Parameters<Cluster["leader"]>[0], request: Request): Promise<Response> {
-    const { cluster, options: { tls } } = this.#observed;
+  async forward(of: Parameters<ClusterAdmin["leader"]>[0], request: Request): Promise<Response> {
+    const { cluster, options: { tls } } = this.#context;
     const startedMs = performance.now();
     const { forwarded } = this.#forward ??= await import("./forward.ts");
     const { response, outcome } = await forwarded(request, {
@@ -67,7 +69,7 @@ export class MemberHttp {
       leader: () => cluster.partitions.length === 0 ? undefined : cluster.leader(of),
       subscribe: (change) => this.#runtime?.watchers.subscribe(change, () => {}) ?? (() => {}),
       tls,
-      patienceMs: 10_000,
+      timeoutMs: 10_000,
     });
     this.counts.addForward(request, outcome, performance.now() - startedMs);
     return response;

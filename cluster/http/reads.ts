@@ -1,5 +1,5 @@
 /**
- * The routes that change nothing.
+ * The read-only routes.
  *
  * @module
  */
@@ -14,19 +14,19 @@ import {
   roleOf,
 } from "./documents.ts";
 import { confirmedController } from "../observe/confirmed.ts";
-import type { Observed } from "./http_context.ts";
+import type { HttpContext } from "./http_context.ts";
 
-/** Answers one route. */
-export type Read = (c: Context, observed: Observed) => Response | Promise<Response>;
+/** Handles one route. */
+export type Read = (c: Context, context: HttpContext) => Response | Promise<Response>;
 
-/** By their paths. */
+/** The handlers by path. */
 export const READS: Readonly<Record<string, Read>> = {
   "/": document,
   "/cluster": document,
   "/health": (c, { cluster }) =>
     c.json({ success: true, message: "healthy", epoch: cluster.version }),
-  "/health/detailed": (c, observed) =>
-    c.json(healthJson(observed), observed.cluster.health.status === "critical" ? 503 : 200),
+  "/health/detailed": (c, context) =>
+    c.json(healthJson(context), context.cluster.health.status === "critical" ? 503 : 200),
   "/ready": ready,
   "/nodes": nodes,
   "/partitions": (c, { cluster: { partitions, version } }) =>
@@ -41,20 +41,20 @@ export const READS: Readonly<Record<string, Read>> = {
   "/where": where,
 };
 
-/** A parameter of the query that is a whole number; `undefined`: it is something else. */
+/** Parses a query parameter as a non-negative integer; `undefined` if it is invalid. */
 export function wholeNumber(c: Context, name: string, byDefault: number): number | undefined {
   const text = c.req.query(name);
   if (text === undefined) return byDefault;
   return /^\d{1,16}$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : undefined;
 }
 
-/** For a member that has no table yet: an empty one would be taken for the truth. */
+/** The response before the member has a partition table, since clients would trust an empty one. */
 export function notJoined(c: Context): Response {
   return c.json({ error: "this member has not joined a cluster yet" }, 503, { "retry-after": "1" });
 }
 
-function document(c: Context, observed: Observed): Response {
-  return tagged(c, observed.cluster.version, () => clusterJson(observed));
+function document(c: Context, context: HttpContext): Response {
+  return tagged(c, context.cluster.version, () => clusterJson(context));
 }
 
 /** Equal tags mean equal bodies. Proxies that compress make tags weak. */
@@ -67,9 +67,9 @@ function tagged(c: Context, version: number, body: () => object): Response {
   return isKnown ? c.body(null, 304) : c.json(body());
 }
 
-function ready(c: Context, observed: Observed): Response {
-  const { ready, reasons } = observed.cluster.health;
-  const { members, partitions, version } = countedView(observed);
+function ready(c: Context, context: HttpContext): Response {
+  const { ready, reasons } = context.cluster.health;
+  const { members, partitions, version } = countedView(context);
   return c.json({
     epoch: version,
     ready,
@@ -80,8 +80,8 @@ function ready(c: Context, observed: Observed): Response {
   }, ready ? 200 : 503);
 }
 
-function partitionStats(c: Context, observed: Observed): Response {
-  const view = countedView(observed);
+function partitionStats(c: Context, context: HttpContext): Response {
+  const view = countedView(context);
   return c.json({
     epoch: view.version,
     total_partitions: view.partitions.length,
@@ -92,7 +92,7 @@ function partitionStats(c: Context, observed: Observed): Response {
   });
 }
 
-function nodes(c: Context, { cluster: { members, version } }: Observed): Response {
+function nodes(c: Context, { cluster: { members, version } }: HttpContext): Response {
   const limit = wholeNumber(c, "limit", 50);
   const offset = wholeNumber(c, "offset", 0);
   if (limit === undefined || limit < 1 || limit > 1_000 || offset === undefined) {
@@ -110,9 +110,9 @@ function nodes(c: Context, { cluster: { members, version } }: Observed): Respons
   });
 }
 
-function consensusLeader(c: Context, { cluster, runtime }: Observed): Response {
+function consensusLeader(c: Context, { cluster, runtime }: HttpContext): Response {
   const leader = confirmedController(runtime());
-  if (leader === undefined) return c.json({ error: "nobody decides now" }, 404);
+  if (leader === undefined) return c.json({ error: "there is no controller" }, 404);
   return c.json({
     epoch: cluster.version,
     leader_id: leader.name,
@@ -123,11 +123,11 @@ function consensusLeader(c: Context, { cluster, runtime }: Observed): Response {
   });
 }
 
-function consensusStats(c: Context, observed: Observed): Response {
-  const now = confirmedController(observed.runtime());
+function consensusStats(c: Context, context: HttpContext): Response {
+  const now = confirmedController(context.runtime());
   return c.json({
-    epoch: observed.cluster.version,
-    state: roleOf(observed),
+    epoch: context.cluster.version,
+    state: roleOf(context),
     term: now?.term ?? null,
     last_log_index: now?.lastIndex ?? null,
     last_log_term: now?.lastTerm ?? null,
@@ -138,7 +138,7 @@ function consensusStats(c: Context, observed: Observed): Response {
   });
 }
 
-function where(c: Context, { cluster }: Observed): Response {
+function where(c: Context, { cluster }: HttpContext): Response {
   const key = c.req.query("key");
   if (key === undefined) return c.json({ error: "'key' must be given" }, 400);
   if (cluster.partitions.length === 0) return notJoined(c);

@@ -1,39 +1,39 @@
 /**
- * When a call to a member may be made again, and after how long. For `forward()` and clients, also in a browser.
+ * The retry policy of `forward()` and of clients. Also runs in browsers.
  *
  * @module
  */
 import { ClusterError } from "../../coordination/errors.ts";
 
-/** On a 503: nothing was done, and this is the version of the view by which it was refused. */
+/** Marks a 503 whose request was not executed. Its value is the rejecting member's view version. */
 export const EPOCH_HEADER = "x-cluster-epoch";
 
-/** Codes of Node and Bun, and words of Deno, for a connection that never was. */
+/** Error codes (Node, Bun) and messages (Deno) for a connection that was never established. */
 const UNREACHED =
   /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused|FailedToOpenSocket)$/;
-const UNREACHED_WORDS = /^error sending request for url \S+ client error \(Connect\)/;
+const UNREACHED_MESSAGE = /^error sending request for url \S+ client error \(Connect\)/;
 /** The same for one that broke. 14 is `UNAVAILABLE` of gRPC; browsers do not tell the two apart. */
 const BROKEN =
   /^(ECONNRESET|EPIPE|ETIMEDOUT|E(HOST|NET)UNREACH|UND_ERR_SOCKET|ConnectionClosed|14)$/;
-const BROKEN_WORDS =
+const BROKEN_MESSAGE =
   /^(fetch failed|Failed to fetch|Load failed|NetworkError|network error|error (sending request|reading a body))/;
 
-/** What a failure says of the call; `undefined`: it is not the network's or the cluster's, but the program's own. */
+/** Classifies a failed call; `undefined` for an application error. */
 export function outcomeOf(error: unknown): "not-done" | "unknown" | undefined {
   if (error instanceof ClusterError) return error.outcome;
   let outcome: "unknown" | undefined;
   for (const one of causesOf(error)) {
     const { code = "", syscall } = one as { code?: string; syscall?: string };
-    if (syscall === "connect" || UNREACHED.test(code) || UNREACHED_WORDS.test(one.message)) {
+    if (syscall === "connect" || UNREACHED.test(code) || UNREACHED_MESSAGE.test(one.message)) {
       return "not-done";
     }
-    if (BROKEN.test(code) || BROKEN_WORDS.test(one.message)) outcome = "unknown";
+    if (BROKEN.test(code) || BROKEN_MESSAGE.test(one.message)) outcome = "unknown";
   }
   return outcome;
 }
 
-/** The innermost words of a failure: the outer ones often are only `fetch failed`. */
-export function wordsOf(error: unknown): string {
+/** The message of the root cause. Outer messages are often just `fetch failed`. */
+export function rootMessageOf(error: unknown): string {
   return causesOf(error).findLast(({ message }) => message !== "")?.message ?? String(error);
 }
 
@@ -45,7 +45,7 @@ function causesOf(error: unknown): readonly Error[] {
   return causes;
 }
 
-/** The epoch of an answer that says that nothing was done; `undefined` for any other. */
+/** The epoch of a response that rejects a request unexecuted; otherwise `undefined`. */
 export function refusedAt(response: Response): number | undefined {
   const epoch = response.status === 503 ? response.headers.get(EPOCH_HEADER) : null;
   return epoch !== null && /^\d{1,16}$/.test(epoch) ? Number(epoch) : undefined;
@@ -56,12 +56,12 @@ export function isSafe(method: string): boolean {
   return method === "GET" || /^(GET|HEAD|OPTIONS)$/i.test(method);
 }
 
-/** From 20 ms to a second, and different for callers that failed together. */
+/** Exponential backoff with jitter, from 20 ms to 1 s. */
 export function backoffMs(failures: number): number {
   return Math.min(1_000, 40 * 2 ** failures) * (0.5 + Math.random() / 2);
 }
 
-/** Resolves after so long, when `signal` aborts, or at the next change. */
+/** Resolves after `forMs`, when `signal` aborts, or at the next change. */
 export function pause(
   forMs: number,
   signal: AbortSignal,

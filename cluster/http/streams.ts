@@ -1,19 +1,19 @@
 /**
- * Views and events as server-sent events. A message is written once, however many listen.
+ * Views and events as server-sent events. A message is encoded once for all subscribers.
  *
  * @module
  */
 import type { Context } from "hono";
 import { backendOf } from "../../coordination/coordination.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
+import type { RuntimeContext } from "../runtime_context.ts";
 import type { ClusterEvent } from "../observe/event_map.ts";
 import type { ClusterView } from "../../coordination/view.ts";
-import type { Observed } from "./http_context.ts";
+import type { HttpContext } from "./http_context.ts";
 import { wholeNumber } from "./reads.ts";
 import { changeBetween, HEARTBEAT_MS, named, type TopologyMessage } from "./topology.ts";
 
-/** Who is so far behind with events is told so, and its stream ends. */
-const MOST_WAITING_BYTES = 4 * 1024 * 1024;
+/** A subscriber that lags by this much gets a `gap` event, and its stream ends. */
+const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
 const HEADERS = {
   "content-type": "text/event-stream",
   "cache-control": "no-cache, no-transform",
@@ -27,23 +27,23 @@ type Sink = ReadableStreamDefaultController<Uint8Array>;
 
 /** The open streams of a member that has joined. */
 export class Streams {
-  readonly #observed: Observed;
-  readonly #runtime: MemberRuntime;
+  readonly #context: HttpContext;
+  readonly #runtime: RuntimeContext;
   readonly #maxStreams: number;
-  /** With the last view that each was sent. */
+  /** View subscribers, with the last view that each was sent. */
   readonly #watching = new Map<Sink, ClusterView | undefined>();
   readonly #listening = new Set<Sink>();
-  /** Messages by the view that they begin from, and what they lead to. */
-  readonly #written = new Map<ClusterView | undefined, Uint8Array>();
-  #writtenFor = "";
+  /** Encoded messages by base view, valid for the target view in `#encodedFor`. */
+  readonly #encoded = new Map<ClusterView | undefined, Uint8Array>();
+  #encodedFor = "";
   #heartbeat: ReturnType<typeof setInterval> | undefined;
   #ended = false;
 
-  constructor(observed: Observed, maxStreams: number) {
-    this.#observed = observed;
-    this.#runtime = observed.runtime()!;
+  constructor(context: HttpContext, maxStreams: number) {
+    this.#context = context;
+    this.#runtime = context.runtime()!;
     this.#maxStreams = maxStreams;
-    observed.counts.listeners.add((event) => this.#tell(event));
+    context.counts.listeners.add((event) => this.#broadcast(event));
     this.#runtime.watchers.subscribe(() => {
       for (const sink of this.#watching.keys()) this.#catchUp(sink);
     }, () => this.#end());
@@ -56,7 +56,7 @@ export class Streams {
     return c.json(this.#message(this.#viewOf(epoch)) as object);
   }
 
-  /** The view, then its changes. Who is slow skips what was in between. */
+  /** The view, then its changes. A slow subscriber skips intermediate views. */
   watch(c: Context): Response {
     const epoch = wholeNumber(c, "epoch", 0);
     if (epoch === undefined) return c.json(BAD_EPOCH, 400);
@@ -68,7 +68,7 @@ export class Streams {
 
   /** Every event from now on. */
   events(c: Context): Response {
-    return this.#open(c, MOST_WAITING_BYTES, (sink) => {
+    return this.#open(c, MAX_BUFFERED_BYTES, (sink) => {
       this.#listening.add(sink);
       sink.enqueue(encoder.encode(":\n\n")); // servers hold headers back until the body begins
     });
@@ -85,7 +85,7 @@ export class Streams {
     }
     if (c.req.method === "HEAD") return c.body(null, 200, HEADERS);
     let own: Sink;
-    this.#observed.counts.streams++;
+    this.#context.counts.streams++;
     this.#heartbeat ??= setInterval(() => this.#beat(), HEARTBEAT_MS);
     const body = new ReadableStream<Uint8Array>({
       start: (sink) => begin(own = sink),
@@ -97,19 +97,19 @@ export class Streams {
 
   #forget(sink: Sink): void {
     if (!this.#watching.delete(sink) && !this.#listening.delete(sink)) return;
-    this.#observed.counts.streams--;
+    this.#context.counts.streams--;
     if (this.#size > 0) return;
     clearInterval(this.#heartbeat);
     this.#heartbeat = undefined;
   }
 
   #viewOf(epoch: number): ClusterView | undefined {
-    const { view } = this.#runtime.seen;
+    const { view } = this.#runtime;
     return view.version === epoch ? view : undefined;
   }
 
   #message(before: ClusterView | undefined): TopologyMessage {
-    const { seen: { state, view }, strategy, options } = this.#runtime;
+    const { state, view, strategy, options } = this.#runtime;
     return {
       cluster: options.clusterName,
       hash: state.hash,
@@ -127,24 +127,24 @@ export class Streams {
 
   #send(sink: Sink): void {
     if (sink.desiredSize! <= 0) return;
-    const { seen: { view }, strategy } = this.#runtime;
+    const { view, strategy } = this.#runtime;
     const now = `${view.version} ${strategy.hasQuorum}`;
-    if (now !== this.#writtenFor) this.#written.clear();
-    this.#writtenFor = now;
+    if (now !== this.#encodedFor) this.#encoded.clear();
+    this.#encodedFor = now;
     const before = this.#watching.get(sink);
-    if (!this.#written.has(before)) this.#written.set(before, sse(this.#message(before)));
+    if (!this.#encoded.has(before)) this.#encoded.set(before, sse(this.#message(before)));
     this.#watching.set(sink, view);
-    sink.enqueue(this.#written.get(before)!);
+    sink.enqueue(this.#encoded.get(before)!);
   }
 
   #beat(): void {
     for (const sink of this.#watching.keys()) this.#send(sink);
     for (const sink of this.#listening) {
-      if (sink.desiredSize === MOST_WAITING_BYTES) sink.enqueue(encoder.encode(":\n\n"));
+      if (sink.desiredSize === MAX_BUFFERED_BYTES) sink.enqueue(encoder.encode(":\n\n"));
     }
   }
 
-  #tell(event: ClusterEvent): void {
+  #broadcast(event: ClusterEvent): void {
     if (this.#listening.size === 0) return;
     const epoch = this.#runtime.view.version;
     const bytes = sse({ type: event.type, epoch, detail: detailOf(event) });
@@ -166,7 +166,7 @@ export class Streams {
   }
 }
 
-/** Where an event is not about a member, members go by their names: each may have 4 KiB. */
+/** Replaces members by their names except in membership events, since each can have 4 KiB of metadata. */
 function detailOf({ type, detail }: ClusterEvent): object {
   if (type === "partitionChange") {
     return { ...detail, before: named(detail.before), after: named(detail.after) };

@@ -9,7 +9,7 @@ async function messagesOf(response: Response) {
 }
 
 describe("streams of cluster.api()", () => {
-  it("M138 tells every event in order, users' text as text, and ends with the member", async () => {
+  it("tells every event in order, users' text as text, and ends with the member", async () => {
     const { a, coordination } = await settled(["a"]);
     const api = a.api();
     const heard = messagesOf(await api.request("/v1/events"));
@@ -39,7 +39,7 @@ describe("streams of cluster.api()", () => {
     assertEquals([second.epoch, second.members.length, second.partitions], [a.version, 1, []]);
   });
 
-  it("M136 refuses one stream too many, until another ends", async () => {
+  it("refuses one stream too many, until another ends", async () => {
     const api = (await settled(["a"])).a.api({ maxStreams: 1 });
     assert((await api.request("/v1/watch", { method: "HEAD" })).ok);
     for (const path of ["/v1/watch", "/v1/events", "/v1/watch"]) {

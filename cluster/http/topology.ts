@@ -1,11 +1,11 @@
 /**
- * What members tell clients: a whole view first, then what differs.
+ * The topology protocol for clients: a full view, then deltas.
  *
  * @module
  */
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
 
-/** A stream says something at least so often. */
+/** The longest interval between messages on a stream. */
 export const HEARTBEAT_MS = 2_000;
 
 /** A partition, with members by their names. */
@@ -16,15 +16,15 @@ export interface NamedPartition {
   readonly adding: string | undefined;
 }
 
-/** From one view to another. */
+/** The delta between two views. */
 export interface ViewChange {
   readonly epoch: number;
   readonly partition_count: number;
-  /** Those that are new or differ. */
+  /** New and changed members. */
   readonly members: readonly Omit<Member, "self">[];
-  /** Names of those that are members no more. */
+  /** The names of removed members. */
   readonly removed: readonly string[];
-  /** Those that differ. */
+  /** Changed partitions. */
   readonly partitions: readonly NamedPartition[];
 }
 
@@ -32,11 +32,11 @@ export interface ViewChange {
 export interface TopologyMessage extends ViewChange {
   readonly cluster: string;
   readonly hash: string;
-  /** Whether it needs no view before it. */
+  /** Whether this is a full view rather than a delta. */
   readonly whole: boolean;
   /** Whether epochs of different members can be compared: not with `gossip()`. */
   readonly agreed: boolean;
-  /** Whether this member hears of changes; if not, ask another. */
+  /** Whether the member's view is current. If not, clients try another member. */
   readonly current: boolean;
 }
 
@@ -50,7 +50,7 @@ export function named({ id, leader, replicas, adding }: Partition): NamedPartiti
   };
 }
 
-/** What differs. Views of one member share the objects that did not change. */
+/** Computes a delta. Views of one member share the objects that did not change. */
 export function changeBetween(before: ClusterView | undefined, after: ClusterView): ViewChange {
   const known = new Set(before?.members);
   const names = new Set(after.members.map(({ name }) => name));

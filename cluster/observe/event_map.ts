@@ -7,21 +7,21 @@ import type { PartitionId } from "../../coordination/placement/mod.ts";
 import type { ClusterHealth } from "./health.ts";
 import type { Member, Partition } from "../../coordination/view.ts";
 
-/** A copy that moves. Frozen. */
+/** A replica that moves. Frozen. */
 export interface PartitionMove {
-  /** What moves. */
+  /** The replica's partition. */
   readonly partition: PartitionId;
-  /** Who gives it away; `undefined`: one copy more. */
+  /** The source; `undefined` if a replica is added. */
   readonly from: Member | undefined;
-  /** Who gets it. */
+  /** The target. */
   readonly to: Member;
 }
 
-/** What was moved, or would be. Frozen. */
+/** A completed or planned rebalance. Frozen. */
 export interface Rebalance {
-  /** All copies that move. */
+  /** All replicas that move. */
   readonly moves: readonly PartitionMove[];
-  /** From the first to the last, in milliseconds. */
+  /** From the first move to the last, in milliseconds. */
   readonly durationMs: number;
 }
 

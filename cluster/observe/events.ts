@@ -22,7 +22,7 @@ import { History, isBootstrapMember } from "./history.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
 
 /** A state, and how the application sees it. */
-export interface Seen {
+export interface LocalView {
   readonly state: State;
   readonly view: ClusterView;
 }
@@ -31,19 +31,22 @@ type Emit = <Type extends keyof ClusterEventMap>(
   type: Type,
   detail: Omit<ClusterEventMap[Type], keyof EventContext>,
 ) => void;
-type Tell = (type: "join" | "leave" | "down" | "up", about: { readonly member: Member }) => void;
+type EmitMembership = (
+  type: "join" | "leave" | "down" | "up",
+  about: { readonly member: Member },
+) => void;
 
 /** The events of one member. States may be skipped, as when a snapshot is installed. */
 export class EventFeed {
   readonly history: History = new History();
-  #seen: Seen | undefined;
+  #previous: LocalView | undefined;
   /** The cause of the rebalance whose start was emitted and whose end was not. */
   #running: ChangeCause | undefined;
 
   /** The events since the last call, in order. The first call gives the member's own arrival and the start of a running rebalance. */
-  next(after: Seen, timestampMs: number): readonly ClusterEvent[] {
-    const before = this.#seen;
-    this.#seen = after;
+  next(after: LocalView, timestampMs: number): readonly ClusterEvent[] {
+    const before = this.#previous;
+    this.#previous = after;
     if (before?.view === after.view) return [];
     const events: ClusterEvent[] = [];
     const context = { timestampMs, clusterSize: after.view.members.length };
@@ -51,18 +54,18 @@ export class EventFeed {
       events.push(
         { type, detail: Object.freeze({ ...detail, ...context }) } as unknown as ClusterEvent,
       );
-    const tell = this.#withMemberContext(after.state, emit);
+    const emitMember = this.#withMemberContext(after.state, emit);
     if (before === undefined) {
       const member = after.view.members.find(({ self }) => self)!;
-      tell(this.history.wasOutside(memberNamed(after.state, member.name)!) ? "join" : "up", {
+      emitMember(this.history.wasOutside(memberNamed(after.state, member.name)!) ? "join" : "up", {
         member,
       });
-    } else if (before.view.members !== after.view.members) members(before, after, tell);
+    } else if (before.view.members !== after.view.members) members(before, after, emitMember);
     this.#rebalance(before ?? after, after, emit);
     return events;
   }
 
-  #withMemberContext(state: State, emit: Emit): Tell {
+  #withMemberContext(state: State, emit: Emit): EmitMembership {
     return (type, { member }) => {
       const record = memberNamed(state, member.name);
       const { reason = "evicted" } = departureOf(state, member.name) ?? {};
@@ -85,7 +88,7 @@ export class EventFeed {
   }
 
   /** Emits partition events between the start and the end of their rebalance. */
-  #rebalance(before: Seen, after: Seen, emit: Emit): void {
+  #rebalance(before: LocalView, after: LocalView, emit: Emit): void {
     const [old, now] = [before.state.rebalance, after.state.rebalance];
     const complete = (moves: readonly Move[], durationMs: number) => {
       if (this.#running === undefined) return;
@@ -107,7 +110,7 @@ export class EventFeed {
     if (now?.durationMs !== undefined) complete(now.moves, now.durationMs);
   }
 
-  #partitions(before: Seen, after: Seen, emit: Emit): void {
+  #partitions(before: LocalView, after: LocalView, emit: Emit): void {
     after.view.partitions.forEach((partition, id) => {
       if (
         after.state.partitions[id] === before.state.partitions[id] &&
@@ -129,7 +132,7 @@ export class EventFeed {
   }
 }
 
-function members(before: Seen, after: Seen, tell: Tell): void {
+function members(before: LocalView, after: LocalView, emit: EmitMembership): void {
   const old = new Map(before.view.members.map((member) => [member.name, member]));
   const now = new Map(after.view.members.map((member) => [member.name, member]));
   const differs = (read: (state: State) => unknown) => read(before.state) !== read(after.state);
@@ -138,17 +141,17 @@ function members(before: Seen, after: Seen, tell: Tell): void {
     differs((state) => departureOf(state, name)?.lastSeenMs);
   for (const [name, member] of old) {
     if (now.get(name) === member || (now.has(name) && !hasRejoined(name))) continue;
-    if (member.live) tell("down", { member });
-    tell("leave", { member });
+    if (member.live) emit("down", { member });
+    emit("leave", { member });
     old.delete(name);
   }
   for (const [name, member] of now) {
     const was = old.get(name);
-    if (was === undefined) tell("join", { member });
-    else if (was.live && !member.live) tell("down", { member });
+    if (was === undefined) emit("join", { member });
+    else if (was.live && !member.live) emit("down", { member });
     else if (was !== member && differs((state) => memberNamed(state, name)?.session?.number)) {
-      if (was.live) tell("down", { member: was });
-      tell("up", { member });
+      if (was.live) emit("down", { member: was });
+      emit("up", { member });
     }
   }
 }
@@ -156,7 +159,7 @@ function members(before: Seen, after: Seen, tell: Tell): void {
 function movesOf(
   moves: readonly Move[],
   before: ClusterView,
-  { view }: Seen,
+  { view }: LocalView,
 ): readonly PartitionMove[] {
   const named = (id: string) =>
     [...view.members, ...before.members].find(({ name }) => name === nameOf(id));

@@ -1,5 +1,5 @@
 /**
- * How a cluster is.
+ * Derives the cluster's health from its state.
  *
  * @module
  */
@@ -11,34 +11,33 @@ import {
   type State,
 } from "../../coordination/core/state.ts";
 
-/** How the cluster is, as this member sees it. Plain data, for a probe or a status page. Frozen. */
+/** The cluster's health as this member sees it. Plain data, for a probe or a status page. Frozen. */
 export interface ClusterHealth {
-  /** `degraded`: a member is down, or copies are missing. `critical`: keys without a leader, or no majority. */
+  /** `degraded`: a member is down, or replicas are missing. `critical`: keys without a leader, or no majority. */
   readonly status: "healthy" | "degraded" | "critical";
-  /** Whether this member can take requests, and the next one of a rolling restart may end. */
+  /** Whether this member can take requests, and a rolling restart may proceed. */
   readonly ready: boolean;
   /** Why it is not healthy or not ready, and what helps. One line each. */
   readonly reasons: readonly string[];
 }
 
-/** What the health is made from. */
 export interface HealthInput {
   readonly state: State;
-  /** The own life. */
+  /** This member's incarnation. */
   readonly member: MemberId;
-  /** Whether a majority is heard, and the state is that of now. */
-  readonly works: boolean;
+  /** Whether a majority is reachable and the state is current. */
+  readonly operational: boolean;
   /** What the member waits for. */
   readonly waiting: readonly string[];
-  /** What is wrong while it does not work, if not a missing majority. */
-  readonly unheard?: string | undefined;
-  /** Whether nothing can be changed, though sessions go on. */
+  /** The cause of an outage, if it is not a lost majority. */
+  readonly outage?: string | undefined;
+  /** Whether commits are stalled while sessions stay valid. */
   readonly stalled?: boolean | undefined;
 }
 
 /** The health of a cluster in one state. */
 export function healthOf(
-  { state, member, works, waiting, unheard, stalled }: HealthInput,
+  { state, member, operational, waiting, outage, stalled }: HealthInput,
 ): ClusterHealth {
   const { members, partitions } = state;
   const down = members.filter((one) =>
@@ -48,34 +47,37 @@ export function healthOf(
     members.filter(({ session, weight, leaving }) =>
       session !== undefined && weight > 0 && leaving !== "for-good"
     ).length;
-  const wanted = Math.min(live, Math.max(1, ...members.map(({ replicas }) => replicas)));
+  const targetReplicas = Math.min(live, Math.max(1, ...members.map(({ replicas }) => replicas)));
   const own = memberOf(state, member);
-  let [free, few, filling] = [0, 0, 0];
+  let [leaderless, underReplicated, receiving] = [0, 0, 0];
   // One plain loop: this runs for every commit, and methods of frozen arrays are slow.
   for (let id = 0; id < partitions.length; id++) {
     const { leader, synced, behind } = partitions[id]!;
-    if (leader === undefined) free++;
-    if (synced.length < wanted) few++;
-    if (behind.length > 0 && behind.some((replica) => replica.member === member)) filling++;
+    if (leader === undefined) leaderless++;
+    if (synced.length < targetReplicas) underReplicated++;
+    if (behind.length > 0 && behind.some((replica) => replica.member === member)) receiving++;
   }
   const count = (number: number) => `${number} partition${number === 1 ? "" : "s"}`;
   const critical = [
-    ...works ? [] : [unheard ?? "hears no majority of the members"],
-    ...free === 0 ? [] : [`${count(free)} without a leader`],
+    ...operational ? [] : [outage ?? "hears no majority of the members"],
+    ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
   ];
   const degraded = [
     ...members.filter(({ disk }) => disk === "fails")
       .map(({ name }) => `the disk of ${name} takes no writes: make room on it, or replace it`),
     ...down.length === 0 ? [] : [`silent: ${listed(down.map(({ name }) => name), ", ")}`],
-    ...few === 0 ? [] : [`${count(few)} with fewer than ${wanted} copies`],
-  ];
-  // Who serves already stays ready while it gets more: after a death all members do at once.
-  const isEmpty = own?.awaitsShare === true ||
-    (filling > 0 && !partitions.some(({ synced }) => synced.some((one) => one.member === member)));
-  const notReady = [
-    ...!isEmpty
+    ...underReplicated === 0
       ? []
-      : [filling === 0 ? "waits for its share of the data" : `gets the data of ${count(filling)}`],
+      : [`${count(underReplicated)} with fewer than ${targetReplicas} copies`],
+  ];
+  // A serving member stays ready while it receives more replicas, because after a failure all members do so at once.
+  const isEmpty = own?.awaitsShare === true ||
+    (receiving > 0 &&
+      !partitions.some(({ synced }) => synced.some((one) => one.member === member)));
+  const notReady = [
+    ...!isEmpty ? [] : [
+      receiving === 0 ? "waits for its share of the data" : `gets the data of ${count(receiving)}`,
+    ],
     ...own?.leaving === undefined ? [] : ["is about to end"],
   ];
   return Object.freeze({
@@ -84,7 +86,7 @@ export function healthOf(
       : degraded.length > 0 || stalled
       ? "degraded"
       : "healthy",
-    ready: works && own?.session !== undefined && notReady.length === 0,
+    ready: operational && own?.session !== undefined && notReady.length === 0,
     reasons: Object.freeze([...critical, ...waiting, ...degraded, ...notReady]),
   });
 }

@@ -1,6 +1,6 @@
 import { readVariable } from "../../kit/environment.ts";
 import { backendOf } from "../../coordination/coordination.ts";
-import type { ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../resolved_options.ts";
 
 /** Warns where a member starts without a setting that the environment may have been meant to supply. */
 export function warnAboutEnvironment(

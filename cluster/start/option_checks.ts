@@ -8,10 +8,14 @@ import { readVariable, trimSecret } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Backend } from "../../coordination/coordination.ts";
-import type { Hooks } from "../hooks.ts";
-import type { ClusterOptions, MemberOptions } from "../options.ts";
+import type { MemberHooks } from "../hook_calls.ts";
+import type { MemberOptions, ResolvedOptions } from "../resolved_options.ts";
 import type { DataProvider } from "../handoff/provider.ts";
 import { type ClusterListeners, EVENT_TYPES } from "../observe/event_map.ts";
+
+type Unchecked = Partial<
+  Pick<ResolvedOptions, "listeners" | "hooks" | "secret" | "provide" | "replicas">
+>;
 
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
 
@@ -24,13 +28,13 @@ function assertCallbacks(option: string, callbacks: object, names: readonly stri
   }
 }
 
-export function listenersOf({ listeners = {} }: ClusterOptions): ClusterListeners {
+export function listenersOf({ listeners = {} }: Unchecked): ClusterListeners {
   assertCallbacks("listeners", listeners, EVENT_TYPES);
   return listeners;
 }
 
-/** The hooks, which virtual time waits for where there is one. */
-export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Backend): Hooks {
+/** Validates the hooks. Virtual time, if there is any, pauses while they run. */
+export function hooksOf({ hooks = {} }: Unchecked, { hold }: Backend): MemberHooks {
   assertCallbacks("hooks", hooks, HOOKS);
   if (hold === undefined) return hooks;
   const { partitionAssigned, partitionUnassigned, leaderElected } = hooks;
@@ -45,7 +49,7 @@ export function hooksOf({ hooks = {} }: ClusterOptions, { hold }: Backend): Hook
 
 /** The secret. No message shows it. */
 export function secretOf(
-  { secret = readVariable("CLUSTER_SECRET") || undefined }: ClusterOptions,
+  { secret = readVariable("CLUSTER_SECRET") || undefined }: Unchecked,
 ): string | undefined {
   try {
     return text("secret", typeof secret === "string" ? trimSecret(secret) : secret);
@@ -56,7 +60,7 @@ export function secretOf(
   }
 }
 
-export function providerOf({ provide, replicas }: ClusterOptions): DataProvider | undefined {
+export function providerOf({ provide, replicas }: Unchecked): DataProvider | undefined {
   if (provide === undefined) return undefined;
   if (typeof provide !== "object" || provide === null) {
     fail("provide", "must be an object", provide);
@@ -87,7 +91,7 @@ export function providerOf({ provide, replicas }: ClusterOptions): DataProvider 
   return provide;
 }
 
-/** Checks what a member says of itself. */
+/** Checks a member's advertised attributes. */
 export function memberOptions(options: MemberOptions): MemberOptions {
   const { zone, weight, services = {}, metadata = {} } = options;
   text("zone", zone);
@@ -113,7 +117,7 @@ export function memberOptions(options: MemberOptions): MemberOptions {
   };
 }
 
-/** Seeds as people type them. @throws {TypeError} When one is no `host:port`. */
+/** Parses and normalizes seeds. @throws {TypeError} When one is no `host:port`. */
 export function seedsOf(seeds: readonly string[] | undefined): readonly string[] {
   const given = seeds ?? [readVariable("CLUSTER_SEEDS") ?? ""];
   if (!Array.isArray(given)) fail("seeds", "must be a list", given);
@@ -139,9 +143,9 @@ export function text(option: string, value: unknown): string | undefined {
   return value;
 }
 
-export function integer(option: string, value: unknown, least: number, most: number): number {
-  if (!Number.isInteger(value) || (value as number) < least || (value as number) > most) {
-    fail(option, `must be an integer from ${least} to ${most}`, value);
+export function integer(option: string, value: unknown, min: number, max: number): number {
+  if (!Number.isInteger(value) || (value as number) < min || (value as number) > max) {
+    fail(option, `must be an integer from ${min} to ${max}`, value);
   }
   return value as number;
 }

@@ -3,38 +3,38 @@
  *
  * @module
  */
-import type { Cluster } from "../cluster.ts";
+import type { Closable } from "../facade.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
+import type { RuntimeContext } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
 /** Marks the listeners of members, in whichever copy of this module. */
-const OURS = Symbol.for("@ck/cluster signal");
-/** Who left within so long is taken to be restarting. */
+const MEMBER_LISTENER = Symbol.for("@ck/cluster signal");
+/** A member that left within this time is assumed to be restarting. */
 const RESTART_MS = 60_000;
 
 /**
- * Closes a member when the process is asked to end, then lets the signal do what it would have done, unless the program listens to it, too. A
- * second SIGINT does not wait.
+ * Closes a member on SIGTERM or SIGINT, then raises the signal again unless the program handles it. A second
+ * SIGINT skips the graceful shutdown.
  *
- * @returns Takes that back.
+ * @returns A function that removes the listeners.
  */
-export function closeOnSignals(cluster: Cluster): () => void {
+export function closeOnSignals(cluster: Closable): () => void {
   const { process } = globalThis;
-  const hurry = new AbortController();
-  // What the program added with `once` is gone by the time that the signal is heard here.
-  const heardOnce = SIGNALS.filter((signal) =>
+  const force = new AbortController();
+  // The program's `once` listeners may already be removed when this listener runs.
+  const onceSignals = SIGNALS.filter((signal) =>
     process.rawListeners(signal).some((one) => "listener" in one)
   );
   let closing = false;
   const stop = () => {
-    for (const signal of SIGNALS) process.removeListener(signal, heard);
+    for (const signal of SIGNALS) process.removeListener(signal, onSignal);
   };
-  const heard = Object.assign((signal: NodeJS.Signals) => {
-    const isProgramListening = heardOnce.some((one) => one === signal) ||
-      process.listeners(signal).some((listener) => !(OURS in listener));
+  const onSignal = Object.assign((signal: NodeJS.Signals) => {
+    const isProgramListening = onceSignals.some((one) => one === signal) ||
+      process.listeners(signal).some((listener) => !(MEMBER_LISTENER in listener));
     const end = () => {
       stop();
       // Of several members the last one ends the process.
@@ -42,27 +42,29 @@ export function closeOnSignals(cluster: Cluster): () => void {
         process.kill(process.pid, signal);
       }
     };
-    if (!closing) closeAfterSignal(cluster, hurry).then(end, end);
+    if (!closing) closeAfterSignal(cluster, force).then(end, end);
     else if (signal === "SIGINT") {
-      hurry.abort();
+      force.abort();
       end();
     }
     closing = true;
-  }, { [OURS]: true });
+  }, { [MEMBER_LISTENER]: true });
   // First, as Bun does not tell which were added with `once`; Deno does, but ignores the order.
-  for (const signal of SIGNALS) process.prependListener(signal, heard);
+  for (const signal of SIGNALS) process.prependListener(signal, onSignal);
   return stop;
 }
 
-/** Closes within `drainTimeoutMs`. The last member waits for one that has just left: else two that restart one after the other lose all. */
+/** Closes within `drainTimeoutMs`. The last member waits for one that has just left: otherwise a rolling restart of two members loses all data. */
 export async function closeAfterSignal(
-  cluster: Cluster,
+  cluster: Closable,
   limit: AbortController = new AbortController(),
 ): Promise<void> {
   const { signal } = limit;
-  let runtime: MemberRuntime | undefined;
+  let runtime: RuntimeContext | undefined;
   internalsOf(cluster, "close").onStart((one) => runtime = one);
-  if (runtime === undefined || !awaitsNewcomer(runtime)) return await cluster.close({ signal });
+  if (runtime === undefined || !expectsRestartingPeer(runtime)) {
+    return await cluster.close({ signal });
+  }
   const { clock, options: { drainTimeoutMs, logger }, strategy } = runtime;
   logger.warn(
     `waits up to ${
@@ -74,10 +76,11 @@ export async function closeAfterSignal(
   await cluster.close({ signal }).finally(cancel);
 }
 
-function awaitsNewcomer({ state, strategy, options, wallMs }: MemberRuntime): boolean {
-  const { durable, hasConsensus: agrees = true } = backendOf(options.coordination)!;
+function expectsRestartingPeer({ state, strategy, options, wallMs }: RuntimeContext): boolean {
+  const { durable, hasConsensus: hasConsensus = true } = backendOf(options.coordination)!;
   const hasData = state.settings.length > 0 || state.partitions.some(({ data }) => data);
-  return agrees && !durable && hasData && strategy.hasQuorum && isLast(state, strategy.member) &&
+  return hasConsensus && !durable && hasData && strategy.hasQuorum &&
+    isLast(state, strategy.member) &&
     state.departed.some(({ reason, lastSeenMs }) =>
       reason === "left" && wallMs() - lastSeenMs < RESTART_MS
     );

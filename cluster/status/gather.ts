@@ -1,5 +1,5 @@
 /**
- * Asks all members, and makes the status of their answers and the own state.
+ * Polls all members and combines their reports with the local state.
  *
  * @module
  */
@@ -7,17 +7,17 @@ import { overallHealth } from "../../dashboard/core/reading.ts";
 import { Dashboard } from "../../dashboard/dashboard.ts";
 import { type EventStatus, MAX_EVENTS, type Status } from "../../dashboard/status.ts";
 import { type Round, Survey } from "../../dashboard/survey.ts";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterReader } from "../facade.ts";
 import { nameOf, NO_STATE, type State } from "../../coordination/core/state.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
+import type { RuntimeContext } from "../runtime_context.ts";
 import { confirmedController } from "../observe/confirmed.ts";
 import { internalsOf } from "../internals.ts";
-import { type Reporter, type StatusQuestion, TOPIC } from "./reporter.ts";
+import { type Reporter, type StatusRequest, TOPIC } from "./reporter.ts";
 import { type Addressed, tablesOf } from "./tables.ts";
 
-/** Answers for a member, also before its start. */
+/** Creates a member's dashboard, which also works before startup. */
 export function dashboardOf(
-  cluster: Cluster,
+  cluster: ClusterReader,
   reporter: () => Reporter | undefined,
   ended: AbortSignal,
 ): Dashboard {
@@ -27,7 +27,7 @@ export function dashboardOf(
 }
 
 /** Without a majority the state is old: only members that answered are up, and only those that hear a majority can lead. */
-function confirmedState({ state, strategy }: MemberRuntime, { reports }: Round): State {
+function confirmedState({ state, strategy }: RuntimeContext, { reports }: Round): State {
   if (strategy.hasQuorum) return state;
   const hearsMajority = new Map(reports.map(({ name, says }) => [name, says.hearsMajority]));
   return {
@@ -42,17 +42,17 @@ function confirmedState({ state, strategy }: MemberRuntime, { reports }: Round):
 }
 
 class Gatherer {
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterReader;
   #survey: Survey | undefined;
-  /** What happened before this member's time, from the one that remembers most. */
+  /** Events from before this member started, from the peer with the longest journal. */
   #history: readonly EventStatus[] | undefined;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterReader) {
     this.#cluster = cluster;
   }
 
   async status(reporter: Reporter | undefined): Promise<Status> {
-    const round = reporter && await this.#ask(reporter);
+    const round = reporter && await this.#poll(reporter);
     const { self, config, health } = this.#cluster;
     const runtime = reporter?.runtime;
     const atMs = Math.round(runtime?.wallMs() ?? Date.now());
@@ -69,26 +69,26 @@ class Gatherer {
       self: self.name,
       atMs,
       coordination: String(config.coordination),
-      controller: reporter?.agrees ? confirmedController(runtime)?.name : undefined,
+      controller: reporter?.hasConsensus ? confirmedController(runtime)?.name : undefined,
       health: overallHealth(health, tables.members),
       ...tables,
       events: events.slice(-MAX_EVENTS),
     };
   }
 
-  async #ask(reporter: Reporter): Promise<Round> {
-    const { runtime, agrees, firstVersion } = reporter;
+  async #poll(reporter: Reporter): Promise<Round> {
+    const { runtime, hasConsensus, firstVersion } = reporter;
     const own = reporter.report({});
     const wantsHistory = this.#history === undefined && firstVersion > 0;
-    const question: StatusQuestion = {
+    const request: StatusRequest = {
       viewHash: own.says.viewHash,
       ...(wantsHistory && { eventsUpTo: firstVersion }),
     };
-    this.#survey ??= new Survey(runtime.clock, agrees);
+    this.#survey ??= new Survey(runtime.clock, hasConsensus);
     const round = await this.#survey.round(
       own,
       this.#known(reporter).filter(({ name }) => name !== own.name),
-      async ({ addr }) => await runtime.rpc.request(addr, TOPIC, question),
+      async ({ addr }) => await runtime.rpc.request(addr, TOPIC, request),
     );
     if (wantsHistory && round.reports.length > 1) {
       this.#history = round.reports.map(({ events }) => events)
@@ -97,7 +97,7 @@ class Gatherer {
     return round;
   }
 
-  /** Without a majority the view is old, or empty: then also those count whom the strategy knows of. */
+  /** Without a majority the view is stale or empty, so the members that the strategy remembers are included. */
   #known(reporter: Reporter | undefined): readonly Addressed[] {
     const { members, self } = this.#cluster;
     const strategy = reporter?.runtime.strategy;

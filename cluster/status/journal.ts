@@ -1,5 +1,5 @@
 /**
- * The last events of a cluster, in words.
+ * Recent cluster events as readable lines.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { type EventStatus, MAX_EVENTS } from "../../dashboard/status.ts";
 import { listed } from "../../kit/pure/words.ts";
 import type { ClusterEvent } from "../observe/event_map.ts";
 
-/** Changes of partitions that follow each other within this time are one line, or one rebalancing would push all else out. */
+/** Partition changes within this window share a line, so that a rebalance does not flood the journal. */
 const RUN_MS = 10_000;
 
 /** Which partitions changed. */
@@ -27,16 +27,16 @@ interface Entry {
 /** Keeps a bounded number of lines, and nothing of the views that the events came with. */
 export class Journal {
   readonly #entries: Entry[] = [];
-  /** Of the last entry, whose text is made when it is needed. */
+  /** The changes of the last entry, whose text is formatted lazily. */
   #run: Run | undefined;
 
-  /** @param version Of the state that it came with. */
+  /** @param version The version of the event's state. */
   add(event: ClusterEvent, version: number, atMs: number): void {
     const { type } = event;
-    const goesOn = type === "partitionChange" && this.#run !== undefined &&
+    const continuesRun = type === "partitionChange" && this.#run !== undefined &&
       atMs - this.#entries.at(-1)!.atMs < RUN_MS;
-    if (!goesOn) {
-      this.#word();
+    if (!continuesRun) {
+      this.#formatRun();
       this.#run = undefined;
       this.#entries.push({ atMs, version, type, text: textOf(event) });
       if (this.#entries.length > MAX_EVENTS) this.#entries.shift();
@@ -49,12 +49,12 @@ export class Journal {
 
   /** The events up to a version of the state, the latest last. */
   upTo(lastVersion: number): readonly EventStatus[] {
-    this.#word();
+    this.#formatRun();
     return this.#entries.filter(({ version }) => version <= lastVersion)
       .map(({ atMs, type, text }) => ({ atMs, type, text }));
   }
 
-  #word(): void {
+  #formatRun(): void {
     if (this.#run === undefined) return;
     this.#entries.at(-1)!.text = (["leaders", "copies"] as const).flatMap((what) => {
       const ids = [...this.#run![what]].sort((a, b) => a - b).map(String);

@@ -1,12 +1,12 @@
 /**
- * What a member has for those who watch it: the live page, `/status` and `/plan`.
+ * The monitoring routes: the dashboard, `/status` and `/plan`.
  *
  * @module
  */
 import type { Hono } from "hono";
 import type { Dashboard } from "../../dashboard/dashboard.ts";
 import { onlyReading, pageRoutes } from "../../dashboard/routes.ts";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterReader } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { internalsOf } from "../internals.ts";
 import type { Plans } from "./plans.ts";
@@ -14,13 +14,13 @@ import { Reporter } from "./reporter.ts";
 
 const newMonitor = () => new Monitor();
 
-/** The one of a member. */
-export function monitorOf(cluster: Cluster): Monitor {
+/** Returns the member's monitor. */
+export function monitorOf(cluster: ClusterReader): Monitor {
   return internalsOf(cluster, "show the status").part("monitor", newMonitor);
 }
 
 /** Adds the page, `/status` and `/plan`. Requests for `/` that are not for the page go on to routes that are added later. */
-export function mountStatus(app: Hono, cluster: Cluster): void {
+export function mountStatus(app: Hono, cluster: ClusterReader): void {
   app.route("/", monitorOf(cluster).routes(cluster));
 }
 
@@ -29,16 +29,16 @@ export class Monitor {
   readonly #ended = new AbortController();
   #dashboard: Promise<Dashboard> | undefined;
   #plans: Promise<Plans> | undefined;
-  /** There from the member's start on. */
+  /** Set at startup. */
   reporter: Reporter | undefined;
 
-  /** The member begins to start. */
-  attach(runtime: MemberRuntime, agrees: boolean, name: () => string): void {
-    this.reporter = new Reporter(runtime, agrees, name);
+  /** Called at startup. */
+  attach(runtime: MemberRuntime, hasConsensus: boolean, name: () => string): void {
+    this.reporter = new Reporter(runtime, hasConsensus, name);
   }
 
-  /** All that are made share their rounds of questions, and their limits. */
-  routes(cluster: Cluster): Hono {
+  /** Creates the routes. All instances share polling rounds and limits. */
+  routes(cluster: ClusterReader): Hono {
     const app = pageRoutes(() =>
       this.#dashboard ??= import("./gather.ts").then(({ dashboardOf }) =>
         dashboardOf(cluster, () => this.reporter, this.#ended.signal)
@@ -46,7 +46,7 @@ export class Monitor {
     );
     app.get("/plan", async (c) => {
       this.#plans ??= import("./plans.ts").then(({ Plans }) => new Plans());
-      return (await this.#plans).answer(c, this.reporter);
+      return (await this.#plans).handle(c, this.reporter);
     });
     app.all("/plan", onlyReading);
     return app;

@@ -18,34 +18,38 @@ import {
 import { tableOf } from "../../coordination/gossip/core/table.ts";
 import type { Reporter } from "./reporter.ts";
 
-/** So many members can be thought of in addition. */
-const MOST_ADDED = 100;
-/** Planning blocks the member, and needs no secret: it gets this part of the time, and some in advance. */
+/** The limit on hypothetical members in a plan. */
+const MAX_ADDED_MEMBERS = 100;
+/** Planning blocks the event loop and is unauthenticated, so it is limited to this share of the time, plus a burst. */
 const TIME_SHARE = 0.1;
-const ADVANCE_MS = 2_000;
+const BURST_MS = 2_000;
 
-/** Plans for those who ask. */
+/** Handles plan requests. */
 export class Plans {
-  /** When the time that plans have taken is made up for. */
+  /** When the time budget is fully replenished. */
   #paidMs = -Infinity;
 
   /** Takes any number of `drain=NAME` and of `add=NAME` or `add=NAME@ZONE`. */
-  answer(c: Context, reporter: Reporter | undefined): Response {
+  handle(c: Context, reporter: Reporter | undefined): Response {
     c.header("cache-control", "no-store");
     if (reporter === undefined || reporter.runtime.state.members.length === 0) {
       return c.json({ error: "this member belongs to no cluster yet" }, 503);
     }
-    const { clock, seen } = reporter.runtime;
+    const { clock, state: current } = reporter.runtime;
     const beganMs = clock.now();
-    const waitMs = this.#paidMs - ADVANCE_MS - beganMs;
+    const waitMs = this.#paidMs - BURST_MS - beganMs;
     if (waitMs > 0) {
       const seconds = Math.ceil(waitMs / 1_000);
       c.header("retry-after", String(seconds));
       return c.json({ error: `too many plans were asked for: try again in ${seconds} s` }, 429);
     }
     try {
-      const state = supposed(seen.state, c.req.queries("drain") ?? [], c.req.queries("add") ?? []);
-      const moves = reporter.agrees ? plannedMoves(state) : computedMoves(state);
+      const state = hypotheticalState(
+        current,
+        c.req.queries("drain") ?? [],
+        c.req.queries("add") ?? [],
+      );
+      const moves = reporter.hasConsensus ? plannedMoves(state) : computedMoves(state);
       return c.json({ moves, dropped: droppedOf(state, moves) });
     } catch (error) {
       if (error instanceof RangeError) return c.json({ error: error.message }, 400);
@@ -56,11 +60,17 @@ export class Plans {
   }
 }
 
-/** The state with some members drained, and some more. @throws {RangeError} When that cannot be. */
-function supposed(state: State, drained: readonly string[], added: readonly string[]): State {
+/** The state with some members drained, and others added. @throws {RangeError} If the change is invalid. */
+function hypotheticalState(
+  state: State,
+  drained: readonly string[],
+  added: readonly string[],
+): State {
   const unknown = drained.find((name) => memberNamed(state, name) === undefined);
   if (unknown !== undefined) throw new RangeError(`there is no member named ${shown(unknown)}`);
-  if (added.length > MOST_ADDED) throw new RangeError(`at most ${MOST_ADDED} members can be added`);
+  if (added.length > MAX_ADDED_MEMBERS) {
+    throw new RangeError(`at most ${MAX_ADDED_MEMBERS} members can be added`);
+  }
   const members = state.members.map((member): MemberRecord =>
     drained.includes(member.name) ? { ...member, weight: 0 } : member
   );
@@ -108,12 +118,12 @@ function droppedOf(
 
 /** With gossip the table follows from the members alone. */
 function computedMoves({ members, partitions }: State): readonly MoveStatus[] {
-  const takers = members.filter(canHold)
+  const targets = members.filter(canHold)
     .map(({ name, zone, weight, replicas }) => ({ name, zone, weight, replicas }));
-  return tableOf(takers, partitions.length).flatMap((row, partition) => {
+  return tableOf(targets, partitions.length).flatMap((row, partition) => {
     const today = partitions[partition]!.synced.map(({ member }) => nameOf(member));
-    const givers = today.filter((name) => !row.includes(name));
+    const sources = today.filter((name) => !row.includes(name));
     return row.filter((name) => !today.includes(name))
-      .map((to, i) => ({ partition, from: givers[i], to }));
+      .map((to, i) => ({ partition, from: sources[i], to }));
   });
 }

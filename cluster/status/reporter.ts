@@ -1,5 +1,5 @@
 /**
- * Tells other members what this one sees. Every member has it, also one whose page nobody opens.
+ * Reports this member's view to its peers. Runs on every member, even if its own dashboard is never opened.
  *
  * @module
  */
@@ -11,13 +11,13 @@ import type { ClusterEvent } from "../observe/event_map.ts";
 import type { ClusterView } from "../../coordination/view.ts";
 import { Journal } from "./journal.ts";
 
-/** By this name members ask each other. */
+/** The RPC topic. */
 export const TOPIC = "status";
 
-/** What the member that asks has already. */
-export interface StatusQuestion {
+/** A status request. `viewHash` identifies the view that the requester already has. */
+export interface StatusRequest {
   readonly viewHash?: string;
-  /** It wants the events up to this version: they were before its time. */
+  /** Requests the events up to this version, which precede the requester's start. */
   readonly eventsUpTo?: number;
 }
 
@@ -25,27 +25,27 @@ export interface StatusQuestion {
 export class Reporter {
   readonly runtime: MemberRuntime;
   /** Whether all members go through the same versions. */
-  readonly agrees: boolean;
+  readonly hasConsensus: boolean;
   readonly journal: Journal = new Journal();
-  /** Of the first state that this member saw; 0 before that. */
+  /** The version of the first state that this member saw; 0 before that. */
   firstVersion: number = 0;
   readonly #name: () => string;
   readonly #hashes = new WeakMap<ClusterView, string>();
   #version = 0;
   #changedMs: number;
 
-  constructor(runtime: MemberRuntime, agrees: boolean, name: () => string) {
+  constructor(runtime: MemberRuntime, hasConsensus: boolean, name: () => string) {
     this.runtime = runtime;
-    this.agrees = agrees;
+    this.hasConsensus = hasConsensus;
     this.#name = name;
     this.#changedMs = runtime.clock.now();
-    runtime.watchers.subscribe(() => this.#look(), () => {});
-    runtime.rpc.serve(TOPIC, (question) => this.report(question ?? {}));
+    runtime.watchers.subscribe(() => this.#trackVersion(), () => {});
+    runtime.rpc.serve(TOPIC, (request) => this.report(request ?? {}));
   }
 
-  /** Notes an event. */
-  heard(event: ClusterEvent): void {
-    const { seen: { view }, wallMs } = this.runtime;
+  /** Adds an event to the journal. */
+  record(event: ClusterEvent): void {
+    const { view, wallMs } = this.runtime;
     // Events up to the first state come from the journals of other members.
     this.firstVersion ||= view.version;
     if (view.version === this.firstVersion && this.#version === 0) return;
@@ -53,11 +53,11 @@ export class Reporter {
   }
 
   /** What this member sees now. */
-  report({ viewHash: known, eventsUpTo }: StatusQuestion): Report {
-    const { seen: { view }, strategy, health, clock, moving } = this.runtime;
+  report({ viewHash: known, eventsUpTo }: StatusRequest): Report {
+    const { view, strategy, health, clock, moving } = this.runtime;
     const viewHash = this.#hashOf(view);
     const position = strategy.remembered?.position;
-    this.#look();
+    this.#trackVersion();
     return {
       name: this.#name(),
       says: {
@@ -81,19 +81,19 @@ export class Reporter {
     };
   }
 
-  #look(): void {
-    const { seen: { view }, clock } = this.runtime;
+  #trackVersion(): void {
+    const { view, clock } = this.runtime;
     if (view.version === this.#version) return;
     this.firstVersion ||= view.version;
     this.#version = view.version;
     this.#changedMs = clock.now();
   }
 
-  /** With gossip, versions and the time for which the silent are remembered are each member's own, so they do not count. */
+  /** With gossip, versions and the retention of down members differ between members, so they are excluded. */
   #hashOf(view: ClusterView): string {
     if (!this.#hashes.has(view)) {
       const text = JSON.stringify([
-        this.agrees && view.version,
+        this.hasConsensus && view.version,
         view.members.filter(({ live }) => live).map(({ name, addr }) => [name, addr]),
         view.partitions.map(({ leader, replicas }) =>
           [leader, ...replicas].map((one) => one?.name)

@@ -63,8 +63,8 @@ describe("GET /status", () => {
   it("names the member whose view stands still, whoever is asked", async () => {
     const { world, join, a, c } = await three();
     const runtime = internalsOf(c, "test").running("test");
-    const { seen } = runtime;
-    Object.defineProperty(runtime, "seen", { get: () => seen, set: () => {} });
+    const { state, view } = runtime;
+    Object.defineProperties(runtime, { state: { value: state }, view: { value: view } });
     await join("d");
     await world.advance(10_000);
     for (const asked of [a, c]) {

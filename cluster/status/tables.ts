@@ -7,14 +7,14 @@ import type { MemberState, MemberStatus, PartitionStatus, Status } from "../../d
 import type { Round } from "../../dashboard/survey.ts";
 import { type MemberRecord, nameOf, type State } from "../../coordination/core/state.ts";
 
-/** Somebody who can be asked. */
+/** A member that can be polled. */
 export interface Addressed {
   readonly name: string;
   readonly addr: string;
 }
 
-/** What is known beside the state. */
-export interface Found {
+/** Inputs other than the replicated state. */
+export interface Observations {
   readonly known: readonly Addressed[];
   readonly round: Round;
   /** Wall time. */
@@ -26,8 +26,8 @@ type Tables =
   & Moves
   & Pick<Status, "hash" | "wantedReplicas" | "members" | "partitions" | "pausedForMs">;
 
-/** What a state, and the answers of its members, put into a status. */
-export function tablesOf(state: State, found: Found): Tables {
+/** Builds the status tables from a state and the members' reports. */
+export function tablesOf(state: State, found: Observations): Tables {
   const partitions = state.partitions.map(({ leader, synced, behind }, id): PartitionStatus => {
     const first = leader && nameOf(leader.member);
     return {
@@ -57,7 +57,7 @@ export function tablesOf(state: State, found: Found): Tables {
 function membersOf(
   state: State,
   partitions: readonly PartitionStatus[],
-  { known, round, atMs }: Found,
+  { known, round, atMs }: Observations,
 ): readonly MemberStatus[] {
   const records = new Map(state.members.map((record) => [record.name, record]));
   const led = Map.groupBy(partitions, ({ leader }) => leader);
@@ -94,7 +94,7 @@ function stateOf({ session, leaving, weight }: MemberRecord, holds: number): Mem
 function movesOf({ members, partitions, rebalance }: State, { reports }: Round): Moves {
   const planned = rebalance?.durationMs === undefined ? rebalance?.moves ?? [] : [];
   const sources = new Map(planned.map(({ partition, from, to }) => [`${partition} ${to}`, from]));
-  const carried = new Map(
+  const transfers = new Map(
     reports.flatMap(({ moves }) => moves).map((move) => [`${move.partition} ${move.to}`, move]),
   );
   const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
@@ -102,7 +102,7 @@ function movesOf({ members, partitions, rebalance }: State, { reports }: Round):
     behind.filter(({ member }) => live.has(member)).map(({ member }) => {
       const to = nameOf(member);
       const from = sources.get(`${partition} ${member}`);
-      const { bytes, progress } = carried.get(`${partition} ${to}`) ?? {};
+      const { bytes, progress } = transfers.get(`${partition} ${to}`) ?? {};
       return { partition, from: from && nameOf(from), to, bytes, progress };
     })
   );

@@ -220,7 +220,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A partition restarts empty while its replicas are down.",
     patches: [{
       file: "cluster/handoff/assignments.ts",
-      search: "from.length === 0 && sources?.begins === false;",
+      search: "from.length === 0 && sources?.startsEmpty === false;",
       replace: "from === undefined;",
     }, {
       file: "coordination/core/reduce.ts",
@@ -295,7 +295,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "No event reports that a member is down.",
     patches: [{
       file: "cluster/observe/events.ts",
-      search: 'else if (was.live && !member.live) tell("down", { member });',
+      search: 'else if (was.live && !member.live) emit("down", { member });',
       replace: "",
     }],
   },

@@ -1,8 +1,8 @@
-/** So much of a body is kept. */
-const MOST_BYTES = 1024 * 1024;
+/** The size of the replay buffer. */
+const MAX_BYTES = 1024 * 1024;
 
-/** The body of a request, which can be sent again as long as little of it was read. */
-export class KeptBody {
+/** A request body that can be sent again while the part read so far fits the buffer. */
+export class ReplayableBody {
   readonly #request: Request;
   #whole: ArrayBuffer | undefined;
   #reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
@@ -14,21 +14,21 @@ export class KeptBody {
     this.#request = request;
   }
 
-  /** Whether {@link KeptBody.copy} may be called once more. */
-  get isKept(): boolean {
-    return this.#bytes <= MOST_BYTES;
+  /** Whether {@link ReplayableBody.copy} may be called once more. */
+  get isReplayable(): boolean {
+    return this.#bytes <= MAX_BYTES;
   }
 
-  /** The last copy reads no further. */
+  /** Stops the latest copy from reading. */
   stop(): void {
     this.#copies++;
   }
 
-  /** The body from its beginning: a short one at once, others as they come. */
+  /** Returns the body from its start: buffered if small, otherwise streamed. */
   async copy(): Promise<ArrayBuffer | ReadableStream<Uint8Array> | null> {
     const request = this.#request;
     if (request.method === "GET" || request.method === "HEAD") return null;
-    if (Number(request.headers.get("content-length") ?? Infinity) <= MOST_BYTES) {
+    if (Number(request.headers.get("content-length") ?? Infinity) <= MAX_BYTES) {
       return this.#whole ??= await request.arrayBuffer();
     }
     this.#reader ??= request.body?.getReader();
@@ -37,7 +37,7 @@ export class KeptBody {
     const again = this.#reads.slice().values();
     return new ReadableStream({
       pull: async (sink) => {
-        if (copy !== this.#copies) return await new Promise(() => {}); // an end would pass for the body's
+        if (copy !== this.#copies) return await new Promise(() => {}); // closing would look like the end of the body
         const chunk = await (again.next().value ?? this.#read());
         if (chunk === undefined) sink.close();
         else sink.enqueue(chunk);
@@ -50,7 +50,7 @@ export class KeptBody {
       this.#bytes += value?.length ?? 0;
       return value;
     });
-    if (this.isKept) this.#reads.push(read);
+    if (this.isReplayable) this.#reads.push(read);
     else this.#reads = [];
     return read;
   }
