@@ -5,6 +5,7 @@ import { detached } from "../kit/context.ts";
 import { guardedAbortController } from "../kit/guard.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "./core/grant.ts";
+import type { Timeouts } from "./timeouts.ts";
 
 /** Names the kinds of grants in messages. */
 export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = Object.freeze({
@@ -26,23 +27,32 @@ export class HeldGrant {
   readonly dataGeneration: string;
   readonly #context: MemberContext;
   readonly #startedMs: number;
-  readonly #abort: AbortController;
+  readonly #timeouts: Timeouts;
+  #abort: AbortController | undefined;
+  #abortReason: Error | undefined;
   readonly #pendingReplies = new Set<() => void>();
   #end: { readonly outcome: GrantOutcome; readonly atMs: number } | undefined;
   /** Whether its end has been reported to a leader. */
   isReported: boolean = false;
 
-  constructor(context: MemberContext, partition: number, grant: AnyGrant) {
-    const { kind, name, token } = grant;
+  constructor(context: MemberContext, timeouts: Timeouts, partition: number, grant: AnyGrant) {
+    this.#timeouts = timeouts;
     this.#context = context;
     this.#startedMs = context.clock.now();
     this.grant = grant;
     this.partition = partition;
     this.dataGeneration = dataGenerationOf(context, partition);
-    this.#abort = guardedAbortController((error) =>
-      context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, { name, error })
-    );
-    this.held = Object.freeze({ token, signal: this.#abort.signal });
+    const getSignal = () => this.#signal;
+    this.held = Object.freeze({
+      token: grant.token,
+      get signal() {
+        return getSignal();
+      },
+    });
+  }
+
+  get isAborted(): boolean {
+    return this.#abortReason !== undefined;
   }
 
   get hasEnded(): boolean {
@@ -51,7 +61,8 @@ export class HeldGrant {
 
   /** Asks the work to stop. */
   abort(reason: Error): void {
-    detached(() => this.#abort.abort(reason));
+    this.#abortReason ??= reason;
+    if (this.#abort !== undefined) detached(() => this.#abort!.abort(reason));
   }
 
   /** The work has settled. */
@@ -64,14 +75,14 @@ export class HeldGrant {
   /** Resolves with the outcome, or with `busy` after one lease. */
   reply(): Promise<Reply> {
     if (this.hasEnded) return Promise.resolve(this.#currentReply());
-    const { clock, local } = this.#context;
+    const { local } = this.#context;
     return new Promise((resolve) => {
       const reply = () => {
         cancel();
         this.#pendingReplies.delete(reply);
         resolve(this.#currentReply());
       };
-      const cancel = clock.setTimer(local.leaseMs, reply);
+      const cancel = this.#timeouts.add(local.leaseMs, reply);
       this.#pendingReplies.add(reply);
     });
   }
@@ -79,6 +90,21 @@ export class HeldGrant {
   /** Sends all pending replies now. */
   flushReplies(): void {
     for (const reply of this.#pendingReplies) reply();
+  }
+
+  /** Created on first use: most work under a lock never reads it, and aborting one is costly. */
+  get #signal(): AbortSignal {
+    if (this.#abort === undefined) {
+      const { kind, name } = this.grant;
+      this.#abort = guardedAbortController((error) =>
+        this.#context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, {
+          name,
+          error,
+        })
+      );
+      if (this.isAborted) this.#abort.abort(this.#abortReason);
+    }
+    return this.#abort.signal;
   }
 
   #currentReply(): Reply {
@@ -97,13 +123,15 @@ const LOCK_LOST =
 /** The grants that this member holds. Aborts each before its session can expire. */
 export class Grants {
   readonly #context: MemberContext;
+  readonly #timeouts: Timeouts;
   readonly #warn: SchedulerOptions["warn"];
   readonly #grants = new Set<HeldGrant>();
   /** Shared, as capturing a stack trace costs more than a lock. */
   readonly #ended = new ClusterError("gone", "The work has ended");
   #cancel: (() => void) | undefined;
 
-  constructor(context: MemberContext, warn: SchedulerOptions["warn"]) {
+  constructor(context: MemberContext, timeouts: Timeouts, warn: SchedulerOptions["warn"]) {
+    this.#timeouts = timeouts;
     this.#warn = warn;
     this.#context = context;
   }
@@ -119,7 +147,7 @@ export class Grants {
   }
 
   take(partition: number, grant: AnyGrant): HeldGrant {
-    const hold = new HeldGrant(this.#context, partition, grant);
+    const hold = new HeldGrant(this.#context, this.#timeouts, partition, grant);
     this.#grants.add(hold);
     this.#watch();
     return hold;
@@ -139,13 +167,13 @@ export class Grants {
   close(reason: Error): void {
     this.#cancel?.();
     for (const hold of this.#grants) {
-      if (!hold.held.signal.aborted) this.#lose(hold, reason);
+      if (!hold.isAborted) this.#lose(hold, reason);
       hold.flushReplies();
     }
   }
 
   #check(hold: HeldGrant): void {
-    if (hold.held.signal.aborted) return;
+    if (hold.isAborted) return;
     if (!this.holdsLease(hold.grant.session)) {
       this.#lose(hold, new ClusterError("gone", "This member's lease has expired"));
     } else if (hold.dataGeneration !== dataGenerationOf(this.#context, hold.partition)) {
@@ -166,7 +194,7 @@ export class Grants {
     this.#cancel = clock.setTimer(Math.min(CHECK_INTERVAL_MS, leftMs), () => {
       this.#cancel = undefined;
       this.update();
-      if ([...this.#grants].some(({ held }) => !held.signal.aborted)) this.#watch();
+      if ([...this.#grants].some(({ isAborted }) => !isAborted)) this.#watch();
     });
   }
 }

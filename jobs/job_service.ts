@@ -22,6 +22,7 @@ import { SessionRpc, TOPIC } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
 import { backoffMs, type JobsRequest, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
 import { Runner, type Work } from "./runner.ts";
+import { Timeouts } from "./timeouts.ts";
 
 /** Limits the calls of one member that wait for locks. */
 const MAX_WAITERS = 10_000;
@@ -42,6 +43,7 @@ export interface Lock extends Pick<HeldGrant, "held"> {
 export class JobService {
   readonly #context: DataContext;
   readonly #sessions: SessionRpc;
+  readonly #timeouts: Timeouts;
   readonly #grants: Grants;
   readonly #runner: Runner;
   readonly #schedulers: Schedulers;
@@ -63,13 +65,15 @@ export class JobService {
     this.#context = context;
     setMaxListeners(0, this.#closed.signal);
     this.#sessions = new SessionRpc(context, (message) => this.handle(message));
-    this.#grants = new Grants(context, this.#warn);
+    this.#timeouts = new Timeouts(context.clock);
+    this.#grants = new Grants(context, this.#timeouts, this.#warn);
     this.#lockWaits = new LockWaits({ context, warn: this.#warn, signal: this.#closed.signal });
     this.#runner = new Runner(context, this.#grants);
     this.#schedulers = new Schedulers({
       context,
       sessions: this.#sessions,
       warn: this.#warn,
+      timeouts: this.#timeouts,
       stopSingletons: (partition) => this.#runner.stopSingletons(partition),
       finish: () => this.#finish(),
     });
@@ -267,5 +271,6 @@ export class JobService {
     this.#stopAccepting();
     this.#runner.close();
     this.#grants.close(new StoppedError("continue"));
+    this.#timeouts.close();
   }
 }

@@ -12,9 +12,11 @@ import {
   sleep,
   withTimeout,
 } from "./messages.ts";
+import type { Timeouts } from "./timeouts.ts";
 
 /** Options of {@link Schedulers}. */
 export interface SchedulersOptions extends Pick<SchedulerOptions, "context" | "sessions" | "warn"> {
+  readonly timeouts: Timeouts;
   /**
    * Aborts a partition's singleton tasks on this member synchronously, and resolves when they have
    * ended.
@@ -43,14 +45,17 @@ export class Schedulers {
   }
 
   /** Handles a request to a leader. `null` means retry, perhaps at another member. */
-  async handle(message: PartitionRequest): Promise<unknown> {
-    const { context } = this.#options;
+  handle(message: PartitionRequest): Promise<unknown> | null {
+    const { context, timeouts } = this.#options;
     const token = context.leaderships.of(message.partition)?.token;
     if (token !== message.reign) return null;
     const led = this.#ledPartition(message.partition, token);
     if (message.type === "wishes") this.#declare(led, message);
     if (led.scheduler === undefined) return null;
-    return await withTimeout(context, context.local.leaseMs, led.scheduler.handle(message));
+    const { promise, resolve, reject } = Promise.withResolvers();
+    const cancel = timeouts.add(context.local.leaseMs, () => resolve(null));
+    led.scheduler.handle(message).then(resolve, reject).then(cancel);
+    return promise;
   }
 
   /** Call when the cluster state has changed. */

@@ -16,8 +16,8 @@ export interface StateStoreOptions {
 }
 
 /**
- * Persists the locks, singleton tasks and jobs of one partition. The saves of one turn of the event
- * loop are one atomic write.
+ * Persists the locks, singleton tasks and jobs of one partition. Saves with no `await` between them
+ * are one atomic write.
  */
 export class StateStore {
   readonly #options: StateStoreOptions;
@@ -27,6 +27,7 @@ export class StateStore {
   #latest: Promise<boolean> = Promise.resolve(true);
   readonly #lazyDeletes: string[] = [];
   #cancel: (() => void) | undefined;
+  #deleteByMs = 0;
   #isClosed = false;
 
   constructor(options: StateStoreOptions) {
@@ -60,11 +61,10 @@ export class StateStore {
 
   /** Deletes with the next write, so that a lock costs one write instead of two. */
   deleteLazily(key: string): void {
-    this.#lazyDeletes.push(key);
-    this.#cancel ??= this.#options.context.clock.setTimer(DELETE_DELAY_MS, () => {
-      this.#cancel = undefined;
-      if (this.#lazyDeletes.length > 0) this.save(this.#lazyDeletes.pop()!, undefined);
-    });
+    if (this.#lazyDeletes.push(key) === 1) {
+      this.#deleteByMs = this.#options.context.clock.now() + DELETE_DELAY_MS;
+    }
+    if (this.#cancel === undefined) this.#flushDeletes();
   }
 
   /** Resolves to whether the latest save of a key, or by default every save, was committed. */
@@ -78,9 +78,19 @@ export class StateStore {
     this.#cancel?.();
   }
 
+  #flushDeletes(): void {
+    this.#cancel = undefined;
+    if (this.#lazyDeletes.length === 0) return;
+    const { clock } = this.#options.context;
+    const leftMs = this.#deleteByMs - clock.now();
+    if (leftMs < 1) this.save(this.#lazyDeletes.pop()!, undefined);
+    else this.#cancel = clock.setTimer(leftMs, () => this.#flushDeletes());
+  }
+
   async #write(batch: ReadonlyMap<string, unknown>): Promise<boolean> {
     const { context, partition, epoch, failed } = this.#options;
-    await new Promise<void>((resolve) => context.defer(resolve));
+    // Replication batches by turn already, so waiting a turn here too would miss its next batch.
+    await undefined;
     this.#data ??= await context.data.lead(partition, epoch);
     const own = this.#latest;
     this.#batch = undefined;

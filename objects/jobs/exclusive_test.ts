@@ -119,6 +119,22 @@ describe("exclusive()", () => {
     assertEquals(internalsOf(leader, "test").running("test").data.copy(0)!.keys().length, 1);
   });
 
+  it("a steady stream of locks costs one write each", SLOW, async () => {
+    const members = await Members.of("a", 1);
+    const [cluster] = members.around("x");
+    const first = await members.finish(exclusive(cluster, "x", (lock) => lock));
+    assert(first.signal.aborted, "a signal that is first read after the work is aborted");
+    const { data, leaderships } = internalsOf(cluster, "test").running("test");
+    const partition = (await data.lead(0, leaderships.tokenOf(0)!))!;
+    const append = partition.append.bind(partition);
+    let writes = 0;
+    partition.append = (sets) => (writes++, append(sets));
+    for (let i = 0; i < 20; i++) {
+      await Promise.all([exclusive(cluster, `${i}`, () => {}), members.world.advance(70)]);
+    }
+    assertEquals(writes, 20);
+  });
+
   it("refuses the 10,001st waiter; close() ends waiters and waits for work", SLOW, async () => {
     const members = await Members.of("a");
     const [cluster] = members.around("x");
