@@ -91,7 +91,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
       exits(1, ["drain", "x"], place),
       exits(6, ["drain", ODD], { ...place, env }),
     ]);
-    assertStringIncludes(plan.out, "8 copies would move");
+    assertStringIncludes(plan.out, "8 replicas would move");
     assertStringIncludes(unknown.err, "there are a, b");
     assertEquals([held(), denied.err], [
       8,
@@ -147,7 +147,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
       exits(1, ["recover", "--yes"], place),
       exits(1, args, place, "no\n"),
     ]);
-    assertStringIncludes(needless.err, "hears a majority");
+    assertStringIncludes(needless.err, "reaches a majority");
     await exits(0, args, place, "yes\n");
     const overtaken = new Started(args, place);
     await overtaken.writes("err", "Type yes");

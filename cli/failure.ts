@@ -1,4 +1,4 @@
-/** What scripts can tell from the way a command ends. */
+/** The exit codes. */
 export const EXIT = {
   done: 0,
   failed: 1,

@@ -1,10 +1,8 @@
 /**
- * All commands and options, once: parsing, help and completion are made from this.
+ * The definitions of all commands and options, from which parsing, help and completion are derived.
  *
  * @module
  */
-import type { Outcome } from "./failure.ts";
-import type { Invocation } from "./invocation.ts";
 
 /** The name of the package's `bin`. */
 export const PROGRAM = "ck-cluster";
@@ -19,7 +17,7 @@ export interface Option {
 export const OPTIONS: Readonly<Record<string, Option>> = {
   url: { value: "URL", help: "a member's api(), or its host:port; several with commas" },
   json: { help: "JSON for programs, one line for each result" },
-  timeout: { value: "SECONDS", help: "give up after so long" },
+  timeout: { value: "SECONDS", help: "give up after this time" },
   dir: { value: "PATH", help: "where up keeps secret and ports (default .cluster)" },
   ca: { value: "PATH", help: "the authority that signed the members' certificates" },
   cert: { value: "PATH", help: "your certificate, where members ask for one" },
@@ -31,7 +29,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   members: { value: "N", help: "how many, 1 to 26 (default 3)" },
   port: { value: "N", help: "of the first, the others follow; 0: free ones (default 7946)" },
   wait: { help: "wait until the cluster is healthy" },
-  count: { value: "N", help: "end after so many updates" },
+  count: { value: "N", help: "exit after N updates" },
   drain: { value: "NAME", help: "as if this member were drained; may be repeated" },
   add: { value: "NAME[@ZONE]", help: "as if this member joined; may be repeated" },
   yes: { help: "do not ask" },
@@ -44,57 +42,52 @@ export interface Command {
   /** Names the one argument that it needs. */
   readonly argument?: string;
   readonly options: readonly string[];
-  readonly load: () => Promise<(invocation: Invocation) => Outcome | Promise<Outcome>>;
 }
 
-const ASKING = ["url", "json", "timeout", "dir", "ca", "cert", "key"];
+const REMOTE_OPTIONS = ["url", "json", "timeout", "dir", "ca", "cert", "key"];
 
 /** By name, in the order of the help. */
-export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.entries<Command>({
+const DEFINITIONS = {
   up: {
-    help: "start three members on this machine, with the live page",
+    help: "start three members on this machine, with the dashboard",
     options: ["members", "port", "dir", "json"],
-    load: async () => (await import("./commands/up.ts")).up,
   },
   status: {
     help: "show health, members, moves and the last events",
-    options: ["wait", ...ASKING],
-    load: async () => (await import("./commands/status.ts")).status,
+    options: ["wait", ...REMOTE_OPTIONS],
   },
   top: {
     help: "show the same live, until you press q",
-    options: ["count", ...ASKING],
-    load: async () => (await import("./commands/top.ts")).top,
+    options: ["count", ...REMOTE_OPTIONS],
   },
   where: {
-    help: "show who leads a key, and who has its copies",
+    help: "show a key's leader and replicas",
     argument: "KEY",
-    options: ASKING,
-    load: async () => (await import("./commands/where.ts")).where,
+    options: REMOTE_OPTIONS,
   },
   plan: {
     help: "show what would move, and move nothing",
-    options: ["drain", "add", ...ASKING],
-    load: async () => (await import("./commands/plan.ts")).plan,
+    options: ["drain", "add", ...REMOTE_OPTIONS],
   },
   drain: {
     help: "move everything off a member, so that it can be stopped",
     argument: "NAME",
-    options: ["secret-file", ...ASKING],
-    load: async () => (await import("./commands/drain.ts")).drain,
+    options: ["secret-file", ...REMOTE_OPTIONS],
   },
   recover: {
-    help: "go on without members that are gone for good",
-    options: ["yes", "secret-file", ...ASKING],
-    load: async () => (await import("./commands/recover.ts")).recover,
+    help: "continue without members that are permanently lost",
+    options: ["yes", "secret-file", ...REMOTE_OPTIONS],
   },
   completion: {
     help: "print the completion script for bash, zsh or fish",
     argument: "SHELL",
     options: [],
-    load: async () => (await import("./commands/completion.ts")).completion,
   },
-}));
+} as const;
+
+export type CommandName = keyof typeof DEFINITIONS;
+
+export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.entries<Command>(DEFINITIONS));
 
 /** The help of a command, or of all. */
 export function helpOf(name = ""): readonly string[] {

@@ -11,7 +11,7 @@ import { abortable } from "../kit/abortable.ts";
 import { timeout } from "../kit/timeout.ts";
 
 /** Far more than the status of the largest cluster. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 
 /** Options of {@link exchange}. */
 export interface ExchangeOptions {
@@ -24,13 +24,13 @@ export interface ExchangeOptions {
 }
 
 /** `json` is `undefined` when the body is no object in JSON. */
-export interface Answer {
+export interface JsonResponse {
   readonly code: number;
   readonly json: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** Follows no redirection. @throws {Error} When no whole answer comes in time. */
-export async function exchange(url: string, options: ExchangeOptions): Promise<Answer> {
+/** Follows no redirection. @throws {Error} When no complete response arrives in time. */
+export async function exchange(url: string, options: ExchangeOptions): Promise<JsonResponse> {
   const { authorization, body, tls, timeoutMs, signal } = options;
   signal.throwIfAborted();
   const request = (url.startsWith("https:") ? httpsRequest : httpRequest)(url, {
@@ -43,7 +43,7 @@ export async function exchange(url: string, options: ExchangeOptions): Promise<A
       ...(authorization !== undefined && { authorization }),
     },
   });
-  const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+  const { promise, resolve, reject } = Promise.withResolvers<JsonResponse>();
   const timer = timeout(
     timeoutMs,
     () => reject(new Error(`no answer within ${duration(timeoutMs)}`)),
@@ -58,12 +58,12 @@ export async function exchange(url: string, options: ExchangeOptions): Promise<A
   }
 }
 
-async function read(response: IncomingMessage): Promise<Answer> {
+async function read(response: IncomingMessage): Promise<JsonResponse> {
   const code = response.statusCode!;
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response) {
-    if ((bytes += chunk.length) > MOST_BYTES) throw new Error("the answer has more than 64 MiB");
+    if ((bytes += chunk.length) > MAX_BYTES) throw new Error("the answer has more than 64 MiB");
     chunks.push(chunk);
   }
   try {

@@ -1,12 +1,12 @@
 /**
- * A command line, understood.
+ * A parsed command line.
  *
  * @module
  */
 import { parseArgs } from "node:util";
 import { shown } from "../kit/pure/words.ts";
 import { Failure } from "./failure.ts";
-import { type Command, COMMANDS, OPTIONS, PROGRAM } from "./grammar.ts";
+import { type CommandName, COMMANDS, OPTIONS, PROGRAM } from "./grammar.ts";
 
 /** Words and options as they were typed. Making one never throws, so that half a line can be completed. */
 export class Invocation {
@@ -32,8 +32,8 @@ export class Invocation {
     return this.words[1]!;
   }
 
-  /** The command that is meant. @throws {Failure} When the line does not fit it. */
-  command(): Command {
+  /** Validates the command line and returns its command. @throws {Failure} On a usage error. */
+  command(): CommandName {
     const [name = "", ...rest] = this.words;
     if (this.has("secret")) {
       throw usage("others can read arguments: put the secret in CLUSTER_SECRET or --secret-file");
@@ -58,7 +58,7 @@ export class Invocation {
       const wanted = command.argument === undefined ? "no argument" : `one ${command.argument}`;
       throw usage(`${name} takes ${wanted}: see ${PROGRAM} ${name} --help`);
     }
-    return command;
+    return name as CommandName;
   }
 
   /** Whether an option was given. */
@@ -77,16 +77,16 @@ export class Invocation {
   }
 
   /** Its last value as a number. @throws {Failure} When it is none, or out of range. */
-  whole(option: string, least: number, most: number): number | undefined {
+  integer(option: string, min: number, max: number): number | undefined {
     const text = this.text(option);
     if (text === undefined) return undefined;
-    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-    throw usage(`--${option} must be a whole number from ${least} to ${most}, not ${shown(text)}`);
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw usage(`--${option} must be a whole number from ${min} to ${max}, not ${shown(text)}`);
   }
 
   /** What `--timeout` says, or the default of a command. */
   timeoutMs(defaultSeconds: number): number {
-    return 1_000 * (this.whole("timeout", 1, 1_000_000) ?? defaultSeconds);
+    return 1_000 * (this.integer("timeout", 1, 1_000_000) ?? defaultSeconds);
   }
 }
 

@@ -52,7 +52,7 @@ describe("a command line", () => {
 });
 
 describe("a table", needs("env"), () => {
-  it("is aligned with wide characters, and shows what a terminal would obey", () => {
+  it("aligns wide characters and escapes control characters", () => {
     const lines = table(["NAME", "ZONE", "N"], [["東京", "", 5], ["\x1b[2J", "", 12]]);
     assertEquals(lines.map((line) => stripVTControlCharacters(line)), [
       "NAME        N",

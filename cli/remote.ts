@@ -9,33 +9,35 @@ import { unescape } from "node:querystring";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MemberStatus, Status } from "../dashboard/status.ts";
 import { Failure } from "./failure.ts";
-import { portsOf, textAt } from "./folder.ts";
-import { type Answer, exchange, type ExchangeOptions } from "./http.ts";
+import { portsOf, readTextFile } from "./state_dir.ts";
+import { exchange, type ExchangeOptions, type JsonResponse } from "./http.ts";
 import type { Invocation } from "./invocation.ts";
 
-/** How long one member may take to show something before the next is asked. */
+/** The timeout of a read, after which the next member is tried. */
 const READ_TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
 
-/** Options of {@link Remote.order}. */
-export interface OrderOptions {
+/** Options of {@link Remote.execute}. */
+export interface ExecuteOptions {
   readonly secret: string;
   readonly timeoutMs: number;
 }
 
-/** Reads from the first member that answers, and stays with it. Orders go to that one, and only once. */
+/** Reads from the first member that answers, and stays with it. Admin requests go to that member and are never retried. */
 export class Remote {
   readonly #invocation: Invocation;
   readonly #tls: ExchangeOptions["tls"];
   readonly #closed = new AbortController();
   #urls: readonly URL[];
 
-  /** @throws {Failure} When an address or a file is none. */
+  /** @throws {Failure} When an address or a file is invalid. */
   constructor(invocation: Invocation, addresses: readonly string[] = addressesOf(invocation)) {
     this.#invocation = invocation;
     this.#urls = addresses.map(urlOf);
     this.#tls = Object.fromEntries(
-      ["ca", "cert", "key"].flatMap((name) => invocation.all(name).map((at) => [name, textAt(at)])),
+      ["ca", "cert", "key"].flatMap((name) =>
+        invocation.all(name).map((at) => [name, readTextFile(at)])
+      ),
     );
   }
 
@@ -44,7 +46,7 @@ export class Remote {
     return this.#closed.signal;
   }
 
-  /** Ends all that is under way. */
+  /** Aborts all requests. */
   close(): void {
     this.#closed.abort();
   }
@@ -77,7 +79,7 @@ export class Remote {
     throw new Failure("failed", `${status.self} is a Node, for which only status and top work`);
   }
 
-  /** The first status of which something holds, or the last one when the time is over. Members may be unreachable until then. */
+  /** Polls until the status satisfies a condition, or returns the last one on timeout. Tolerates unreachable members until then. */
   async until(holds: (status: Status) => boolean, timeoutMs: number): Promise<Status> {
     const endMs = performance.now() + timeoutMs;
     for (;; await pause(POLL_MS, undefined, { signal: this.signal })) {
@@ -91,7 +93,7 @@ export class Remote {
   }
 
   /** Talks to one certain member from now on: at a given URL, or at its own address with the same path. */
-  async turnTo({ name, addr }: MemberStatus, clusterName: string): Promise<Status> {
+  async connectTo({ name, addr }: MemberStatus, clusterName: string): Promise<Status> {
     const own = new URL(this.#urls[0]!);
     own.host = addr;
     for (const url of [this.#urls[0]!, own, ...this.#urls.slice(1)]) {
@@ -109,19 +111,19 @@ export class Remote {
   }
 
   /** Reads a route. */
-  read(path: string, url: URL = this.#urls[0]!): Promise<Answer["json"]> {
+  read(path: string, url: URL = this.#urls[0]!): Promise<JsonResponse["json"]> {
     const login = Buffer.from(unescape(`${url.username}:${url.password}`)).toString("base64");
-    return this.#ask(url, path, {
+    return this.#request(url, path, {
       authorization: url.username === "" ? undefined : `Basic ${login}`,
       timeoutMs: Math.min(this.#invocation.timeoutMs(Infinity), READ_TIMEOUT_MS),
     });
   }
 
-  /** Has something changed, and waits until it is done. */
-  async order(path: string, body: object, { secret, timeoutMs }: OrderOptions): Promise<void> {
+  /** Sends an admin request and waits for its completion. */
+  async execute(path: string, body: object, { secret, timeoutMs }: ExecuteOptions): Promise<void> {
     const authorization = `Bearer ${encodeURIComponent(secret)}`;
     try {
-      await this.#ask(this.#urls[0]!, path, { authorization, body, timeoutMs });
+      await this.#request(this.#urls[0]!, path, { authorization, body, timeoutMs });
     } catch (error) {
       if (!(error instanceof Failure) || error.outcome !== "unreachable") throw error;
       throw new Failure("failed", `${error.message}. It may still be carried out: see status`);
@@ -142,11 +144,11 @@ export class Remote {
     throw new Failure("unreachable", `${baseOf(url)}: no api() of a member is there`);
   }
 
-  async #ask(
+  async #request(
     url: URL,
     path: string,
     options: Omit<ExchangeOptions, "tls" | "signal">,
-  ): Promise<Answer["json"]> {
+  ): Promise<JsonResponse["json"]> {
     const base = baseOf(url);
     const { code, json } = await exchange(base + path, {
       ...options,
@@ -154,28 +156,31 @@ export class Remote {
       signal: this.signal,
     })
       .catch((error) => {
-        const why = error.code === "ECONNREFUSED" ? "nobody listens there" : error.message;
+        const why = error.code === "ECONNREFUSED" ? "connection refused" : error.message;
         throw new Failure("unreachable", `${base}: ${why || error.code}`);
       });
     if (code === 200 && json !== undefined) return json;
-    const said = typeof json?.error === "string" ? json.error : undefined;
+    const serverError = typeof json?.error === "string" ? json.error : undefined;
     if (code === 401 || code === 403) {
-      throw new Failure("denied", `${base} ${denial(options.body !== undefined, code, said)}`);
+      throw new Failure(
+        "denied",
+        `${base} ${denial(options.body !== undefined, code, serverError)}`,
+      );
     }
-    if (said !== undefined && path !== "/status") throw new Failure("failed", said);
-    const why = code < 500 ? "no api() of a member is there" : said ?? "it fails";
+    if (serverError !== undefined && path !== "/status") throw new Failure("failed", serverError);
+    const why = code < 500 ? "no api() of a member is there" : serverError ?? "it fails";
     throw new Failure("unreachable", `${base}: ${why} (HTTP ${code})`);
   }
 }
 
-function denial(isOrder: boolean, code: number, said: string | undefined): string {
-  if (!isOrder) {
+function denial(isAdminRequest: boolean, code: number, serverError: string | undefined): string {
+  if (!isAdminRequest) {
     return "wants a login: set CLUSTER_URL to the URL with USER:PASSWORD@ before the host";
   }
-  if (said === undefined) {
+  if (serverError === undefined) {
     return "wants a login for POST, which has the secret in its place: guard only GET";
   }
-  return code === 401 ? "has another secret" : `refuses: ${said}`;
+  return code === 401 ? "has another secret" : `refuses: ${serverError}`;
 }
 
 function addressesOf(invocation: Invocation): readonly string[] {
@@ -186,7 +191,7 @@ function addressesOf(invocation: Invocation): readonly string[] {
   return ports.length > 0 ? ports.map((port) => `127.0.0.1:${port}`) : ["127.0.0.1"];
 }
 
-/** What is left out is as `Cluster.join()` has it. The text is never repeated, as it may hold a password. */
+/** Parses an address with the defaults of `Cluster.join()`. Errors omit the input, which may contain a password. */
 export function urlOf(text: string): URL {
   const [, scheme, host = "", path = "/cluster"] = /^(\w+:\/\/)?([^/]*)(\/.*)?$/s.exec(text)!;
   const port = scheme === undefined && !/:\d+$/.test(host) ? ":7946" : "";

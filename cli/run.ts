@@ -2,9 +2,22 @@ import process from "node:process";
 import { RELEASE } from "../dashboard/software.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { EXIT, Failure, type Outcome } from "./failure.ts";
-import { helpOf, PROGRAM } from "./grammar.ts";
+import { type CommandName, helpOf, PROGRAM } from "./grammar.ts";
 import { Invocation } from "./invocation.ts";
 import { note, print, printable, printJson } from "./terminal.ts";
+
+type Handler = (invocation: Invocation) => Outcome | Promise<Outcome>;
+
+const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
+  up: async () => (await import("./commands/up.ts")).up,
+  status: async () => (await import("./commands/status.ts")).status,
+  top: async () => (await import("./commands/top.ts")).top,
+  where: async () => (await import("./commands/where.ts")).where,
+  plan: async () => (await import("./commands/plan.ts")).plan,
+  drain: async () => (await import("./commands/drain.ts")).drain,
+  recover: async () => (await import("./commands/recover.ts")).recover,
+  completion: async () => (await import("./commands/completion.ts")).completion,
+};
 
 /**
  * Runs one command with the input and output of this process. It never rejects: what goes wrong is printed. `up` starts its members by running
@@ -44,11 +57,11 @@ async function outcomeOf(invocation: Invocation): Promise<Outcome> {
   if (invocation.has("version")) print([RELEASE]);
   else if (name === "help") print(helpOf(rest[0]));
   else if (name === undefined || invocation.has("help")) print(helpOf(name));
-  else return await (await invocation.command().load())(invocation);
+  else return await (await LOADERS[invocation.command()]())(invocation);
   return "done";
 }
 
-/** A reader that has had enough, such as `head`, is no failure. */
+/** A closed pipe, as with `head`, is not a failure. */
 function outputFailed(error: Error & { readonly code?: string }): void {
   if (error.code === "EPIPE") process.exit();
   note([`${PROGRAM}: cannot write the output: ${error.message}`]);

@@ -15,9 +15,9 @@ import {
 } from "../dashboard/core/reading.ts";
 import { counted, duration, percent } from "../dashboard/core/words.ts";
 import type { Status } from "../dashboard/status.ts";
-import { type Cell, painted, printable, table } from "./terminal.ts";
+import { type Cell, colorize, printable, table } from "./terminal.ts";
 
-const MOST_MOVES = 10;
+const MAX_MOVES = 10;
 
 /** All but the events. */
 export function screenOf(status: Status): readonly string[] {
@@ -26,8 +26,8 @@ export function screenOf(status: Status): readonly string[] {
 }
 
 /** The last events, the latest first, after an empty line. */
-export function eventsOf({ events, atMs: nowMs }: Status, most: number): readonly string[] {
-  const rows = events.toReversed().slice(0, Math.max(0, most))
+export function eventsOf({ events, atMs: nowMs }: Status, max: number): readonly string[] {
+  const rows = events.toReversed().slice(0, Math.max(0, max))
     .map(({ atMs, text }) => [duration(Math.max(1_000, nowMs - atMs)), text]);
   return rows.length === 0 ? [] : ["", ...table(["AGO", "EVENT"], rows)];
 }
@@ -42,7 +42,7 @@ function summary(
     coordination,
     `as ${self} sees it`,
   ];
-  const verdict = painted(health.status, toneOf(health.status));
+  const verdict = colorize(health.status, toneOf(health.status));
   return [
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
     ...health.reasons.map((line) => printable(`  ${line}`)),
@@ -51,7 +51,7 @@ function summary(
 
 function findings(status: Status): readonly string[] {
   return status.members.flatMap((member) =>
-    findingsOf(member, status).map((line) => painted(`${member.name}: ${line}`, "bad"))
+    findingsOf(member, status).map((line) => colorize(`${member.name}: ${line}`, "bad"))
   );
 }
 
@@ -75,8 +75,8 @@ function members(status: Status): readonly string[] {
 }
 
 function moves({ moves, rebalance, pausedForMs }: Status): readonly string[] {
-  const rows = moves.slice(0, MOST_MOVES)
-    .map((move) => [move.partition, move.from ?? "new copy", move.to, progressOf(move)]);
+  const rows = moves.slice(0, MAX_MOVES)
+    .map((move) => [move.partition, move.from ?? "new replica", move.to, progressOf(move)]);
   return [
     ...pausedForMs === undefined
       ? []
@@ -85,6 +85,6 @@ function moves({ moves, rebalance, pausedForMs }: Status): readonly string[] {
       ? []
       : [`Rebalancing: ${rebalance.done} of ${rebalance.total} done.`],
     ...table(["PARTITION", "FROM", "TO", "PROGRESS"], rows),
-    ...moves.length > MOST_MOVES ? [`and ${moves.length - MOST_MOVES} more`] : [],
+    ...moves.length > MAX_MOVES ? [`and ${moves.length - MAX_MOVES} more`] : [],
   ];
 }

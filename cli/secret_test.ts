@@ -3,7 +3,7 @@ import process from "node:process";
 import { describe, it } from "node:test";
 import { resolveOptions } from "../cluster/options.ts";
 import { needs } from "../tests/_needs.ts";
-import { secretOf } from "./folder.ts";
+import { secretOf } from "./state_dir.ts";
 import { Invocation } from "./invocation.ts";
 
 /** Gives only this thread another environment: test files may share a process. */

@@ -11,7 +11,7 @@ const UNPRINTABLE = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 const WIDE = /[\p{Emoji_Presentation}\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60]/u;
 const COLOURS: Readonly<Record<Tone, number>> = { good: 32, warn: 33, bad: 31, plain: 2 };
 
-/** With escapes, as JSON has them, for what a terminal would obey. */
+/** Escapes control characters as JSON does. */
 export function printable(text: string): string {
   return text.replace(
     UNPRINTABLE,
@@ -19,14 +19,14 @@ export function printable(text: string): string {
   );
 }
 
-/** Printable, and in a colour where a person looks and `NO_COLOR` is not set. */
-export function painted(text: string, tone?: Tone): string {
+/** Printable, and in a colour if the output is a terminal and `NO_COLOR` is not set. */
+export function colorize(text: string, tone?: Tone): string {
   const isPlain = tone === undefined || !process.stdout.isTTY || process.env.NO_COLOR ||
     process.env.TERM === "dumb";
   return isPlain ? printable(text) : `\x1b[${COLOURS[tone]}m${printable(text)}\x1b[0m`;
 }
 
-/** Numbers stand at the right. */
+/** A table cell. Numbers are right-aligned. */
 export type Cell = string | number | readonly [text: string, tone: Tone | undefined];
 
 /** Lines with aligned columns. A column in which no row has anything is left out. */
@@ -39,11 +39,11 @@ export function table(
     const isNumber = rows.every((row) => typeof row[at] === "number");
     const cells = [[title, "plain"] as const, ...rows.map((row) => row[at]!)].map((cell) => {
       const [text, tone] = typeof cell === "object" ? cell : [String(cell)];
-      return { text: painted(text, tone), width: widthOf(printable(text)) };
+      return { text: colorize(text, tone), width: widthOf(printable(text)) };
     });
-    const most = cells.reduce((most, { width }) => Math.max(most, width), 0);
+    const max = cells.reduce((max, { width }) => Math.max(max, width), 0);
     return [cells.map(({ text, width }) => {
-      const gap = " ".repeat(most - width);
+      const gap = " ".repeat(max - width);
       return isNumber ? gap + text : text + gap;
     })];
   });
@@ -65,12 +65,12 @@ export function printJson(value: unknown): void {
   print([printable(JSON.stringify(value))]);
 }
 
-/** Writes what is no result: progress, questions, errors. */
+/** Writes progress, prompts and errors to stderr. */
 export function note(lines: readonly string[]): void {
   process.stderr.write(lines.map((line) => `${line}\n`).join(""));
 }
 
-/** Reads no more, so that the process can end. Deno lets go only by `pause()`. */
+/** Closes stdin so that the process can exit. Deno needs `pause()` for that. */
 export function releaseInput(): void {
   process.stdin.pause().destroy();
 }

@@ -1,5 +1,5 @@
 /**
- * What a client knows.
+ * The client's cached topology.
  *
  * @module
  */
@@ -8,58 +8,60 @@ import { shown } from "../kit/pure/words.ts";
 import { Watchers } from "../kit/watch.ts";
 import { partitionAt, type PartitionId } from "../coordination/placement/partition_id.ts";
 import { type Partitioner, partitioner } from "../coordination/placement/partitioner.ts";
-import { type Topology, Unusable } from "./topology.ts";
+import { type Topology, UnusableResponseError } from "./topology.ts";
 
 /** Where views come from. */
 export interface Source {
-  /** Why the view may be old. */
+  /** Why the view may be stale. */
   readonly problems: readonly string[];
-  /** Fills the cache until the client closes. @throws {Unusable} When there is no hope for a first view. */
+  /** Fills the cache until the client closes. @throws {UnusableResponseError} If no endpoint can ever provide a view. */
   follow(): Promise<void>;
-  /** Asks now. Never throws. @returns Whether somebody gave the present view. */
+  /** Fetches the view now. Never throws. @returns Whether a current view was received. */
   refresh(): Promise<boolean>;
-  /** A call failed, perhaps by a newer view than the cache has. */
-  doubt?(epoch: number): void;
+  /** Reports a failed call, which may mean that the cached view is older than `epoch`. */
+  invalidate?(epoch: number): void;
   /** The view is being read. */
   touch?(): void;
 }
 
-/** The newest view that anybody has told of. */
+/** The newest view received from any source. */
 export class Cache {
   /** Ended when the client closes. */
   readonly watchers: Watchers = new Watchers();
   #clusterName: string | undefined;
   #partitioner: Partitioner | undefined;
-  /** As it was told; `undefined` before the first. */
-  told: Topology | undefined;
-  /** As the program sees it. */
+  /** The topology as received; `undefined` before the first. */
+  received: Topology | undefined;
+  /** The view that the application sees. */
   view: ClusterView = { version: 0, members: [], partitions: [] };
 
   constructor(clusterName: string | undefined) {
     this.#clusterName = clusterName;
   }
 
-  /** Takes a view, unless it is older. @returns Whether it is not. @throws {Unusable} When keys would go to wrong members by it. */
+  /** Caches a view. @returns `false` if it is stale. @throws {UnusableResponseError} If it would misroute keys. */
   offer(topology: Topology): boolean {
     const { cluster, hash, agreed, view } = topology;
     if (cluster !== (this.#clusterName ?? cluster)) {
-      throw new Unusable(
+      throw new UnusableResponseError(
         `it belongs to the cluster ${shown(cluster)}, not to ${shown(this.#clusterName)}`,
       );
     }
     if (hash !== "xxh64" && hash !== "md5") {
-      throw new Unusable(`it shares out keys by ${shown(hash)}: use a newer release of the client`);
+      throw new UnusableResponseError(
+        `it hashes keys with ${shown(hash)}: use a newer release of the client`,
+      );
     }
-    const known = this.told?.view.version ?? 0;
+    const known = this.received?.view.version ?? 0;
     if (view.version === known) return true;
-    if (agreed && this.told?.agreed && view.version < known) return false;
-    if (hash !== this.told?.hash || view.partitions.length !== this.view.partitions.length) {
+    if (agreed && this.received?.agreed && view.version < known) return false;
+    if (hash !== this.received?.hash || view.partitions.length !== this.view.partitions.length) {
       this.#partitioner = partitioner(view.partitions.length, hash);
     }
     this.#clusterName = cluster;
-    this.told = topology;
-    const least = this.view.version + 1; // without agreement each member counts by itself
-    this.view = view.version >= least ? view : Object.freeze({ ...view, version: least });
+    this.received = topology;
+    const minVersion = this.view.version + 1; // without consensus, versions differ between members
+    this.view = view.version >= minVersion ? view : Object.freeze({ ...view, version: minVersion });
     this.watchers.changed();
     return true;
   }
@@ -69,8 +71,8 @@ export class Cache {
     return this.#partitioner!(key);
   }
 
-  /** Who has a key or a partition. @throws {RangeError} When there is no such partition. */
-  holders(of: string | PartitionId): ClusterView["partitions"][number] {
+  /** The leader and replicas of a key or partition. @throws {RangeError} When there is no such partition. */
+  placement(of: string | PartitionId): ClusterView["partitions"][number] {
     const { partitions } = this.view;
     return partitions[
       typeof of === "number" ? partitionAt(of, partitions.length) : this.partition(of)

@@ -1,5 +1,5 @@
 /**
- * A call that ends at the right member, or says why not.
+ * Routes a call to the right member, with retries.
  *
  * @module
  */
@@ -9,15 +9,15 @@ import type { Member, Partition } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
-import { type MemberCall, type Parts, Scope, type TimedOptions } from "./scope.ts";
+import { type ClientContext, type MemberCall, Scope, type TimedOptions } from "./scope.ts";
 
 /** Options of `client.call()`. */
 export interface RouteOptions extends TimedOptions {
-  /** `replica`: any that lives, by chance. `any`: the leader, and the other replicas if it fails. @default {"leader"} */
+  /** `replica`: a random live one. `any`: the leader, and the other replicas if it fails. @default {"leader"} */
   readonly to?: "leader" | "replica" | "any";
   /** Whether a call that may have been done is repeated. @default {false} to the leader, `true` to others; with `fetch()`: for GET, HEAD and OPTIONS */
   readonly idempotent?: boolean;
-  /** Most tries after the first, 0 or more. @default {Infinity} until the time is over */
+  /** The maximum number of retries, 0 or more. @default {Infinity} until the time is over */
   readonly retries?: number;
 }
 
@@ -28,28 +28,28 @@ export function outcomeOfAnyCall(error: unknown): ReturnType<typeof outcomeOf> {
   return mayHide && outcome !== undefined ? "unknown" : outcome;
 }
 
-/** See `client.call()`. @param judge What a failure of `send` says of the call. */
+/** See `client.call()`. @param classify Maps an error of `send` to the call's outcome. */
 export async function call<R>(
-  parts: Parts,
+  context: ClientContext,
   of: string | PartitionId,
   send: MemberCall<R>,
   options: RouteOptions,
-  judge: typeof outcomeOf = outcomeOfAnyCall,
+  classify: typeof outcomeOf = outcomeOfAnyCall,
 ): Promise<R> {
-  const { cache, source, settings } = parts;
+  const { cache, source, settings } = context;
   const { to = "leader", idempotent = to !== "leader", retries = Infinity } = options;
   check(to, idempotent, retries);
-  const scope = new Scope(parts, options);
+  const scope = new Scope(context, options);
   const failures = new Failures();
   try {
     if (settings.cacheTtlMs === 0) await scope.run(() => source.refresh());
     else source.touch?.();
     for (let rounds = 0; failures.count <= retries;) {
-      const member = choose(cache.holders(of), to, failures.tried);
+      const member = choose(cache.placement(of), to, failures.tried);
       if (member === undefined) {
-        if (failures.tried.length === 0) failures.addNobody(to);
+        if (failures.tried.length === 0) failures.addUnavailable(to);
         failures.tried.length = 0;
-        source.doubt?.(failures.epoch);
+        source.invalidate?.(failures.epoch);
         await scope.run(({ signal }) =>
           pause(backoffMs(rounds++), signal, (wake) => cache.watchers.subscribe(wake, () => {}))
         );
@@ -62,19 +62,19 @@ export async function call<R>(
         );
         if (!(result instanceof Response && failures.addRefusal(member, result))) return result;
       } catch (error) {
-        const outcome = judge(error);
+        const outcome = classify(error);
         if (outcome === undefined || scope.ended === "stopped") throw error;
         failures.add(member, error, outcome);
-        if (scope.ended === "late" || (outcome === "unknown" && !idempotent)) break;
+        if (scope.ended === "timeout" || (outcome === "unknown" && !idempotent)) break;
       }
     }
   } catch (error) {
-    if (scope.ended !== "late") throw error;
+    if (scope.ended !== "timeout") throw error;
   } finally {
     scope.dispose();
-    if (failures.count > 0) source.doubt?.(failures.epoch);
+    if (failures.count > 0) source.invalidate?.(failures.epoch);
   }
-  throw failures.error(cache.holders(of).id, source.problems);
+  throw failures.error(cache.placement(of).id, source.problems);
 }
 
 function check(to: string, idempotent: boolean, retries: number): void {
@@ -101,14 +101,14 @@ function choose(
 
 /** What went wrong in one call. */
 class Failures {
-  /** Who was tried since the last pause. */
+  /** The members tried since the last backoff. */
   readonly tried: string[] = [];
   readonly #lines: string[] = [];
   #reason = "timeout";
   #outcome: "not-done" | "unknown" = "not-done";
   #cause: unknown;
   count = 0;
-  /** The newest view that a member told of. */
+  /** The newest view that a member reported. */
   epoch = 0;
 
   add({ name }: Member, error: unknown, outcome: "not-done" | "unknown"): void {
@@ -122,7 +122,7 @@ class Failures {
     );
   }
 
-  /** @returns Whether it is one. */
+  /** @returns Whether the response rejects the request unexecuted. */
   addRefusal(member: Member, response: Response): boolean {
     const epoch = refusedAt(response);
     if (epoch === undefined) return false;
@@ -132,9 +132,9 @@ class Failures {
     return true;
   }
 
-  addNobody(to: string): void {
-    if (to === "leader") this.#note("noLeader", "nobody leads it");
-    else this.#note("noReplica", "all who hold it are down");
+  addUnavailable(to: string): void {
+    if (to === "leader") this.#note("noLeader", "it has no leader");
+    else this.#note("noReplica", "all replicas are down");
   }
 
   error(partition: number, problems: readonly string[]): ClusterError {

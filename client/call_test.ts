@@ -72,7 +72,7 @@ describe("client.call() and fetch()", needs("net", "read", "run", "env", "sys"),
     }
   });
 
-  it("ends by its time, its signal, its member and its client, whatever the function does", async () => {
+  it("ends on timeout, abort, member failure and close(), even if the callback hangs", async () => {
     await using world = await shop();
     const [client, { key }] = [await world.connect("a"), world];
     let given: AbortSignal | undefined;
@@ -110,7 +110,7 @@ describe("client.call() and fetch()", needs("net", "read", "run", "env", "sys"),
     await assertRejects(() => client.quorum(key, never), StoppedError);
   });
 
-  it("says when there is nobody to call", async () => {
+  it("reports when no member is available", async () => {
     await using world = await shop({ replicas: 1, hooks: { partitionAssigned() {} } });
     await world.crash("c");
     const client = await world.connect("a");
@@ -152,7 +152,7 @@ describe("client.call() and fetch()", needs("net", "read", "run", "env", "sys"),
 });
 
 describe("client.quorum()", needs("net", "env", "sys"), () => {
-  it("resolves with a majority, lets the rest go on, and tells of each", async () => {
+  it("resolves with a majority, lets other calls finish, and reports each result", async () => {
     await using world = await shop();
     const slow = Promise.withResolvers<void>();
     const { answers, results } = await (await world.connect("a")).quorum(

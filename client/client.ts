@@ -7,27 +7,27 @@ import type { Quorum, QuorumOptions } from "./quorum.ts";
 import type { MemberCall, TimedOptions } from "./scope.ts";
 
 /**
- * A cluster, seen from outside. Reads are those of `Cluster`: synchronous, frozen, and without the network. `of` is a key, or the number of a
+ * A client of a cluster. Reads are those of `Cluster`: synchronous, frozen, and without the network. `of` is a key, or the number of a
  * partition; a number out of range is a `RangeError`. After `close()` reads show the last view, and calls throw `StoppedError`.
  */
 export interface ClusterClient extends AsyncDisposable {
   /** All members, sorted by name. */
   readonly members: readonly Member[];
-  /** All partitions; the index is the number. */
+  /** All partitions, indexed by ID. */
   readonly partitions: readonly Partition[];
-  /** Grows with each change, and never goes back. */
+  /** Increases monotonically with each change. */
   readonly version: number;
-  /** Why the view may be old, one line each. Empty while all is well. */
+  /** Why the view may be stale, one line each. Normally empty. */
   readonly problems: readonly string[];
   /** The partition of a key: the same as on every member. */
   partition(key: string): PartitionId;
-  /** Who leads; `undefined` for the moment in which nobody does. */
+  /** The partition's leader; `undefined` during a leader change. */
   leader(of: string | PartitionId): Member | undefined;
-  /** Who holds a whole copy, the leader first. */
+  /** The in-sync replicas, leader first. */
   replicas(of: string | PartitionId): readonly Member[];
-  /** The view now, then the latest after each change. Who is slow skips what was in between. */
+  /** The view now, then the latest after each change. A slow consumer skips intermediate views. */
   watch(options?: CallOptions): AsyncIterableIterator<ClusterView>;
-  /** Asks for the view now. @throws {ClusterError} `unreachable` */
+  /** Fetches the view now. @throws {ClusterError} `unreachable` */
   refresh(options?: TimedOptions): Promise<void>;
   /**
    * Runs `send` with the member that has the key, and again with the next one after a refusal or a failure of the network.
@@ -37,7 +37,7 @@ export interface ClusterClient extends AsyncDisposable {
   call<R>(of: string | PartitionId, send: MemberCall<R>, options?: RouteOptions): Promise<R>;
   /** `call()` over HTTP. `path` begins with a slash; the body is no stream, as it may be sent again. */
   fetch(of: string | PartitionId, path: string, options?: FetchOptions): Promise<Response>;
-  /** Runs `send` with all who hold the key at once, and resolves when enough have answered. @throws {QuorumError} When too few can. */
+  /** Runs `send` on all replicas concurrently, and resolves when enough have answered. @throws {QuorumError} When too few can. */
   quorum<R>(
     of: string | PartitionId,
     send: MemberCall<R>,

@@ -33,7 +33,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     });
   }
 
-  it("goes to members that it has learnt of when its own is cut off", async () => {
+  it("fails over to discovered members when its endpoint is isolated", async () => {
     await using world = await shop();
     const client = await world.connect("c");
     world.coordination.split(["a", "b"], ["c"]);
@@ -42,7 +42,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     assertEquals(client.problems, []);
   });
 
-  it("leaves an endpoint that falls silent", async () => {
+  it("fails over from an endpoint that stops responding", async () => {
     await using world = await shop();
     const first = await (await world.members.a.api().request("/v1/topology")).text();
     await using frozen = await served((_, response) =>
@@ -56,7 +56,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     await sees(client, ({ members }) => members[0]!.zone === "new");
   });
 
-  it("never goes back, routes on when nobody is of use, and says why", async () => {
+  it("never regresses its view, keeps routing without a usable endpoint, and reports why", async () => {
     await using world = await shop();
     const { members: { a }, servers } = world;
     const client = await world.connect("a", { cacheTtlMs: 600_000 });
@@ -85,7 +85,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     assertEquals(await none.call(key, ({ name }) => name), "b");
   });
 
-  it("follows members that do not agree, from one to another", async () => {
+  it("fails over between members without consensus", async () => {
     await using world = await shop({}, inMemory("gossip", GOSSIP));
     const client = await world.connect("c");
     const { version } = client;

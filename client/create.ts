@@ -10,10 +10,10 @@ import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
 import { type ClientOptions, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
-import { type Parts, Scope, Scopes, type TimedOptions } from "./scope.ts";
+import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
 
 /**
- * Makes a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
+ * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
  *
  * @example Usage
  * ```ts
@@ -29,7 +29,7 @@ import { type Parts, Scope, Scopes, type TimedOptions } from "./scope.ts";
  * ```
  *
  * @throws {TypeError | RangeError} When an option is unknown, missing or wrong.
- * @throws {ClusterError} `unreachable`, with what each endpoint did. Nothing is left open.
+ * @throws {ClusterError} `unreachable`, with each endpoint's error. Nothing is left open.
  */
 export async function createClient(options: ClientOptions): Promise<ClusterClient> {
   const settings = settingsOf(options);
@@ -38,7 +38,7 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
   const source = settings.etcd === undefined
     ? new HttpSource(settings, cache, closed.signal)
     : etcdSource(settings, cache, closed.signal);
-  const parts = { settings, cache, source, scopes: new Scopes(cache) };
+  const context = { settings, cache, source, scopes: new Scopes(cache) };
   let following: Promise<void> | undefined;
   const close = async () => {
     cache.watchers.end();
@@ -46,7 +46,7 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
     await following;
   };
   try {
-    await viewWithin(parts, settings, () =>
+    await viewWithin(context, settings, () =>
       new Promise((resolve, reject) => {
         const unsubscribe = cache.watchers.subscribe(() => {
           unsubscribe();
@@ -58,31 +58,31 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
     await close();
     throw error;
   }
-  return clientOf(parts, close);
+  return clientOf(context, close);
 }
 
 /** Waits for a view. */
 async function viewWithin(
-  parts: Parts,
+  context: ClientContext,
   options: TimedOptions,
-  ask: () => Promise<boolean>,
+  request: () => Promise<boolean>,
 ): Promise<void> {
-  const scope = new Scope(parts, options);
+  const scope = new Scope(context, options);
   let cause: unknown;
   try {
-    if (await scope.run(ask)) return;
+    if (await scope.run(request)) return;
   } catch (error) {
     if (scope.ended === "stopped") throw error;
     cause = error;
   } finally {
     scope.dispose();
   }
-  const why = listed(parts.source.problems, "; ") || "nobody answered";
+  const why = listed(context.source.problems, "; ") || "nobody answered";
   throw new ClusterError("unreachable", `Cannot get the cluster's view: ${why}`, { cause });
 }
 
-function clientOf(parts: Parts, close: () => Promise<void>): ClusterClient {
-  const { cache, source } = parts;
+function clientOf(context: ClientContext, close: () => Promise<void>): ClusterClient {
+  const { cache, source } = context;
   const read = () => {
     source.touch?.();
     return cache;
@@ -101,22 +101,22 @@ function clientOf(parts: Parts, close: () => Promise<void>): ClusterClient {
       return Object.freeze(source.problems);
     },
     partition: (key) => cache.partition(key),
-    leader: (of) => read().holders(of).leader,
-    replicas: (of) => read().holders(of).replicas,
+    leader: (of) => read().placement(of).leader,
+    replicas: (of) => read().placement(of).replicas,
     watch: (options) =>
       watch({
         current: () => cache.view,
         subscribe: (change, end) => cache.watchers.subscribe(change, end),
       }, options),
-    refresh: (options = {}) => viewWithin(parts, options, () => source.refresh()),
+    refresh: (options = {}) => viewWithin(context, options, () => source.refresh()),
     async call(of, send, options = {}) {
       assertKnown("call", options, ["to", "idempotent", "retries", "timeoutMs", "signal"]);
-      return await call(parts, of, send, options);
+      return await call(context, of, send, options);
     },
-    fetch: (of, path, options = {}) => routedFetch(parts, of, path, options),
+    fetch: (of, path, options = {}) => routedFetch(context, of, path, options),
     async quorum(of, send, options = {}) {
       assertKnown("call a quorum", options, ["needed", "timeoutMs", "signal"]);
-      return await quorum(parts, of, send, options);
+      return await quorum(context, of, send, options);
     },
     close,
     [Symbol.asyncDispose]: close,

@@ -1,52 +1,54 @@
 import type { Member } from "../coordination/view.ts";
 import type { Settings } from "./options.ts";
 
-/** Whom a client asks, and in which order. */
+/** Orders the endpoints that a client tries. */
 export class Endpoints {
   readonly #settings: Settings;
-  /** Clients with one list begin at different places of it. */
+  /** A random offset spreads clients across a shared endpoint list. */
   readonly #start: number = Math.random();
-  /** Why each failed last, the latest last. */
+  /** The last error of each endpoint, most recent last. */
   readonly #failures = new Map<string, string>();
-  #good: string | undefined;
+  #healthy: string | undefined;
 
   constructor(settings: Settings) {
     this.#settings = settings;
   }
 
-  /** What went wrong where; nothing while one answers well. */
+  /** The error of each endpoint; empty while one is healthy. */
   get problems(): readonly string[] {
-    return this.#good !== undefined
+    return this.#healthy !== undefined
       ? []
       : [...this.#failures].map(([url, why]) => `${url}: ${why}`);
   }
 
-  /** The one that answered last, those that were given, members that live; those that failed come after all others. */
+  /** Returns the last healthy endpoint, then configured ones, then live members, and failed endpoints last. */
   inOrder(members: readonly Member[]): readonly string[] {
     const { endpoints, discover } = this.#settings;
     const { protocol, origin } = new URL(endpoints[0]!);
     const path = endpoints[0]!.slice(origin.length);
-    const learnt = members.filter(({ live }) => discover && live)
+    const discovered = members.filter(({ live }) => discover && live)
       .map(({ services, addr }) => `${protocol}//${services.api ?? addr}${path}`);
-    const all = new Set([this.#good ?? [], this.#turned(endpoints), this.#turned(learnt)].flat());
+    const all = new Set(
+      [this.#healthy ?? [], this.#rotated(endpoints), this.#rotated(discovered)].flat(),
+    );
     for (const url of this.#failures.keys()) if (!all.delete(url)) this.#failures.delete(url);
     return [...all, ...this.#failures.keys()];
   }
 
-  /** It gave the present view. */
+  /** Records that an endpoint returned a current view. */
   answered(url: string): void {
-    this.#good = url;
+    this.#healthy = url;
     this.#failures.delete(url);
   }
 
-  /** It did not. */
+  /** Records an endpoint's failure. */
   failed(url: string, why: string): void {
-    if (this.#good === url) this.#good = undefined;
+    if (this.#healthy === url) this.#healthy = undefined;
     this.#failures.delete(url);
     this.#failures.set(url, why);
   }
 
-  #turned(urls: readonly string[]): readonly string[] {
+  #rotated(urls: readonly string[]): readonly string[] {
     const first = Math.floor(this.#start * urls.length);
     return [...urls.slice(first), ...urls.slice(0, first)];
   }

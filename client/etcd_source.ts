@@ -29,7 +29,7 @@ export function etcdSource(
   }
   const views = new Views("");
   let problems: readonly string[] = [];
-  const take = (state: State): readonly string[] => {
+  const accept = (state: State): readonly string[] => {
     if (state.partitions.length === 0) return ["the cluster has not begun yet"];
     try {
       const topology = {
@@ -52,7 +52,7 @@ export function etcdSource(
       follow({
         clusterName,
         signal: closed,
-        changed: (state) => problems = take(state),
+        changed: (state) => problems = accept(state),
         failed: ({ message }) => problems = [message],
       }),
     async refresh() {
@@ -62,7 +62,7 @@ export function etcdSource(
         clusterName,
         signal: AbortSignal.any([closed, once.signal]),
         changed(state) {
-          take(state);
+          accept(state);
           isAnswered = true;
           once.abort();
         },

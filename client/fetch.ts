@@ -5,7 +5,7 @@ import type { Member } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import { call, outcomeOfAnyCall, type RouteOptions } from "./call.ts";
-import type { MemberCall, Parts } from "./scope.ts";
+import type { ClientContext, MemberCall } from "./scope.ts";
 
 /** Options of `client.fetch()`: those of `fetch` and of `call()`. `timeoutMs` ends with the headers; `signal` holds for the body, too. */
 export interface FetchOptions extends RouteOptions, Omit<RequestInit, "signal"> {
@@ -15,7 +15,7 @@ export interface FetchOptions extends RouteOptions, Omit<RequestInit, "signal"> 
 
 /** See `client.fetch()`. */
 export async function routedFetch(
-  parts: Parts,
+  context: ClientContext,
   of: string | PartitionId,
   path: string,
   options: FetchOptions,
@@ -29,8 +29,8 @@ export async function routedFetch(
   }
   const send: MemberCall<Response> = (member, attempt) => {
     const addr = addressOf(member, service);
-    const tls = addr === member.addr ? parts.settings.tls : undefined;
-    const scheme = tls || parts.settings.isSecurePage ? "https" : "http";
+    const tls = addr === member.addr ? context.settings.tls : undefined;
+    const scheme = tls || context.settings.isSecurePage ? "https" : "http";
     const init: RequestInit = Object.assign({}, options);
     init.signal = signal ? AbortSignal.any([signal, attempt.signal]) : attempt.signal;
     // After a redirect, a refused connection would not prove that nothing was done.
@@ -40,7 +40,7 @@ export async function routedFetch(
   };
   const { to, retries, timeoutMs } = options;
   const route = { to, idempotent, retries, timeoutMs, signal } as RouteOptions;
-  return await call(parts, of, send, route, idempotent ? outcomeOfAnyCall : outcomeOf);
+  return await call(context, of, send, route, idempotent ? outcomeOfAnyCall : outcomeOf);
 }
 
 function addressOf({ name, addr, services }: Member, service: string | undefined): string {

@@ -11,17 +11,17 @@ import type { Cache, Source } from "./cache.ts";
 import { Endpoints } from "./endpoints.ts";
 import { readMessages } from "./messages.ts";
 import type { Settings } from "./options.ts";
-import { applied, Unusable } from "./topology.ts";
+import { applyMessage, UnusableResponseError } from "./topology.ts";
 
-const SILENT_MS = 2.5 * HEARTBEAT_MS;
+const IDLE_TIMEOUT_MS = 2.5 * HEARTBEAT_MS;
 
-/** Watches one member at a time, or asks when the view is old. */
+/** Watches one member at a time, or polls when the view is stale. */
 export class HttpSource implements Source {
   readonly #settings: Settings;
   readonly #cache: Cache;
   readonly #closed: AbortSignal;
   readonly #endpoints: Endpoints;
-  #askedMs: number = performance.now();
+  #refreshedMs: number = performance.now();
   #refreshing: Promise<boolean> | undefined;
 
   constructor(settings: Settings, cache: Cache, closed: AbortSignal) {
@@ -36,34 +36,36 @@ export class HttpSource implements Source {
   }
 
   async follow(): Promise<void> {
-    const hopeless = new Set<string>();
+    const unusable = new Set<string>();
     for (let failures = 0; !this.#closed.aborted;) {
       const urls = this.#endpoints.inOrder(this.#cache.view.members);
       const startedMs = performance.now();
-      const failure = await this.#ask(urls[0]!, this.#watches ? "watch" : "topology");
-      if (this.#cache.told !== undefined) {
+      const failure = await this.#request(urls[0]!, this.#watches ? "watch" : "topology");
+      if (this.#cache.received !== undefined) {
         if (!this.#watches) return;
-      } else if (failure instanceof Unusable && hopeless.add(urls[0]!).size === urls.length) {
+      } else if (
+        failure instanceof UnusableResponseError && unusable.add(urls[0]!).size === urls.length
+      ) {
         throw failure;
       }
-      if (performance.now() - startedMs > SILENT_MS) failures = 0;
+      if (performance.now() - startedMs > IDLE_TIMEOUT_MS) failures = 0;
       await pause(backoffMs(Math.floor(failures++ / urls.length)), this.#closed);
     }
   }
 
   async refresh(): Promise<boolean> {
-    await this.#refreshing; // it may have been answered before what the caller waits for
+    await this.#refreshing; // its response may predate the change that the caller expects
     return await this.#refresh(0);
   }
 
-  doubt(epoch: number): void {
-    const { agreed, view } = this.#cache.told!;
+  invalidate(epoch: number): void {
+    const { agreed, view } = this.#cache.received!;
     if (!this.#watches || epoch > view.version) void this.#refresh(agreed ? epoch : 0);
   }
 
   touch(): void {
     const { cacheTtlMs } = this.#settings;
-    if (cacheTtlMs !== undefined && performance.now() - this.#askedMs > cacheTtlMs) {
+    if (cacheTtlMs !== undefined && performance.now() - this.#refreshedMs > cacheTtlMs) {
       void this.#refresh(0);
     }
   }
@@ -72,28 +74,28 @@ export class HttpSource implements Source {
     return this.#settings.cacheTtlMs === undefined;
   }
 
-  /** One at a time, however many calls fail. */
+  /** Coalesces concurrent refreshes. */
   #refresh(epoch: number): Promise<boolean> {
-    return this.#refreshing ??= this.#askAround(epoch).finally(() => {
-      this.#askedMs = performance.now();
+    return this.#refreshing ??= this.#pollEndpoints(epoch).finally(() => {
+      this.#refreshedMs = performance.now();
       this.#refreshing = undefined;
     });
   }
 
-  async #askAround(epoch: number): Promise<boolean> {
-    // Views without an order must come one way only.
-    if (this.#watches && !this.#cache.told!.agreed) return this.problems.length === 0;
+  async #pollEndpoints(epoch: number): Promise<boolean> {
+    // Views that have no global order must come from a single stream.
+    if (this.#watches && !this.#cache.received!.agreed) return this.problems.length === 0;
     let answers = 0;
     for (const url of this.#endpoints.inOrder(this.#cache.view.members)) {
       if (this.#closed.aborted) break;
-      if (await this.#ask(url, "topology") === undefined) answers++;
+      if (await this.#request(url, "topology") === undefined) answers++;
       if (answers >= (this.#cache.view.version >= epoch ? 1 : 3)) break;
     }
     return answers > 0;
   }
 
-  /** @returns Why it failed, as a watch does in the end. */
-  async #ask(url: string, route: "watch" | "topology"): Promise<unknown> {
+  /** @returns The error, if any. A watch always ends with one. */
+  async #request(url: string, route: "watch" | "topology"): Promise<unknown> {
     const abort = new AbortController();
     const close = () => abort.abort(new Error("the client is closed"));
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -106,7 +108,7 @@ export class HttpSource implements Source {
     expectWithin(this.#settings.connectTimeoutMs);
     try {
       await abortable(
-        this.#read(url, route, abort.signal, () => expectWithin(SILENT_MS)),
+        this.#read(url, route, abort.signal, () => expectWithin(IDLE_TIMEOUT_MS)),
         abort.signal,
       );
       if (route === "watch") throw new Error("it ended the stream");
@@ -120,19 +122,19 @@ export class HttpSource implements Source {
     }
   }
 
-  async #read(url: string, route: string, signal: AbortSignal, heard: () => void): Promise<void> {
+  async #read(url: string, route: string, signal: AbortSignal, onData: () => void): Promise<void> {
     const { tls, headers = {} } = this.#settings;
-    let view = this.#cache.told?.view;
+    let view = this.#cache.received?.view;
     let isFirst = true;
     const target = `${url}/v1/${route}?epoch=${view?.version ?? 0}`;
     const init = { headers, signal };
     const response = await (tls ? directFetch(target, init, tls) : fetch(target, init));
-    await readMessages(response, heard, (message) => {
+    await readMessages(response, onData, (message) => {
       signal.throwIfAborted();
-      const topology = applied(view, message);
+      const topology = applyMessage(view, message);
       const isNewest = this.#cache.offer(topology);
-      if (!topology.current) throw new Error("it is cut off from those who decide");
-      // One that still tells of changes is catching up.
+      if (!topology.current) throw new Error("it is cut off from the quorum");
+      // A member that still sends changes is catching up.
       if (!isNewest && (isFirst || topology.view === view)) {
         throw new Error("its view is older than one seen before");
       }

@@ -1,5 +1,5 @@
 /**
- * Who leads a key, for programs that are no members: see {@link createClient}.
+ * Key routing for programs that are not members: see {@link createClient}.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * What a client is made with, checked before anything is asked.
+ * The options of a client and their validation.
  *
  * @module
  */
@@ -10,19 +10,19 @@ import type { ClientTlsOptions } from "../transport/http2/options.ts";
 
 /** Options of {@link createClient}. Give `endpoints` or `etcd`. Times are whole milliseconds. */
 export interface ClientOptions {
-  /** `host:port` of members, which stands for `http://host:port/cluster`, or URLs where `cluster.api()` is mounted. Commas part several. */
+  /** `host:port` of members, which stands for `http://host:port/cluster`, or URLs where `cluster.api()` is mounted. Entries may be comma-separated. */
   readonly endpoints?: readonly string[];
   /** Reads from the cluster's etcd: what `etcd()` returns. Needs `clusterName`. */
   readonly etcd?: Coordination;
-  /** Members of other clusters are not believed. @default {undefined} that of the first answer */
+  /** Members of other clusters are rejected. @default {undefined} that of the first answer */
   readonly clusterName?: string;
   /** Whether members that the view names are asked, too: at their service `api`, or else their `addr`. @default {true} but not in a browser */
   readonly discover?: boolean;
-  /** Keeps no stream open: a read of a view that is older asks again in the background. 0: each call asks first. @default {undefined} watches */
+  /** Polls instead of streaming: reading an older view refreshes it in the background. With 0, each call refreshes first. @default {undefined} watches */
   readonly cacheTtlMs?: number;
-  /** For the first view, and for each call with all its tries. @default {10000} */
+  /** The timeout for the first view, and for each call including its retries. @default {10000} */
   readonly timeoutMs?: number;
-  /** For the first answer of one endpoint. @default {2000} */
+  /** The timeout for the first response of an endpoint. @default {2000} */
   readonly connectTimeoutMs?: number;
   /** Sent to the API, for middleware of yours. */
   readonly headers?: Readonly<Record<string, string>>;
@@ -39,7 +39,7 @@ export type Settings =
   & Required<Pick<ClientOptions, "endpoints" | "discover" | "timeoutMs" | "connectTimeoutMs">>;
 
 /** The longest time that can be set. */
-export const MOST_MS: number = 2 ** 31 - 1;
+export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 const ACTION = "create a client";
 const COMMON = ["clusterName", "timeoutMs", "tls", "signal"];
 const OVER_HTTP = ["endpoints", "discover", "cacheTtlMs", "connectTimeoutMs", "headers"];
@@ -58,18 +58,18 @@ export function settingsOf(options: ClientOptions): Settings {
   const { timeoutMs = 10_000, connectTimeoutMs = 2_000, discover = pageUrl() === undefined } =
     options;
   assertKnown(ACTION, options, [...etcd === undefined ? OVER_HTTP : [], "etcd", ...COMMON]);
-  assertInteger(ACTION, "timeoutMs", timeoutMs, MOST_MS);
-  assertInteger(ACTION, "connectTimeoutMs", connectTimeoutMs, MOST_MS);
-  if (cacheTtlMs !== 0) assertInteger(ACTION, "cacheTtlMs", cacheTtlMs ?? 1, MOST_MS);
+  assertInteger(ACTION, "timeoutMs", timeoutMs, MAX_TIMEOUT_MS);
+  assertInteger(ACTION, "connectTimeoutMs", connectTimeoutMs, MAX_TIMEOUT_MS);
+  if (cacheTtlMs !== 0) assertInteger(ACTION, "cacheTtlMs", cacheTtlMs ?? 1, MAX_TIMEOUT_MS);
   if (typeof discover !== "boolean") fail("'discover' must be true or false", discover);
   if (
     (etcd !== undefined || clusterName !== undefined) &&
     (typeof clusterName !== "string" || !clusterName)
   ) {
-    fail("'clusterName' must be a text", clusterName);
+    fail("'clusterName' must be a string", clusterName);
   }
   if (!Array.isArray(endpoints) || endpoints.some((one) => typeof one !== "string")) {
-    fail("'endpoints' must be a list of texts", endpoints);
+    fail("'endpoints' must be a list of strings", endpoints);
   }
   const urls = endpoints.flatMap((text) => text.match(/[^\s,]+/g) ?? []).map((text) =>
     urlOf(text, tls !== undefined)

@@ -1,5 +1,5 @@
 /**
- * A call to all who hold a key, of whom enough must answer.
+ * Quorum calls to the replicas of a key.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { refusedAt, rootMessageOf } from "../cluster/http/retry.ts";
 import type { Member } from "../coordination/view.ts";
 import { assertInteger } from "../kit/pure/options.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
-import { type MemberCall, type Parts, Scope, type TimedOptions } from "./scope.ts";
+import { type ClientContext, type MemberCall, Scope, type TimedOptions } from "./scope.ts";
 
 /** Options of `client.quorum()`. */
 export interface QuorumOptions extends TimedOptions {
@@ -18,9 +18,9 @@ export interface QuorumOptions extends TimedOptions {
 
 /** A call to one member that succeeded. */
 export interface MemberAnswer<R> {
-  /** Tells it from a failure. */
+  /** Marks a success. */
   readonly ok: true;
-  /** Who was called. */
+  /** The member that was called. */
   readonly member: Member;
   /** What the call returned. */
   readonly value: R;
@@ -28,25 +28,25 @@ export interface MemberAnswer<R> {
 
 /** A call to one member that threw, was late, or gave a `Response` that is not `ok`. */
 export interface MemberFailure {
-  /** Tells it from an answer. */
+  /** Marks a failure. */
   readonly ok: false;
-  /** Who was called. */
+  /** The member that was called. */
   readonly member: Member;
-  /** Why. */
+  /** The cause of the failure. */
   readonly error: unknown;
 }
 
-/** Enough have answered. Frozen. */
+/** The result of a successful quorum call. Frozen. */
 export interface Quorum<R> {
-  /** As many as were needed, the first first. */
+  /** The first `needed` successes, in order of arrival. */
   readonly answers: readonly MemberAnswer<R>[];
-  /** Of all who were called, once they have ended or the time is over. Never rejects. */
+  /** All results, once every call has settled or timed out. Never rejects. */
   readonly results: Promise<readonly (MemberAnswer<R> | MemberFailure)[]>;
 }
 
 /** Too few answered; its `reason` is `noMajority`. What the others did is not undone. */
 export class QuorumError extends ClusterError {
-  /** Of those who had ended by then. */
+  /** The results of the calls that had settled. */
   readonly results: readonly (MemberAnswer<unknown> | MemberFailure)[];
 
   /** Creates the error. Without results nobody was called. */
@@ -58,26 +58,26 @@ export class QuorumError extends ClusterError {
 
 /** See `client.quorum()`. */
 export async function quorum<R>(
-  parts: Parts,
+  context: ClientContext,
   of: string | PartitionId,
   send: MemberCall<R>,
   options: QuorumOptions,
 ): Promise<Quorum<R>> {
-  const { cache, source, settings } = parts;
-  const scope = new Scope(parts, options);
+  const { cache, source, settings } = context;
+  const scope = new Scope(context, options);
   let calls: readonly Promise<MemberAnswer<R> | MemberFailure>[] = [];
   try {
     await scope.run(() =>
       settings.cacheTtlMs === 0 ? source.refresh() : source.touch?.() as unknown
     );
-    const { id, replicas, adding } = cache.holders(of);
-    const holders = adding === undefined ? replicas : [...replicas, adding];
-    const { needed = (holders.length >> 1) + 1 } = options;
+    const { id, replicas, adding } = cache.placement(of);
+    const targets = adding === undefined ? replicas : [...replicas, adding];
+    const { needed = (targets.length >> 1) + 1 } = options;
     assertInteger("call a quorum", "needed", needed, 8);
-    const cannot = `Cannot have ${needed} of ${holders.length} holders of partition ${id} answer`;
-    if (needed > holders.length) throw new QuorumError(cannot, []);
-    calls = holders.map((member) =>
-      resultOf(member, scope.run((attempt) => send(member, attempt)), parts)
+    const cannot = `Cannot have ${needed} of ${targets.length} holders of partition ${id} answer`;
+    if (needed > targets.length) throw new QuorumError(cannot, []);
+    calls = targets.map((member) =>
+      resultOf(member, scope.run((attempt) => send(member, attempt)), context)
     );
     const { answers, failures } = await decided(calls, needed);
     if (answers.length === needed) {
@@ -95,7 +95,7 @@ export async function quorum<R>(
 async function resultOf<R>(
   member: Member,
   call: Promise<R>,
-  { source }: Parts,
+  { source }: ClientContext,
 ): Promise<MemberAnswer<R> | MemberFailure> {
   let epoch = 0;
   try {
@@ -105,12 +105,12 @@ async function resultOf<R>(
     value.body?.cancel().catch(() => {});
     throw new Error(`it answers ${value.status}`);
   } catch (error) {
-    source.doubt?.(epoch);
+    source.invalidate?.(epoch);
     return Object.freeze({ ok: false, member, error });
   }
 }
 
-/** What has come when enough have answered, or cannot any more. */
+/** Resolves once the quorum is reached or has become impossible. */
 function decided<R>(
   calls: readonly Promise<MemberAnswer<R> | MemberFailure>[],
   needed: number,

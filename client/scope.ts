@@ -1,5 +1,5 @@
 /**
- * The time of one call: it ends by its limit, by its caller, or with the client.
+ * The lifetime of a call, which ends on timeout, on abort, or when the client closes.
  *
  * @module
  */
@@ -9,30 +9,30 @@ import { assertInteger } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { timeout } from "../kit/timeout.ts";
 import type { Cache, Source } from "./cache.ts";
-import { MOST_MS, type Settings } from "./options.ts";
+import { MAX_TIMEOUT_MS, type Settings } from "./options.ts";
 
-/** Calls are looked through at most so often. */
-const LOOK_MS = 5;
+/** The shortest interval between deadline checks. */
+const TIMER_RESOLUTION_MS = 5;
 
-/** What one try is told. */
+/** The context of one attempt. */
 export interface Attempt {
-  /** Aborts when the answer is not waited for any more; never after it has come. */
+  /** Aborts when the attempt is abandoned; never after it has completed. */
   readonly signal: AbortSignal;
 }
 
 /** Your call to one member. */
 export type MemberCall<R> = (member: Member, attempt: Attempt) => R | PromiseLike<R>;
 
-/** Options of all that a client waits for. */
+/** Options of every asynchronous client operation. */
 export interface TimedOptions {
-  /** For all of it, in whole milliseconds. @default {10000} or the client's */
+  /** The total timeout, in whole milliseconds. @default {10000} or the client's */
   readonly timeoutMs?: number;
   /** Ends the waiting; the promise then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
 /** What calls need of their client. */
-export interface Parts {
+export interface ClientContext {
   readonly settings: Settings;
   readonly cache: Cache;
   readonly source: Source;
@@ -60,21 +60,21 @@ class Step implements Attempt {
 
 /** Runs the steps of one call, and stops waiting for them in time, whether or not they heed their signal. */
 export class Scope {
-  /** With the name of the member whose end ends each. */
+  /** The running steps, each with the member whose failure aborts it. */
   readonly #steps = new Map<Step, string | undefined>();
   readonly #scopes: Scopes;
   readonly #signal: AbortSignal | undefined;
   #reason: unknown;
   /** Why it has ended. */
-  ended: "late" | "stopped" | undefined;
+  ended: "timeout" | "stopped" | undefined;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
 
   constructor(
-    { settings, scopes }: Parts,
+    { settings, scopes }: ClientContext,
     { timeoutMs = settings.timeoutMs, signal }: TimedOptions,
   ) {
-    assertInteger("call", "timeoutMs", timeoutMs, MOST_MS);
+    assertInteger("call", "timeoutMs", timeoutMs, MAX_TIMEOUT_MS);
     signal?.throwIfAborted();
     signal?.addEventListener("abort", this);
     this.#signal = signal;
@@ -95,12 +95,12 @@ export class Scope {
     this.#scopes.delete(this);
   }
 
-  /** @param whileLives The step is given up when this member is down. */
-  run<R>(act: (attempt: Attempt) => R | PromiseLike<R>, whileLives?: string): Promise<R> {
+  /** @param memberName The step is aborted when this member is down. */
+  run<R>(act: (attempt: Attempt) => R | PromiseLike<R>, memberName?: string): Promise<R> {
     return new Promise((resolve, reject) => {
       if (this.ended !== undefined) return reject(this.#reason);
       const step = new Step(reject);
-      this.#steps.set(step, whileLives);
+      this.#steps.set(step, memberName);
       Promise.resolve(act(step)).then((value) => {
         this.#steps.delete(step);
         resolve(value);
@@ -111,8 +111,8 @@ export class Scope {
     });
   }
 
-  /** Gives up steps whose member is down. */
-  leaveTheDead(members: readonly Member[]): void {
+  /** Aborts steps whose member is down. */
+  abortDownMembers(members: readonly Member[]): void {
     for (const [step, name] of this.#steps) {
       if (name === undefined || members.some((one) => one.live && one.name === name)) continue;
       this.#steps.delete(step);
@@ -120,8 +120,8 @@ export class Scope {
     }
   }
 
-  /** Gives up all steps. */
-  end(why: "late" | "stopped", reason: unknown): void {
+  /** Aborts all steps. */
+  end(why: "timeout" | "stopped", reason: unknown): void {
     if (this.ended !== undefined) return;
     this.ended = why;
     this.#reason = reason;
@@ -138,7 +138,7 @@ export class Scopes {
 
   constructor(cache: Cache) {
     cache.watchers.subscribe(() => {
-      for (const scope of this.#open) scope.leaveTheDead(cache.view.members);
+      for (const scope of this.#open) scope.abortDownMembers(cache.view.members);
     }, () => {
       this.#closed = true;
       clearTimeout(this.#timer);
@@ -149,27 +149,30 @@ export class Scopes {
   add(scope: Scope): void {
     if (this.#closed) return scope.end("stopped", new StoppedError("call"));
     this.#open.add(scope);
-    this.#lookAt(scope.deadlineMs);
+    this.#schedule(scope.deadlineMs);
   }
 
   delete(scope: Scope): void {
     this.#open.delete(scope);
   }
 
-  #lookAt(dueMs: number): void {
+  #schedule(dueMs: number): void {
     if (dueMs >= this.#dueMs || this.#closed) return;
     clearTimeout(this.#timer);
     this.#dueMs = dueMs;
-    this.#timer = timeout(Math.max(LOOK_MS, dueMs - performance.now()), () => this.#endTheLate());
+    this.#timer = timeout(
+      Math.max(TIMER_RESOLUTION_MS, dueMs - performance.now()),
+      () => this.#expire(),
+    );
   }
 
-  #endTheLate(): void {
+  #expire(): void {
     const nowMs = performance.now();
     this.#dueMs = Infinity;
     for (const scope of this.#open) {
-      if (scope.deadlineMs > nowMs) this.#lookAt(scope.deadlineMs);
+      if (scope.deadlineMs > nowMs) this.#schedule(scope.deadlineMs);
       else {scope.end(
-          "late",
+          "timeout",
           new ClusterError("timeout", `no answer within ${scope.timeoutMs} ms`, {
             outcome: "unknown",
           }),

@@ -1,5 +1,5 @@
 /**
- * Makes views of what members say, and believes nothing unchecked.
+ * Validates topology messages and builds views from them.
  *
  * @module
  */
@@ -13,11 +13,11 @@ export interface Topology extends Pick<TopologyMessage, "cluster" | "hash" | "ag
   readonly view: ClusterView;
 }
 
-/** An answer that asking again will not mend. */
-export class Unusable extends Error {}
+/** A response that a retry cannot fix. */
+export class UnusableResponseError extends Error {}
 
-/** The topology after a message. What did not change stays the same object. @throws {Unusable} When the message is none, or does not fit. */
-export function applied(before: ClusterView | undefined, message: TopologyMessage): Topology {
+/** The topology after a message. What did not change stays the same object. @throws {UnusableResponseError} If the message is malformed or inconsistent. */
+export function applyMessage(before: ClusterView | undefined, message: TopologyMessage): Topology {
   expect(typeof message === "object" && message !== null, "form");
   const { cluster, hash, agreed, current, whole, epoch, partition_count: count } = message;
   expect(typeof cluster === "string" && typeof hash === "string", "names");
@@ -56,12 +56,12 @@ function viewAfter(before: ClusterView | undefined, message: TopologyMessage): C
   });
 }
 
-function memberOf(told: TopologyMessage["members"][number]): Member {
-  const { name, addr, live, zone, weight, services, metadata } = told ?? {};
-  const areTexts = (record: unknown) =>
+function memberOf(received: TopologyMessage["members"][number]): Member {
+  const { name, addr, live, zone, weight, services, metadata } = received ?? {};
+  const areStrings = (record: unknown) =>
     typeof record === "object" && record !== null &&
     Object.values(record).every((one) => typeof one === "string");
-  expect([[name, addr, zone ?? ""], services, metadata].every(areTexts), "members");
+  expect([[name, addr, zone ?? ""], services, metadata].every(areStrings), "members");
   expect(typeof live === "boolean" && typeof weight === "number", "members");
   return Object.freeze({
     name,
@@ -76,25 +76,25 @@ function memberOf(told: TopologyMessage["members"][number]): Member {
 }
 
 function partitionOf(
-  told: NamedPartition | undefined,
+  received: NamedPartition | undefined,
   members: ReadonlyMap<string, Member>,
 ): Partition {
-  expect(told !== undefined && Array.isArray(told.replicas), "partitions");
+  expect(received !== undefined && Array.isArray(received.replicas), "partitions");
   const find = (name: string) => {
     const member = members.get(name);
     if (member === undefined) {
-      throw new Unusable(`its view names ${shown(name)}, which is no member`);
+      throw new UnusableResponseError(`its view names ${shown(name)}, which is no member`);
     }
     return member;
   };
   return Object.freeze({
-    id: told.id as PartitionId,
-    leader: told.leader === undefined ? undefined : find(told.leader),
-    replicas: Object.freeze(told.replicas.map(find)),
-    adding: told.adding === undefined ? undefined : find(told.adding),
+    id: received.id as PartitionId,
+    leader: received.leader === undefined ? undefined : find(received.leader),
+    replicas: Object.freeze(received.replicas.map(find)),
+    adding: received.adding === undefined ? undefined : find(received.adding),
   });
 }
 
 function expect(holds: boolean, part: string): asserts holds {
-  if (!holds) throw new Unusable(`its answer is no view of a cluster (wrong ${part})`);
+  if (!holds) throw new UnusableResponseError(`its answer is no view of a cluster (wrong ${part})`);
 }

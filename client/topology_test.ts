@@ -7,7 +7,7 @@ import { plain } from "./_harness.ts";
 import { Cache } from "./cache.ts";
 import { readMessages } from "./messages.ts";
 import type { ClusterView } from "./mod.ts";
-import { applied, Unusable } from "./topology.ts";
+import { applyMessage, UnusableResponseError } from "./topology.ts";
 
 /** What one member saw while others joined, crashed and left. */
 async function history(): Promise<ClusterView[]> {
@@ -22,7 +22,7 @@ async function history(): Promise<ClusterView[]> {
   return await views;
 }
 
-function told(before: ClusterView | undefined, after: ClusterView): TopologyMessage {
+function received(before: ClusterView | undefined, after: ClusterView): TopologyMessage {
   const rest = {
     cluster: "x",
     hash: "md5",
@@ -39,7 +39,9 @@ describe("views on their way to a client", () => {
     await fc.assert(
       fc.asyncProperty(fc.subarray(views), fc.integer({ min: 7, max: 999 }), async (some, size) => {
         const bytes = new TextEncoder().encode(
-          some.map((view, i) => `data: ${JSON.stringify(told(some[i - 1], view))}\n\n`).join(""),
+          some.map((view, i) => `data: ${JSON.stringify(received(some[i - 1], view))}\n\n`).join(
+            "",
+          ),
         );
         let at = 0;
         const body = new ReadableStream({
@@ -51,7 +53,7 @@ describe("views on their way to a client", () => {
         await readMessages(
           response,
           () => {},
-          (message) => got.push(applied(got.at(-1), message).view),
+          (message) => got.push(applyMessage(got.at(-1), message).view),
         );
         assertEquals(got.map(plain), some.map(plain));
       }),
@@ -59,7 +61,7 @@ describe("views on their way to a client", () => {
     );
   });
 
-  it("in any order the cache has the newest; without agreement the last, by a growing number", async () => {
+  it("the cache keeps the newest view, or without consensus the last one under an increasing version", async () => {
     fc.assert(
       fc.property(fc.shuffledSubarray(await history()), fc.boolean(), (views, agreed) => {
         const cache = new Cache("x");
@@ -76,14 +78,14 @@ describe("views on their way to a client", () => {
     );
   });
 
-  it("a message with anything in any place is refused, or gives a sound view", async () => {
+  it("an arbitrarily corrupted message is rejected or yields a valid view", async () => {
     const view = (await history()).at(-9)!;
     fc.assert(
       fc.property(
         fc.array(fc.nat(), { minLength: 1, maxLength: 4 }),
         fc.jsonValue({ maxDepth: 1 }),
         (path, value) => {
-          const message = told(undefined, view);
+          const message = received(undefined, view);
           let part = message as unknown as Record<string, unknown>;
           for (const [i, step] of path.entries()) {
             const name = Object.keys(part)[step % Object.keys(part).length]!;
@@ -92,12 +94,12 @@ describe("views on their way to a client", () => {
             if (part[name] === value) break;
           }
           try {
-            const { members, partitions } = applied(undefined, message).view;
+            const { members, partitions } = applyMessage(undefined, message).view;
             return partitions.every(({ id, replicas }, i) =>
               id === i && replicas.every((one) => members.includes(one))
             );
           } catch (error) {
-            return error instanceof Unusable;
+            return error instanceof UnusableResponseError;
           }
         },
       ),

@@ -43,7 +43,7 @@ describe("Cluster", () => {
     assertEquals(members.filter((one) => one.isLeader("user:42")).length, 1);
   });
 
-  it("after a crash others lead within two leases, and the dead one is out after a while", async () => {
+  it("leaders fail over within two leases of a crash, and the member is later evicted", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"], {
       evictAfterMs: 10_000,
     });
@@ -60,7 +60,7 @@ describe("Cluster", () => {
     assertEquals(a!.self.name, "a");
   });
 
-  it("who closes hands on everything at once", async () => {
+  it("close() hands off all partitions immediately", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const reasons: string[] = [];
     b!.addEventListener("leave", ({ detail }) => reasons.push(detail.reason));
@@ -71,7 +71,7 @@ describe("Cluster", () => {
     await a!.close(); // once more does nothing
   });
 
-  it("a member that was cut off leads nothing, before others do", async () => {
+  it("an isolated member stops leading before another member takes over", async () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     coordination.split(["a"], ["b", "c"]);
     for (let step = 0; step < 100; step++) {
@@ -100,7 +100,7 @@ describe("Cluster", () => {
     assertEquals([away.length, Math.round(away[0]! / 5_000)], [1, 4]);
   });
 
-  it("who goes on alone after a majority was lost leads with new tokens", async () => {
+  it("the sole survivor of a lost majority leads with new tokens", async () => {
     const { coordination, members: [a] } = await cluster(["a", "b", "c"], { partitions: 8 });
     const tokens = () => a!.partitions.map(({ id }) => a!.leadership(id)?.token ?? 0);
     const before = Math.max(...tokens());
@@ -145,7 +145,7 @@ describe("Cluster", () => {
     assert(a!.partitions.some((one) => namesOf(one.replicas).includes("e")));
   });
 
-  it("tells the others what it says of itself, now and after a change", async () => {
+  it("advertises its attributes and their updates", async () => {
     const { coordination, members: [a, b] } = await cluster(["a", "b"], {
       services: { http: ":3000", grpc: "10.9.9.9:9000" },
       metadata: { gpu: "yes" },
@@ -159,7 +159,7 @@ describe("Cluster", () => {
     assertEquals([seen().metadata, seen().zone], [{ gpu: "busy" }, "one"]);
   });
 
-  it("refuses a name that runs, other partitions and another secret, and changes nothing", async () => {
+  it("rejects a name in use, another partition count and another secret, without side effects", async () => {
     const { coordination, members: [a] } = await cluster(["a", "b"], { secret: "one" });
     const version = a!.version;
     const join = (options: Partial<ClusterOptions>) =>
@@ -175,7 +175,7 @@ describe("Cluster", () => {
     assertEquals([a!.version, namesOf(a!.members)], [version, ["a", "b"]]);
   });
 
-  it("settings are at hand everywhere, and no increment is lost", async () => {
+  it("settings reach every member, and no increment is lost", async () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     const [a, b] = members as [Cluster, Cluster];
     await a.setting<object>("flags").set({ new: true, key: Uint8Array.of(1, 2) });

@@ -65,7 +65,7 @@ export function leaderHookWork(
           }
           throw error;
         }
-        logger.error("a hook failed; it is called again", {
+        logger.error("a hook failed and will be retried", {
           partition,
           hook: "leaderElected",
           error,

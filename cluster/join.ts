@@ -146,7 +146,7 @@ async function openPort(
   const ip = parseIp(splitHostPort(hostname)!.host);
   if (secret === undefined && tls === undefined && !(ip !== undefined && isLoopback(ip))) {
     logger.warn(
-      `whoever reaches ${server.addr} can join, as there is neither a secret nor tls: give all members one 'secret'`,
+      `anyone who reaches ${server.addr} can join, as there is neither a secret nor tls: give all members one 'secret'`,
     );
   }
   const isAny = hostname === "0.0.0.0" || hostname === "[::]" || hostname === "::";

@@ -63,7 +63,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly listeners?: ClusterListeners;
   /** Migrates data stored in your own files or tables. Requires `replicas`; not with `gossip()`. */
   readonly provide?: DataProvider;
-  /** Authenticates members. Line breaks around it are dropped. @default {CLUSTER_SECRET} or none: whoever reaches the port can join */
+  /** Authenticates members. Line breaks around it are dropped. @default {CLUSTER_SECRET} or none: anyone who reaches the port can join */
   readonly secret?: string;
   /** Mutual TLS between members. */
   readonly tls?: ClientTlsOptions;
@@ -110,7 +110,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (typeof options !== "object" || options === null) {
     fail("options", "must be an object", options);
   }
-  assertKnown("make a member", options, Object.keys(KNOWN));
+  assertKnown("create a member", options, Object.keys(KNOWN));
   const coordination = options.coordination ?? raft();
   const backend = backendOf(coordination);
   if (backend === undefined) {
@@ -131,7 +131,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     fail("discovery", "must have the method discover", discovery);
   }
   if (discovery !== undefined && minClusterSize === undefined) {
-    fail("minClusterSize", "must be given beside 'discovery': how many start together", undefined);
+    fail(
+      "minClusterSize",
+      "must be given together with 'discovery': how many start together",
+      undefined,
+    );
   }
   if (hash !== undefined && hash !== "xxh64" && hash !== "md5") {
     fail("hash", "must be xxh64 or md5", hash);

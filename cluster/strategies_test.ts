@@ -100,7 +100,7 @@ function whoeverDecides(it: It): void {
     });
   });
 
-  it("after a crash others lead, and who starts again is up again", async (cluster) => {
+  it("leaders fail over after a crash, and a restarted member is up again", async (cluster) => {
     const { ground, members: [, b, c], join } = await cluster(["a", "b", "c"]);
     const events = eventsOf(b);
     ground.crash("a");
@@ -112,7 +112,7 @@ function whoeverDecides(it: It): void {
     await ground.after(5_000, () => assertEquals(events, ["down a", "up a"]));
   });
 
-  it("who stays dead is out after a while", async (cluster) => {
+  it("a member that stays down is evicted", async (cluster) => {
     const { ground, members: [a] } = await cluster(["a", "b", "c"], { evictAfterMs: 2_000 });
     const events = eventsOf(a);
     ground.crash("c");
@@ -121,7 +121,7 @@ function whoeverDecides(it: It): void {
     });
   });
 
-  it("who closes hands on everything at once, and is heard of as one who left", async (cluster) => {
+  it("close() hands off all partitions immediately and is reported as a leave", async (cluster) => {
     const { ground, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const reasons: string[] = [];
     b.addEventListener("leave", ({ detail }) => reasons.push(detail.reason));
@@ -132,7 +132,7 @@ function whoeverDecides(it: It): void {
     assertThrows(() => a.watch(), Error, "stopped");
   });
 
-  it("tells the others what it says of itself, now and after a change", async (cluster) => {
+  it("advertises its attributes and their updates", async (cluster) => {
     const { ground, members: [a, b] } = await cluster(["a", "b"], {
       services: { http: ":3000" },
       metadata: { gpu: "yes" },
@@ -178,7 +178,7 @@ function whoeverDecides(it: It): void {
     assertEquals(views, views.toSorted(([one], [other]) => one - other));
   });
 
-  it("data follows its partition when members join and leave, and only holders have it", async (cluster) => {
+  it("data follows its partition through joins and leaves, and only replicas keep it", async (cluster) => {
     const data = new Map<string, Map<number, string>>();
     const { ground, join: joinPlain } = await cluster([], { partitions: 12, replicas: 2 });
     const led = new Set<string>();
@@ -262,13 +262,13 @@ function whereMembersAgree(it: It): void {
     await ground.after(1_000, () => assertEquals(members.flatMap((one) => one.settings), []));
   });
 
-  it("refuses a second process of a name, and to remove who lives", async (cluster) => {
+  it("rejects a duplicate name and the removal of a live member", async (cluster) => {
     const { members: [a], join } = await cluster(["a", "b"]);
     assertEquals((await assertRejects(() => join("b"), ClusterError)).reason, "nameTaken");
     assertEquals((await assertRejects(() => a.remove("b"), ClusterError)).reason, "alive");
   });
 
-  it("hands a leadership to the replica that is named", async (cluster) => {
+  it("transfers a leadership to the named replica", async (cluster) => {
     const { members: [a, b] } = await cluster(["a", "b"]);
     const { id } = a.partitions.find(({ leader }) => leader?.self)!;
     const before = a.leadership(id)!;

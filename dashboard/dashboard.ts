@@ -4,7 +4,7 @@
  * @module
  */
 import { systemClock } from "../kit/clock.ts";
-import { Feed, MOST_STREAMS } from "./feed.ts";
+import { Feed, MAX_STREAMS } from "./feed.ts";
 import { documentOf, sectionsOf } from "./page/document.ts";
 import type { Status } from "./status.ts";
 
@@ -14,12 +14,12 @@ const HEADERS = {
   vary: "accept",
 };
 
-/** Answers for one member. */
+/** Serves the dashboard of one member. */
 export class Dashboard {
   readonly #feed: Feed;
   readonly #ended: AbortSignal;
-  readonly #json = onceForEach((status) => JSON.stringify(status));
-  readonly #sections = onceForEach(sectionsOf);
+  readonly #json = memoize((status) => JSON.stringify(status));
+  readonly #sections = memoize(sectionsOf);
 
   /** @param ended Aborts when the member is closed: streams end, and requests get 503. */
   constructor(read: () => Promise<Status>, ended: AbortSignal) {
@@ -32,7 +32,7 @@ export class Dashboard {
     return this.#once(this.#json, { "content-type": "application/json" });
   }
 
-  /** The status as JSON, again and again. */
+  /** The status as a stream of JSON events. */
   statusStream(): Response {
     return this.#stream(this.#json);
   }
@@ -73,7 +73,7 @@ export class Dashboard {
   #stream(dataOf: (status: Status) => string): Response {
     if (this.#ended.aborted) return unavailable(CLOSED);
     if (this.#feed.isFull) {
-      return unavailable(`${MOST_STREAMS} pages are open here: close one, or ask another member`);
+      return unavailable(`${MAX_STREAMS} pages are open here: close one, or ask another member`);
     }
     return new Response(this.#feed.stream(dataOf), {
       headers: { ...HEADERS, "content-type": "text/event-stream", "x-accel-buffering": "no" },
@@ -87,8 +87,8 @@ function unavailable(error: string): Response {
   return Response.json({ error }, { status: 503, headers: HEADERS });
 }
 
-/** All readers of a round share what is made of it. */
-function onceForEach<T>(make: (status: Status) => T): (status: Status) => T {
+/** Shares one rendering among all readers of a round. */
+function memoize<T>(make: (status: Status) => T): (status: Status) => T {
   const made = new WeakMap<Status, T>();
   return (status) => {
     if (!made.has(status)) made.set(status, make(status));

@@ -1,5 +1,5 @@
 /**
- * One round of questions for any number of readers.
+ * Shares each polling round among all readers.
  *
  * @module
  */
@@ -7,12 +7,11 @@ import { abortable } from "../kit/abortable.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Status } from "./status.ts";
 
-/** However many ask, rounds begin no more often. */
-const LEAST_GAP_MS = 200;
-/** So often a stream is told. */
+/** The shortest interval between rounds. */
+const MIN_GAP_MS = 200;
+/** The interval between stream updates. */
 const STREAM_GAP_MS = 1_000;
-/** So many streams are open at most. */
-export const MOST_STREAMS = 100;
+export const MAX_STREAMS = 100;
 
 /** Options of {@link Feed}. */
 export interface FeedOptions {
@@ -22,7 +21,7 @@ export interface FeedOptions {
   readonly clock: Clock;
 }
 
-/** Reads the status while somebody wants it, and does nothing otherwise. */
+/** Reads the status on demand only. */
 export class Feed {
   readonly #options: FeedOptions;
   readonly #streams = new Set<ReadableStreamDefaultController>();
@@ -39,19 +38,19 @@ export class Feed {
 
   /** Whether no further stream may be opened. */
   get isFull(): boolean {
-    return this.#streams.size >= MOST_STREAMS;
+    return this.#streams.size >= MAX_STREAMS;
   }
 
   /** The status at the end of the round that is under way, or of the next one. */
   next(): Promise<Status> {
-    return this.#next ??= this.#after(LEAST_GAP_MS).then(() => {
+    return this.#next ??= this.#after(MIN_GAP_MS).then(() => {
       const { clock, read, ended } = this.#options;
       this.#readMs = clock.now();
       return abortable(read(), ended);
     }).finally(() => this.#next = undefined);
   }
 
-  /** Server-sent events: one at once, then one a second. Who reads slowly skips some. @param dataOf Makes one line. */
+  /** Server-sent events: one at once, then one a second. A slow reader skips some. @param dataOf Makes one line. */
   stream(dataOf: (status: Status) => string): ReadableStream<Uint8Array> {
     let own: ReadableStreamDefaultController | undefined;
     return new ReadableStream({
@@ -63,11 +62,11 @@ export class Feed {
           const text = `data: ${dataOf(await coming)}\n\n`;
           if (this.#streams.has(stream)) stream.enqueue(new TextEncoder().encode(text));
         } catch {
-          this.#close(stream); // the reader comes again, and is told why
+          this.#close(stream); // the reader reconnects and gets the error
         }
       },
       cancel: () => void this.#streams.delete(own!),
-    }, { highWaterMark: 0 }); // a body that nobody reads, as that for HEAD, takes no place
+    }, { highWaterMark: 0 }); // a body that nobody reads, as that for HEAD, uses no stream slot
   }
 
   #nextTick(): Promise<Status> {
@@ -79,7 +78,7 @@ export class Feed {
     if (this.#streams.delete(stream)) stream.close();
   }
 
-  /** Waits until the last round began so long ago. */
+  /** Waits until the last round is `gapMs` old. */
   async #after(gapMs: number): Promise<void> {
     const { clock, ended } = this.#options;
     ended.throwIfAborted();

@@ -1,5 +1,5 @@
 /**
- * The routes of the live page. All that answers them is loaded with the first request.
+ * The dashboard's routes. Their implementation is loaded on the first request.
  *
  * @module
  */
@@ -13,7 +13,7 @@ function accepts(c: Context, type: string): boolean {
 }
 
 /**
- * `/status`, and the page at `/` for who accepts HTML; other requests for `/` go on to the routes that are added later.
+ * `/status`, and the page at `/` for requests that accept HTML; other requests for `/` go on to the routes that are added later.
  *
  * @param load Gives the same one each time.
  */
@@ -41,5 +41,5 @@ export function pageRoutes(load: () => Promise<Dashboard>): Hono {
 
 /** Refuses other methods than GET and HEAD. */
 export function onlyReading(c: Context): Response {
-  return c.json({ error: "only GET, HEAD is answered here" }, 405, { allow: "GET, HEAD" });
+  return c.json({ error: "only GET, HEAD is allowed" }, 405, { allow: "GET, HEAD" });
 }

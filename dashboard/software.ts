@@ -1,10 +1,10 @@
-import type { Says } from "./status.ts";
+import type { SelfReport } from "./status.ts";
 
 /** The version of this package. A test holds it equal to that of the manifests. */
 export const RELEASE = "0.1.0";
 
 /** What this process runs. */
-export function software(): Pick<Says, "release" | "runtime"> {
+export function software(): Pick<SelfReport, "release" | "runtime"> {
   const { deno, bun, node } = globalThis.process.versions;
   return { release: RELEASE, runtime: deno ? `Deno ${deno}` : bun ? `Bun ${bun}` : `Node ${node}` };
 }

@@ -1,13 +1,13 @@
 /**
- * What `GET /status` answers, and what page and commands show: plain data.
+ * The response of `GET /status`, which the dashboard and the CLI display.
  *
  * @module
  */
 
-/** How a cluster is, and why. */
+/** A cluster's health, with reasons. */
 export interface Health {
   readonly status: "healthy" | "degraded" | "critical";
-  /** Whether the member that says so can take requests. */
+  /** Whether the reporting member can take requests. */
   readonly ready: boolean;
   readonly reasons: readonly string[];
 }
@@ -24,37 +24,37 @@ export type MemberState =
   | "participant"
   | "terminating";
 
-/** What a member says of itself. */
-export interface Says {
-  /** Of this library. */
+/** A member's report about itself. */
+export interface SelfReport {
+  /** The library's version. */
   readonly release: string;
   /** Such as `Bun 1.5.0`. */
   readonly runtime: string;
-  /** Of its view. A `Node` has none. */
+  /** The version of its view. A `Node` has none. */
   readonly version?: number | undefined;
   /** Equal on members that see the same. */
   readonly viewHash: string;
   readonly health: Health;
   readonly votes?: boolean | undefined;
   readonly hearsMajority?: boolean | undefined;
-  /** How new the state is that it keeps: the first number that differs decides. */
+  /** The position of its stored state, compared lexicographically. */
   readonly position?: readonly number[] | undefined;
 }
 
-/** How the view of a member differs from that of most. */
+/** How the view of a member differs from the majority's. */
 export interface Difference {
-  /** For at least so long. */
+  /** A lower bound on the duration. */
   readonly forMs: number;
   readonly lines: readonly string[];
 }
 
-/** What asking a member has shown. */
+/** The result of polling a member. */
 export interface Contact {
   /** Whether it answered just now; `undefined`: it was not asked. */
   readonly answers?: boolean | undefined;
   /** How long ago it was last heard of, if that is known. */
   readonly lastContactMs?: number | undefined;
-  readonly says?: Says | undefined;
+  readonly says?: SelfReport | undefined;
   readonly differs?: Difference | undefined;
 }
 
@@ -69,7 +69,7 @@ export interface MemberStatus extends Contact {
   readonly appVersion?: string | undefined;
   /** How many partitions it leads. */
   readonly leads: number;
-  /** Of how many it has a whole copy, those included. */
+  /** How many in-sync replicas it has, including those that it leads. */
   readonly holds: number;
   /** Of a `Node`: its part of all keys, from 0 to 1, estimated from a sample. */
   readonly share?: number | undefined;
@@ -80,32 +80,32 @@ export interface PartitionStatus {
   readonly id: number;
   readonly leader?: string | undefined;
   readonly token?: number | undefined;
-  /** Who has a whole copy, the leader first. */
+  /** The in-sync replicas, leader first. */
   readonly replicas: readonly string[];
-  /** Who is being given one, or has fallen behind. */
+  /** The new and lagging replicas. */
   readonly behind: readonly string[];
 }
 
-/** A copy that goes somewhere. */
+/** A replica move. */
 export interface MoveStatus {
   readonly partition: number;
-  /** Who gives its copy up; `undefined`: one copy more. */
+  /** The source; `undefined` if a replica is added. */
   readonly from?: string | undefined;
   readonly to: string;
-  /** Carried so far, where the library carries the data. */
+  /** Bytes transferred, if the library transfers the data. */
   readonly bytes?: number | undefined;
-  /** From 0 to 1, where the whole is known. */
+  /** From 0 to 1, if the total is known. */
   readonly progress?: number | undefined;
 }
 
 /** What `GET /plan` answers. */
 export interface Planned {
   readonly moves: readonly MoveStatus[];
-  /** Copies of drained members that go nowhere, as all others have one already. */
+  /** Replicas of drained members that are dropped because every other member has one. */
   readonly dropped: readonly { readonly partition: number; readonly from: string }[];
 }
 
-/** Something that happened. */
+/** A journal entry. */
 export interface EventStatus {
   /** Milliseconds since 1970. */
   readonly atMs: number;
@@ -116,7 +116,7 @@ export interface EventStatus {
 
 /** A cluster, as the member that was asked has found it. */
 export interface Status {
-  /** Grows when a field goes, or changes its meaning. */
+  /** Increases when a field is removed or changes its meaning. */
   readonly format: 1;
   readonly kind: "cluster" | "node";
   readonly clusterName: string;
@@ -126,25 +126,25 @@ export interface Status {
   readonly atMs: number;
   /** `raft`, `etcd`, `gossip`, …; of a `Node` its protocol. */
   readonly coordination: string;
-  /** Who decides. */
+  /** The controller's name. */
   readonly controller?: string | undefined;
-  /** How a key finds its partition. */
+  /** The key hash function. */
   readonly hash?: string | undefined;
-  /** Copies that a partition should have: `replicas`, or as many as there are members that hold any. */
+  /** The target replica count: `replicas`, capped by the members that can host one. */
   readonly wantedReplicas: number;
-  /** That of the member that was asked; `degraded` also when another one does not answer, or sees something else. */
+  /** The queried member's health; also `degraded` if a peer is unreachable or has a divergent view. */
   readonly health: Health;
   readonly members: readonly MemberStatus[];
   readonly partitions: readonly PartitionStatus[];
-  /** Those under way. */
+  /** The moves in progress. */
   readonly moves: readonly MoveStatus[];
-  /** The rebalancing under way, in copies. */
+  /** The progress of the running rebalance, in replicas. */
   readonly rebalance?: { readonly done: number; readonly total: number } | undefined;
-  /** For so much longer nothing moves but to repair. */
+  /** The remaining pause in rebalancing. Repairs continue. */
   readonly pausedForMs?: number | undefined;
   /** The latest last. */
   readonly events: readonly EventStatus[];
 }
 
-/** So many events are kept. */
+/** The size of the event journal. */
 export const MAX_EVENTS = 200;

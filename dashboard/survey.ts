@@ -1,5 +1,5 @@
 /**
- * Asks all members what they see.
+ * Polls all members for their reports.
  *
  * @module
  */
@@ -13,16 +13,16 @@ export const ANSWER_TIMEOUT_MS = 1_000;
 
 /** What one round has found. */
 export interface Round {
-  /** The own one first. */
+  /** The local report comes first. */
   readonly reports: readonly Report[];
   readonly contacts: ReadonlyMap<string, Contact>;
 }
 
-/** Asks round after round, and remembers who answered when. */
+/** Runs polling rounds and tracks each member's last response. */
 export class Survey {
   readonly #clock: Clock;
   readonly #differences: Differences;
-  #heardMs = new Map<string, number>();
+  #lastResponseMs = new Map<string, number>();
 
   /** @param ordered See {@link Differences}. */
   constructor(clock: Clock, ordered: boolean) {
@@ -30,7 +30,7 @@ export class Survey {
     this.#differences = new Differences(ordered);
   }
 
-  /** Never rejects: who fails, is late, or says something that is not its report has not answered. */
+  /** Never rejects: an error, a timeout or an invalid report counts as no response. */
   async round<M extends { readonly name: string }>(
     own: Report,
     others: readonly M[],
@@ -47,18 +47,20 @@ export class Survey {
     cancel();
     const reports = [own, ...answers.flat()];
     const byName = new Map(reports.map((report) => [report.name, report]));
-    const differences = this.#differences.look(reports, beganMs);
+    const differences = this.#differences.compare(reports, beganMs);
     const nowMs = this.#clock.now();
-    const before = this.#heardMs;
-    this.#heardMs = new Map();
+    const before = this.#lastResponseMs;
+    this.#lastResponseMs = new Map();
     const contacts = new Map<string, Contact>();
     for (const { name } of [own, ...others]) {
       const says = byName.get(name)?.says;
-      const heardMs = says === undefined ? before.get(name) : nowMs;
-      if (heardMs !== undefined) this.#heardMs.set(name, heardMs);
+      const lastResponseMs = says === undefined ? before.get(name) : nowMs;
+      if (lastResponseMs !== undefined) this.#lastResponseMs.set(name, lastResponseMs);
       contacts.set(name, {
         answers: says !== undefined,
-        lastContactMs: heardMs === undefined ? undefined : Math.round(nowMs - heardMs),
+        lastContactMs: lastResponseMs === undefined
+          ? undefined
+          : Math.round(nowMs - lastResponseMs),
         says,
         differs: differences.get(name),
       });

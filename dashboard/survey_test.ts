@@ -5,7 +5,7 @@ import { SimProcess } from "../coordination/memory/process.ts";
 import { VirtualTime } from "../coordination/memory/virtual_time.ts";
 import { needs } from "../tests/_needs.ts";
 import { reportOf } from "./_harness.ts";
-import { Feed, MOST_STREAMS } from "./feed.ts";
+import { Feed, MAX_STREAMS } from "./feed.ts";
 import { RELEASE } from "./software.ts";
 import type { Status } from "./status.ts";
 import { Survey } from "./survey.ts";
@@ -34,7 +34,7 @@ describe("Feed", () => {
 
   it("asks once a second for all streams, and not for those that nobody reads", async () => {
     const { time, reads, feed, open } = world();
-    const readers = Array.from({ length: MOST_STREAMS }, open);
+    const readers = Array.from({ length: MAX_STREAMS }, open);
     assert(!feed.isFull);
     for (let i = 0; i < 3; i++) await time.during(Promise.all(readers.map((one) => one.read())));
     await time.advance(60_000);
@@ -57,7 +57,7 @@ describe("Feed", () => {
 });
 
 describe("Survey", () => {
-  it("waits a second, and takes nothing for an answer but that member's report", async () => {
+  it("times out after a second and accepts only that member's report", async () => {
     const { time, clock } = world();
     const answers = {
       good: () => reportOf("good", 1),

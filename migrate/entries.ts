@@ -1,5 +1,5 @@
 /**
- * Between the entries of a provider and the messages of the service.
+ * Converts between provider entries and gRPC messages.
  *
  * @module
  */
@@ -9,17 +9,17 @@ import { crc32 } from "../kit/machine_crc32.ts";
 import { shown } from "../kit/pure/words.ts";
 import type { KeyValue } from "./migration_pb.ts";
 
-/** Of key and value together. */
-export const MOST_ENTRY_BYTES: number = 1024 * 1024;
+/** The limit for key and value together. */
+export const MAX_ENTRY_BYTES: number = 1024 * 1024;
 
-/** How far a stream is. */
+/** A position in a stream. */
 export interface Cursor {
   readonly count: number;
   readonly checksum: number;
 }
 
-/** An entry's place, and its length. */
-export interface Placed extends Cursor {
+/** An entry's position and size. */
+export interface EntryPosition extends Cursor {
   readonly bytes: number;
 }
 
@@ -31,13 +31,13 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Room for both lengths and a usual key. */
 const scratch = new Uint8Array(4_096);
 const lengths = new DataView(scratch.buffer);
-const keyRoom = scratch.subarray(8);
+const keyBuffer = scratch.subarray(8);
 
-function place(before: Cursor, key: string, value: Uint8Array): Placed {
-  const long = 3 * key.length > keyRoom.length ? encoder.encode(key) : undefined;
-  const keyBytes = long?.length ?? encoder.encodeInto(key, keyRoom).written;
+function advance(before: Cursor, key: string, value: Uint8Array): EntryPosition {
+  const long = 3 * key.length > keyBuffer.length ? encoder.encode(key) : undefined;
+  const keyBytes = long?.length ?? encoder.encodeInto(key, keyBuffer).written;
   const bytes = keyBytes + value.length;
-  if (bytes > MOST_ENTRY_BYTES) {
+  if (bytes > MAX_ENTRY_BYTES) {
     throw new ConnectError(
       `the entry ${shown(key)} has ${bytes} bytes, more than 1 MiB`,
       Code.ResourceExhausted,
@@ -47,15 +47,15 @@ function place(before: Cursor, key: string, value: Uint8Array): Placed {
   lengths.setUint32(4, value.length);
   let checksum = crc32(scratch.subarray(0, long ? 8 : 8 + keyBytes), before.checksum);
   if (long !== undefined) checksum = crc32(long, checksum);
-  if (value.length > 0) checksum = crc32(value, checksum); // zlib may take no bytes for "begin anew"
+  if (value.length > 0) checksum = crc32(value, checksum); // zlib may reset the checksum on empty input
   return { count: before.count + 1, checksum, bytes };
 }
 
-/** What an export yielded, as a message with bytes of its own. @throws {Error} When it is no entry. */
+/** Copies an exported entry into a message. @throws {Error} When it is no entry. */
 export function toMessage(
   before: Cursor,
   entry: unknown,
-): { readonly at: Placed; readonly message: KeyValue } {
+): { readonly at: EntryPosition; readonly message: KeyValue } {
   const [key, given] = Array.isArray(entry) && entry.length === 2 ? entry : [];
   const isText = (one: unknown) => typeof one === "string" && one.isWellFormed();
   const text = isText(given);
@@ -65,7 +65,7 @@ export function toMessage(
     );
   }
   const value = text ? encoder.encode(given) : new Uint8Array(given);
-  const at = place(before, key, value);
+  const at = advance(before, key, value);
   return {
     at,
     message: {
@@ -79,12 +79,12 @@ export function toMessage(
   };
 }
 
-/** A message, as an import takes it. @throws {ConnectError} When it is not what it says of itself. */
+/** Decodes a message. @throws {ConnectError} If its sequence number, checksum or encoding is wrong. */
 export function toEntry(
   before: Cursor,
   { key, value, text, sequence, checksum }: KeyValue,
-): { readonly at: Placed; readonly entry: DataEntry } {
-  const at = place(before, key, value);
+): { readonly at: EntryPosition; readonly entry: DataEntry } {
+  const at = advance(before, key, value);
   if (sequence !== 0 && sequence !== at.count) {
     throw new ConnectError(
       `entry ${sequence} came in the place of entry ${at.count}`,

@@ -19,11 +19,11 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { hasBearerSecret } from "../cluster/http/bearer.ts";
 import { internalsOf } from "../cluster/internals.ts";
 import { shown } from "../kit/pure/words.ts";
-import { MOST_ENTRY_BYTES } from "./entries.ts";
+import { MAX_ENTRY_BYTES } from "./entries.ts";
 import type { Incoming } from "./incoming.ts";
 import { MigrationService } from "./migration_pb.ts";
 import { respond } from "./respond.ts";
-import { checkOptions, type MigrationOptions, Site } from "./site.ts";
+import { checkOptions, MigrationContext, type MigrationOptions } from "./context.ts";
 import { Transfers } from "./transfers.ts";
 
 /** Answers requests of a `node:http2` server. */
@@ -33,14 +33,14 @@ export type MigrationHandler = (request: Http2ServerRequest, response: Http2Serv
 export interface MigrationHandlerOptions extends MigrationOptions {
   /** Answers all other requests. @default {undefined} 404 */
   readonly fallback?: MigrationHandler;
-  /** Ends all transfers, and refuses more; the end of the member does so, too. */
+  /** Aborts all transfers and rejects new ones, as closing the member does. */
   readonly signal?: AbortSignal;
 }
 
 const PROTOCOL = {
   connect: false,
   grpcWeb: false,
-  readMaxBytes: MOST_ENTRY_BYTES + 1_024,
+  readMaxBytes: MAX_ENTRY_BYTES + 1_024,
   acceptCompression: [compressionGzip],
   compressMinBytes: Infinity, // clients offer gzip unasked, and it costs more than all the rest
 };
@@ -71,17 +71,19 @@ export function migrationHandler(
   checkOptions(options, cluster.config, ["fallback", "signal"]);
   const { fallback = (_, response) => void response.writeHead(404).end(), signal } = options;
   let transfers: Transfers | undefined;
-  internals.onStart((runtime) => transfers = new Transfers(new Site(runtime, internals, options)));
+  internals.onStart((runtime) =>
+    transfers = new Transfers(new MigrationContext(runtime, internals, options))
+  );
   signal?.addEventListener("abort", () => transfers?.close());
   const admit = ({ requestHeader }: HandlerContext): Transfers => {
     if (transfers === undefined || signal?.aborted) {
       throw new ConnectError("this member does not serve now", Code.Unavailable);
     }
-    const { site } = transfers;
-    if (hasBearerSecret(requestHeader.get("authorization"), site.runtime.options.secret!)) {
+    const { migration } = transfers;
+    if (hasBearerSecret(requestHeader.get("authorization"), migration.runtime.options.secret!)) {
       return transfers;
     }
-    site.warn("refused a migration without the cluster's secret");
+    migration.warn("refused a migration without the cluster's secret");
     throw new ConnectError(
       "give the cluster's secret as the metadata 'authorization: Bearer …'",
       Code.Unauthenticated,
@@ -91,11 +93,11 @@ export function migrationHandler(
   return (request, response) => {
     const handler = handlers.find(({ requestPath }) => requestPath === request.url);
     if (handler === undefined || request.httpVersionMajor !== 2) return fallback(request, response);
-    answer(handler, request, response).catch(() => request.stream.destroy());
+    dispatch(handler, request, response).catch(() => request.stream.destroy());
   };
 }
 
-async function answer(
+async function dispatch(
   handler: UniversalHandler,
   request: Http2ServerRequest,
   response: Http2ServerResponse,
@@ -108,7 +110,7 @@ async function answer(
 function service(
   admit: (context: HandlerContext) => Transfers,
 ): ServiceImpl<typeof MigrationService> {
-  const progress = ({ success, taken: { count, checksum } }: Incoming) => ({
+  const progress = ({ success, consumed: { count, checksum } }: Incoming) => ({
     success,
     count,
     checksum,
@@ -117,15 +119,15 @@ function service(
     streamPartition({ partition, transfer, after: count, checksum }, context) {
       const transfers = admit(context);
       const after = { count, checksum };
-      return transfers.outgoing(transfers.held(String(partition)), transfer, after).send(
+      return transfers.outgoing(transfers.localPartition(String(partition)), transfer, after).send(
         after,
         context.signal,
       );
     },
     async receivePartition(messages, context) {
       const transfers = admit(context);
-      const { requestHeader: metadata, signal: hungUp, values } = context;
-      const partition = transfers.held(metadata.get("partition"));
+      const { requestHeader: metadata, signal: disconnected, values } = context;
+      const partition = transfers.localPartition(metadata.get("partition"));
       const name = metadata.get("transfer") ?? "";
       const [after, count] = [numberIn(metadata, "after"), numberIn(metadata, "count")];
       const incoming = after === undefined
@@ -133,17 +135,17 @@ function service(
           name,
           count,
           replace: metadata.get("replace") === "true",
-        }, hungUp)
-        : transfers.begun(name, partition);
+        }, disconnected)
+        : transfers.existingImport(name, partition);
       await incoming.receive({
         messages,
         after: after ?? 0,
-        hungUp,
-        isWhole: () => stillWaits(values.get(STREAM)),
+        disconnected,
+        isComplete: () => stillWaits(values.get(STREAM)),
       });
       return progress(incoming);
     },
-    progress: ({ transfer }, context) => progress(admit(context).begun(transfer)),
+    progress: ({ transfer }, context) => progress(admit(context).existingImport(transfer)),
   };
 }
 
@@ -158,8 +160,9 @@ function numberIn(metadata: Headers, name: string): number | undefined {
 }
 
 /**
- * Whether a caller whose messages have ended waits for the answer. `node:http2` ends a body that broke off like a whole one, and as a client it
- * ends the body before it cancels; such a reset comes before the answer to a ping.
+ * Whether the caller still awaits a response after its last message. `node:http2` ends a truncated body like a
+ * complete one, and as a client it ends the body before it cancels. Such a reset arrives before a ping's
+ * acknowledgement.
  */
 async function stillWaits(stream: ServerHttp2Stream | undefined): Promise<boolean> {
   const isOpen = () => stream !== undefined && !stream.closed && !stream.destroyed;

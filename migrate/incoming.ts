@@ -4,15 +4,15 @@ import { abortable } from "../kit/abortable.ts";
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import { BEGINNING, type Cursor, toEntry } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";
-import type { Site } from "./site.ts";
+import type { MigrationContext } from "./context.ts";
 import { Transfer } from "./transfer.ts";
 
-/** What the first call says. */
+/** The metadata of a transfer's first call. */
 export interface IncomingOptions {
   readonly name: string;
   /** Whether entries that are there may be deleted. */
   readonly replace: boolean;
-  /** How many will come, if the caller knows. */
+  /** The expected number of entries, if known. */
   readonly count: number | undefined;
 }
 
@@ -21,48 +21,52 @@ export interface Delivery {
   readonly messages: AsyncIterable<KeyValue>;
   /** How many entries come before its first. */
   readonly after: number;
-  readonly hungUp: AbortSignal;
+  readonly disconnected: AbortSignal;
   /** Whether the messages ended because the caller has sent all. */
-  readonly isWhole: () => Promise<boolean>;
+  readonly isComplete: () => Promise<boolean>;
 }
 
-/** One run of `import()`, which one call after the other feeds. An entry is taken when the import asks for it. */
+/** One run of `import()`, fed by successive calls. Entries are read on demand. */
 export class Incoming extends Transfer {
   readonly #count: number | undefined;
   #wanted: PromiseWithResolvers<void> = Promise.withResolvers();
   /** `undefined`: the end. */
   #next: PromiseWithResolvers<DataEntry | undefined> = Promise.withResolvers();
   #isSent = false;
-  #isTaken = false;
-  /** What the import was given. */
-  taken: Cursor = BEGINNING;
+  #isConsumed = false;
+  /** The position of the last entry passed to the import. */
+  consumed: Cursor = BEGINNING;
   /** Whether the import has everything, and has returned. */
   success: boolean = false;
-  /** When the provider is left alone again. Never rejects. */
+  /** Resolves when no provider call is running any more. Never rejects. */
   readonly settled: Promise<void>;
 
-  constructor(site: Site, partition: PartitionId, { name, replace, count }: IncomingOptions) {
-    super(site, partition, name);
+  constructor(
+    migration: MigrationContext,
+    partition: PartitionId,
+    { name, replace, count }: IncomingOptions,
+  ) {
+    super(migration, partition, name);
     this.#count = count;
     this.signal.addEventListener("abort", () => this.#next.resolve(undefined));
     this.settled = this.#import(replace);
   }
 
-  get isSpare(): boolean {
+  get isEvictable(): boolean {
     return this.success && !this.hasCall;
   }
 
-  /** Resolves when everything is kept. */
-  async receive({ messages, after, hungUp, isWhole }: Delivery): Promise<void> {
-    if (after > this.taken.count) {
+  /** Resolves when all entries are stored. */
+  async receive({ messages, after, disconnected, isComplete }: Delivery): Promise<void> {
+    if (after > this.consumed.count) {
       throw new ConnectError(
-        `only ${this.taken.count} entries were taken: go on from there`,
+        `only ${this.consumed.count} entries were taken: go on from there`,
         Code.OutOfRange,
       );
     }
-    const call = this.attach(hungUp);
+    const call = this.attach(disconnected);
     try {
-      await abortable(this.#feed(messages, after, isWhole, call.signal), call.signal);
+      await abortable(this.#feed(messages, after, isComplete, call.signal), call.signal);
     } finally {
       call.abort();
     }
@@ -71,7 +75,7 @@ export class Incoming extends Transfer {
   async #feed(
     messages: Delivery["messages"],
     after: number,
-    isWhole: Delivery["isWhole"],
+    isComplete: Delivery["isComplete"],
     signal: AbortSignal,
   ): Promise<void> {
     let sequence = after;
@@ -79,12 +83,12 @@ export class Incoming extends Transfer {
     for await (const message of messages) {
       signal.throwIfAborted();
       this.waitsForCaller(false);
-      if (++sequence > this.taken.count) await this.#give(message, signal);
+      if (++sequence > this.consumed.count) await this.#deliver(message, signal);
       this.waitsForCaller(true);
     }
-    if (!await isWhole()) throw new ConnectError("the call broke off", Code.Canceled);
+    if (!await isComplete()) throw new ConnectError("the call was interrupted", Code.Canceled);
     signal.throwIfAborted();
-    const count = this.#count ?? this.taken.count;
+    const count = this.#count ?? this.consumed.count;
     if (sequence !== count) {
       throw new ConnectError(`the call ended at entry ${sequence} of ${count}`, Code.DataLoss);
     }
@@ -94,15 +98,18 @@ export class Incoming extends Transfer {
     await this.settled;
   }
 
-  async #give(message: KeyValue, signal: AbortSignal): Promise<void> {
-    if (this.#isSent || this.taken.count === this.#count) {
-      throw new ConnectError(`the transfer ends with entry ${this.taken.count}`, Code.OutOfRange);
+  async #deliver(message: KeyValue, signal: AbortSignal): Promise<void> {
+    if (this.#isSent || this.consumed.count === this.#count) {
+      throw new ConnectError(
+        `the transfer ends with entry ${this.consumed.count}`,
+        Code.OutOfRange,
+      );
     }
-    const { at, entry } = toEntry(this.taken, message);
-    await this.site.throttle("in", at.bytes, signal);
+    const { at, entry } = toEntry(this.consumed, message);
+    await this.migration.throttle("in", at.bytes, signal);
     await this.#wanted.promise;
     signal.throwIfAborted();
-    this.taken = at;
+    this.consumed = at;
     this.#next.resolve(entry);
     this.#next = Promise.withResolvers();
     this.#wanted = Promise.withResolvers();
@@ -116,11 +123,11 @@ export class Incoming extends Transfer {
       if (entry === undefined) break;
       yield entry;
     }
-    this.#isTaken = true;
+    this.#isConsumed = true;
   }
 
   async #import(replace: boolean): Promise<void> {
-    const { partition, signal, site: { provider } } = this;
+    const { partition, signal, migration: { provider } } = this;
     let isBegun = false;
     try {
       for await (const _ of replace ? [] : provider.export(partition, { signal })) {
@@ -132,26 +139,29 @@ export class Incoming extends Transfer {
       isBegun = true;
       await provider.remove(partition);
       await provider.import(partition, this.#entries(), { signal });
-      if (!this.#isTaken) throw new Error("it returned before it had taken all entries");
+      if (!this.#isConsumed) throw new Error("it returned before it had taken all entries");
       this.success = true;
     } catch (error) {
       if (!signal.aborted) {
-        this.end(this.site.failure(isBegun ? "import" : "export", partition, error));
+        this.end(this.migration.failure(isBegun ? "import" : "export", partition, error));
       }
-      if (isBegun) await this.#removeThePart();
+      if (isBegun) await this.#removePartialImport();
     }
   }
 
-  /** A part must not pass for the whole. */
-  async #removeThePart(): Promise<void> {
-    const { partition, site, signal } = this;
-    site.warn(`a migration did not end, so partition ${partition} is empty here: send it again`, {
-      error: signal.reason,
-    });
+  /** A partial import must not be mistaken for a complete one. */
+  async #removePartialImport(): Promise<void> {
+    const { partition, migration, signal } = this;
+    migration.warn(
+      `a migration did not end, so partition ${partition} is empty here: send it again`,
+      {
+        error: signal.reason,
+      },
+    );
     try {
-      await site.provider.remove(partition);
+      await migration.provider.remove(partition);
     } catch (error) {
-      site.failure("remove", partition, error);
+      migration.failure("remove", partition, error);
     }
   }
 }

@@ -31,7 +31,7 @@ async function take(call: AsyncIterable<KeyValue>, count: number): Promise<KeyVa
 }
 
 describe("MigrationService", needs("net", "read", "env", "sys"), () => {
-  it("what streams out streams in again, unchanged", async () => {
+  it("an export can be imported unchanged", async () => {
     await using world = await rig();
     const { client, tables: { data } } = world;
     data.set(1, [["", ""], ["\ufeffключ\0", "\ufeff😀"], ["k".repeat(5_000), new Uint8Array()], [
@@ -102,7 +102,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     assertEquals(await statusOf(client.streamPartition({ partition: 1 }, metadata())), "Internal");
   });
 
-  it("going out: on from the last entry, by the same export or by an equal one", async () => {
+  it("an export resumes after the last entry, from its buffer or from an identical export", async () => {
     await using world = await rig();
     const { tables, coordination } = world;
     tables.data.set(0, entries(200, 4_000));
@@ -126,7 +126,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
   });
 
   for (const how of ["cut", "cancelled", "unnoticed"]) {
-    it(`coming in: one import gets each entry once, after a call that is ${how}`, async () => {
+    it(`one import gets each entry once, after a call that is ${how}`, async () => {
       await using world = await rig();
       const [{ tables }, all, abort] = [world, messages(20), new AbortController()];
       const first = statusOf(
@@ -154,7 +154,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     });
   }
 
-  it("a silent caller holds its place for a minute", async () => {
+  it("an idle caller keeps its transfer for a minute", async () => {
     await using world = await rig({ maxTransfers: 1 });
     const { client, tables, coordination } = world;
     const silent = statusOf(client.receivePartition(stream(messages(1), "hang"), metadata()));
@@ -195,7 +195,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
   });
 
   for (const limits of [{ entriesPerSecond: 100 }, { bytesPerSecond: 100_000 }]) {
-    it(`holds to ${JSON.stringify(limits)} over all calls, in and out`, async () => {
+    it(`respects ${JSON.stringify(limits)} over all calls, in and out`, async () => {
       await using world = await rig({}, Object.assign(new Tables(), { limits }));
       const { clock } = internalsOf(world.a, "test").running("test");
       const calls = [

@@ -8,6 +8,6 @@ export {
   migrationHandler,
   type MigrationHandlerOptions,
 } from "./handler.ts";
-export type { MigrationOptions } from "./site.ts";
+export type { MigrationOptions } from "./context.ts";
 export { serveMigration, type ServeMigrationOptions } from "./server.ts";
 export { MigrationService } from "./service.ts";

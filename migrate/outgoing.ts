@@ -5,43 +5,43 @@ import { BEGINNING, type Cursor, toMessage } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";
 import { Transfer } from "./transfer.ts";
 
-/** More than can be under way: the largest window of grpc-go is 16 MiB. */
-const KEPT_BYTES = 32 * 1024 * 1024;
-/** What an entry costs in memory beside its bytes. */
+/** More than can be in flight: the largest window of grpc-go is 16 MiB. */
+const REPLAY_BUFFER_BYTES = 32 * 1024 * 1024;
+/** The memory overhead per entry. */
 const ENTRY_BYTES = 200;
 
 /** One run through `export()`, of which the latest entries can be sent again. */
 export class Outgoing extends Transfer {
-  readonly #kept = new Map<number, ReturnType<typeof toMessage>>();
-  #keptBytes = 0;
+  readonly #buffer = new Map<number, ReturnType<typeof toMessage>>();
+  #bufferedBytes = 0;
   #read: Cursor = BEGINNING;
   #iterator: Iterator<DataEntry> | AsyncIterator<DataEntry> | undefined;
-  /** Goes on when its call breaks off, so that the entry is there for the next. */
+  /** The pending read. It survives a disconnect, so that the next call gets its entry. */
   #reading: Promise<void> | undefined;
   #isRead = false;
 
-  get isSpare(): boolean {
+  get isEvictable(): boolean {
     return !this.hasCall;
   }
 
-  /** Whether it can go on from there. */
+  /** Whether the transfer can resume from a cursor. */
   has({ count, checksum }: Cursor): boolean {
-    return this.#kept.get(count)?.at.checksum === checksum;
+    return this.#buffer.get(count)?.at.checksum === checksum;
   }
 
-  /** The entries after a cursor. A new export is read up to there first, and must have begun with the same. */
-  async *send(after: Cursor, hungUp: AbortSignal): AsyncGenerator<KeyValue> {
-    const call = this.attach(hungUp);
+  /** The entries after a cursor. A new export is read up to there first, and must match its checksum. */
+  async *send(after: Cursor, disconnected: AbortSignal): AsyncGenerator<KeyValue> {
+    const call = this.attach(disconnected);
     const { signal } = call;
     try {
       while (this.#read.count < after.count && !this.#isRead) {
         await this.#readOne(signal);
-        await this.site.yieldNowAndThen();
+        await this.migration.yieldIfDue();
       }
       if (after.count > 0 && !this.has(after)) {
         this.end(
           new ConnectError(
-            `the first ${after.count} entries are others now: begin anew`,
+            `the first ${after.count} entries have changed: restart the transfer`,
             Code.Aborted,
           ),
         );
@@ -50,8 +50,8 @@ export class Outgoing extends Transfer {
         if (sequence > this.#read.count && !this.#isRead) await this.#readOne(signal);
         signal.throwIfAborted();
         if (sequence > this.#read.count) return;
-        const { at, message } = this.#kept.get(sequence)!;
-        await this.site.throttle("out", at.bytes, signal);
+        const { at, message } = this.#buffer.get(sequence)!;
+        await this.migration.throttle("out", at.bytes, signal);
         this.waitsForCaller(true);
         yield message;
         signal.throwIfAborted();
@@ -65,21 +65,21 @@ export class Outgoing extends Transfer {
   override end(reason: unknown): void {
     if (this.signal.aborted) return;
     super.end(reason);
-    this.#kept.clear();
+    this.#buffer.clear();
     if (!this.#isRead) Promise.resolve().then(() => this.#iterator?.return?.()).catch(() => {});
   }
 
   #readOne(signal: AbortSignal): Promise<void> | undefined {
     signal.throwIfAborted();
     if (this.#reading !== undefined) return abortable(this.#reading, signal);
-    this.#forgetOldest();
+    this.#trimBuffer();
     const fail = (error: unknown) => {
-      if (!this.signal.aborted) this.end(this.site.failure("export", this.partition, error));
+      if (!this.signal.aborted) this.end(this.migration.failure("export", this.partition, error));
     };
     try {
       const next = (this.#iterator ??= this.#begin()).next();
-      if (!("then" in next)) return void this.#keep(next);
-      this.#reading = next.then((result) => this.#keep(result)).catch(fail);
+      if (!("then" in next)) return void this.#append(next);
+      this.#reading = next.then((result) => this.#append(result)).catch(fail);
       return abortable(this.#reading, signal);
     } catch (error) {
       fail(error);
@@ -87,28 +87,30 @@ export class Outgoing extends Transfer {
   }
 
   #begin(): Iterator<DataEntry> | AsyncIterator<DataEntry> {
-    const entries = this.site.provider.export(this.partition, { signal: this.signal });
+    const entries = this.migration.provider.export(this.partition, { signal: this.signal });
     return Symbol.asyncIterator in entries
       ? entries[Symbol.asyncIterator]()
       : entries[Symbol.iterator]();
   }
 
-  #keep({ done, value }: IteratorResult<DataEntry>): void {
+  #append({ done, value }: IteratorResult<DataEntry>): void {
     this.#reading = undefined;
     this.#isRead = done === true;
     if (done) return;
     const sent = toMessage(this.#read, value);
     this.#read = sent.at;
-    this.#kept.set(sent.at.count, sent);
-    this.#keptBytes += sent.at.bytes + ENTRY_BYTES;
+    this.#buffer.set(sent.at.count, sent);
+    this.#bufferedBytes += sent.at.bytes + ENTRY_BYTES;
   }
 
   /** Only before a read, when all that is kept has been sent. */
-  #forgetOldest(): void {
-    while (this.#kept.size > 1 && (this.name === "" || this.#keptBytes > KEPT_BYTES)) {
-      const oldest = this.#read.count - this.#kept.size + 1;
-      this.#keptBytes -= this.#kept.get(oldest)!.at.bytes + ENTRY_BYTES;
-      this.#kept.delete(oldest);
+  #trimBuffer(): void {
+    while (
+      this.#buffer.size > 1 && (this.name === "" || this.#bufferedBytes > REPLAY_BUFFER_BYTES)
+    ) {
+      const oldest = this.#read.count - this.#buffer.size + 1;
+      this.#bufferedBytes -= this.#buffer.get(oldest)!.at.bytes + ENTRY_BYTES;
+      this.#buffer.delete(oldest);
     }
   }
 }

@@ -9,34 +9,35 @@ const BATCH_BYTES = 256 * 1024;
 const LARGE_BYTES = 16 * 1024;
 
 /**
- * Writes what Connect answers. Its own adapter writes each message by itself, and tells the console of each caller that has hung up. Here
- * messages of one turn go together, and the next ones are made while those travel.
+ * Writes a Connect response. Connect's own adapter writes messages one by one and logs every disconnect to the
+ * console. This one batches the messages of an event loop turn, and produces the next batch while one is in
+ * flight.
  *
  * @throws When the caller has hung up.
  */
 export async function respond(
   { status, header, body, trailer }: UniversalServerResponse,
   response: Http2ServerResponse,
-  hungUp: AbortSignal,
+  disconnected: AbortSignal,
 ): Promise<void> {
   const batch: Uint8Array[] = [];
   let unawaitedBytes = 0;
   let written: Promise<unknown> = Promise.resolve();
   const flush = () => {
-    if (batch.length === 0 || hungUp.aborted) return;
+    if (batch.length === 0 || disconnected.aborted) return;
     const bytes = batch.length === 1 ? batch.pop()! : Buffer.concat(batch.splice(0));
     written = new Promise((resolve) => response.write(bytes, resolve)).catch(() => {});
   };
   response.on("error", () => {}).writeHead(status, Object.fromEntries(header ?? []));
-  let travelling = written;
+  let inFlight = written;
   for await (const message of body ?? []) {
     if (batch.push(message) === 1) setImmediate(flush);
     if (message.length >= LARGE_BYTES) flush();
     unawaitedBytes += message.length;
     if (unawaitedBytes < BATCH_BYTES) continue;
     flush();
-    await abortable(travelling, hungUp);
-    travelling = written;
+    await abortable(inFlight, disconnected);
+    inFlight = written;
     unawaitedBytes = 0;
   }
   flush();

@@ -16,23 +16,23 @@ import { clientsAsked, credentialsOf, hold, isAdmitted } from "../transport/http
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
 import type { Listener, ServerTlsOptions } from "../transport/listen.ts";
 import { type MigrationHandler, migrationHandler } from "./handler.ts";
-import { ACTION, checkOptions, type MigrationOptions } from "./site.ts";
+import { ACTION, checkOptions, type MigrationOptions } from "./context.ts";
 
 /** Options of {@link serveMigration}. */
 export interface ServeMigrationOptions extends MigrationOptions {
   /** `host:port` or `:port`; 0 takes a free port. Without a host: that of the member's `addr`. @default {":9000"} */
   readonly listen?: string;
-  /** Without TLS the secret and the data travel readably. @default {undefined} the member's `tls`, if any: callers then show a certificate */
+  /** Without TLS the secret and the data are sent in plaintext. @default {undefined} the member's `tls`, if any: callers then show a certificate */
   readonly tls?: ServerTlsOptions;
   /** Gives up, and closes the port. */
   readonly signal?: AbortSignal;
 }
 
-/** Of HTTP/2, for what comes in. The default of 64 KiB allows 6 MB a second over 10 ms. */
+/** The HTTP/2 receive window. The default of 64 KiB allows 6 MB a second over 10 ms. */
 const WINDOW_BYTES = 1024 * 1024;
 
 /**
- * Opens a port where gRPC programs with the cluster's secret stream partitions in and out, and tells the cluster of it as the service
+ * Opens a port where gRPC programs with the cluster's secret stream partitions in and out, and advertises it as the service
  * `migration`, unless the member's options name one. It closes with the member.
  *
  * @example Usage

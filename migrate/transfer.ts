@@ -1,33 +1,33 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { PartitionId } from "../coordination/placement/mod.ts";
-import type { Site } from "./site.ts";
+import type { MigrationContext } from "./context.ts";
 
-/** So long a transfer waits for its caller. */
+/** How long a transfer waits for its caller. */
 const IDLE_MS = 60_000;
 
-/** One partition on its way. With a name it outlives the call that began it, and another call can take it over. */
+/** The transfer of one partition. With a name it outlives the call that began it, and another call can take it over. */
 export abstract class Transfer {
-  protected readonly site: Site;
+  protected readonly migration: MigrationContext;
   readonly partition: PartitionId;
   /** Empty: it ends with its call. */
   readonly name: string;
   readonly #abort = new AbortController();
   #call: AbortController | undefined;
-  /** `undefined`: it is this member that takes its time. */
+  /** `undefined` while this member, not the caller, is busy. */
   #idleSinceMs: number | undefined;
   #cancelTimer: () => void = () => {};
 
-  constructor(site: Site, partition: PartitionId, name: string) {
-    this.site = site;
+  constructor(migration: MigrationContext, partition: PartitionId, name: string) {
+    this.migration = migration;
     this.partition = partition;
     this.name = name;
     this.#expireWhenIdle();
   }
 
   /** Whether it may be forgotten to make room, without harm to data. */
-  abstract get isSpare(): boolean;
+  abstract get isEvictable(): boolean;
 
-  /** Aborts at its end, with what its caller is told. */
+  /** Aborts when the transfer ends, with the error for its caller. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
@@ -45,11 +45,11 @@ export abstract class Transfer {
   }
 
   /**
-   * Gives it to a call. The one before may still seem alive: a broken connection can go unnoticed for minutes.
+   * Attaches a call. The previous one may still seem alive: a broken connection can go unnoticed for minutes.
    *
    * @returns Aborts when the call is to stop; abort it when the call is over.
    */
-  protected attach(hungUp: AbortSignal): AbortController {
+  protected attach(disconnected: AbortSignal): AbortController {
     this.#call?.abort(new ConnectError("another call has taken this transfer over", Code.Aborted));
     this.signal.throwIfAborted();
     const call = this.#call = new AbortController();
@@ -58,19 +58,20 @@ export abstract class Transfer {
       this.waitsForCaller(true);
       if (this.name === "") this.end(call.signal.reason);
     });
-    const brokeOff = () => call.abort(new ConnectError("the call broke off", Code.Canceled));
-    hungUp.addEventListener("abort", brokeOff);
+    const onDisconnect = () =>
+      call.abort(new ConnectError("the call was interrupted", Code.Canceled));
+    disconnected.addEventListener("abort", onDisconnect);
     this.waitsForCaller(false);
-    if (hungUp.aborted) brokeOff();
+    if (disconnected.aborted) onDisconnect();
     return call;
   }
 
   protected waitsForCaller(waits: boolean): void {
-    this.#idleSinceMs = waits || !this.hasCall ? this.site.runtime.clock.now() : undefined;
+    this.#idleSinceMs = waits || !this.hasCall ? this.migration.runtime.clock.now() : undefined;
   }
 
   #expireWhenIdle(): void {
-    const { clock } = this.site.runtime;
+    const { clock } = this.migration.runtime;
     const leftMs = (this.#idleSinceMs ?? clock.now()) + IDLE_MS - clock.now();
     if (leftMs > 0) this.#cancelTimer = clock.setTimer(leftMs, () => this.#expireWhenIdle());
     else this.end(new ConnectError("the caller was silent for a minute", Code.DeadlineExceeded));

@@ -1,5 +1,5 @@
 /**
- * Which transfers a member has, and which it may begin.
+ * Tracks and admits transfers.
  *
  * @module
  */
@@ -10,29 +10,29 @@ import { parsePartition, type PartitionId } from "../coordination/placement/part
 import type { Cursor } from "./entries.ts";
 import { Incoming, type IncomingOptions } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
-import type { Site } from "./site.ts";
+import type { MigrationContext } from "./context.ts";
 import type { Transfer } from "./transfer.ts";
 
-/** Those of one member. All that it throws is a `ConnectError`. */
+/** The transfers of one member. Throws only `ConnectError`. */
 export class Transfers {
-  readonly site: Site;
+  readonly migration: MigrationContext;
   /** The oldest first. */
   readonly #all = new Set<Transfer>();
-  /** Until the provider is done with them, and who held the partition when they began. */
+  /** The running imports, with each partition's replicas at their start. */
   readonly #imports = new Map<
     number,
-    { readonly incoming: Incoming; readonly holders: readonly string[] }
+    { readonly incoming: Incoming; readonly replicaNames: readonly string[] }
   >();
   #closed: ConnectError | undefined;
 
-  constructor(site: Site) {
-    this.site = site;
-    site.runtime.watchers.subscribe(() => this.#endWhatMoved(), () => this.close());
+  constructor(migration: MigrationContext) {
+    this.migration = migration;
+    migration.runtime.watchers.subscribe(() => this.#abortMoved(), () => this.close());
   }
 
-  /** A partition that a caller names, which must be here. */
-  held(given: string | null): PartitionId {
-    const { view: { partitions }, strategy } = this.site.runtime;
+  /** Parses a partition ID, which must have a replica on this member. */
+  localPartition(given: string | null): PartitionId {
+    const { view: { partitions }, strategy } = this.migration.runtime;
     if (this.#closed !== undefined) throw this.#closed;
     if (partitions.length === 0 || !strategy.hasQuorum) {
       throw new ConnectError(
@@ -57,15 +57,15 @@ export class Transfers {
     if (this.#imports.has(partition)) throw beingReceived(partition);
     const known = this.#named(Outgoing, name);
     if (known?.partition === partition && known.has(after)) return known;
-    known?.end(new ConnectError("another call has begun anew with this name", Code.Aborted));
-    return this.#add(() => new Outgoing(this.site, partition, name));
+    known?.end(new ConnectError("another call has started with this name", Code.Aborted));
+    return this.#add(() => new Outgoing(this.migration, partition, name));
   }
 
   /** A new import. One of the same partition that has lost its caller gives way. */
   async incoming(
     partition: PartitionId,
     options: IncomingOptions,
-    hungUp: AbortSignal,
+    disconnected: AbortSignal,
   ): Promise<Incoming> {
     if (this.#named(Incoming, options.name) !== undefined) {
       throw new ConnectError(
@@ -76,32 +76,32 @@ export class Transfers {
     const before = this.#imports.get(partition)?.incoming;
     if (before?.hasCall === false) {
       before.end(new ConnectError("another transfer has begun", Code.Aborted));
-      await abortable(before.settled, hungUp);
-      this.held(String(partition));
+      await abortable(before.settled, disconnected);
+      this.localPartition(String(partition));
     }
     if (this.#imports.has(partition)) throw beingReceived(partition);
-    const { replicas, adding } = this.site.runtime.view.partitions[partition]!;
+    const { replicas, adding } = this.migration.runtime.view.partitions[partition]!;
     if (adding !== undefined) throw moves(partition);
-    const incoming = this.#add(() => new Incoming(this.site, partition, options));
+    const incoming = this.#add(() => new Incoming(this.migration, partition, options));
     for (const one of options.replace ? this.#all : []) {
       if (one instanceof Outgoing && one.partition === partition) one.end(beingReceived(partition));
     }
-    this.#imports.set(partition, { incoming, holders: replicas.map(({ name }) => name) });
+    this.#imports.set(partition, { incoming, replicaNames: replicas.map(({ name }) => name) });
     void incoming.settled.then(() => this.#imports.delete(partition));
     return incoming;
   }
 
   /** An import that has begun. */
-  begun(name: string, partition?: PartitionId): Incoming {
+  existingImport(name: string, partition?: PartitionId): Incoming {
     const known = this.#named(Incoming, name);
     if (known !== undefined && known.partition === (partition ?? known.partition)) return known;
     throw new ConnectError(
-      `there is no transfer ${shown(name)}, or not any more: begin anew`,
+      `there is no transfer ${shown(name)}, or not any more: restart the transfer`,
       Code.NotFound,
     );
   }
 
-  /** Ends all, and refuses more. */
+  /** Aborts all transfers and rejects new ones. */
   close(): void {
     this.#closed ??= new ConnectError("this member serves migration no more", Code.Unavailable);
     for (const one of this.#all) one.end(this.#closed);
@@ -117,14 +117,14 @@ export class Transfers {
   }
 
   #add<T extends Transfer>(make: () => T): T {
-    if (this.#all.size >= this.site.maxTransfers) {
+    if (this.#all.size >= this.migration.maxTransfers) {
       const full = new ConnectError(
         `${this.#all.size} transfers are under way (maxTransfers): try later`,
         Code.ResourceExhausted,
       );
-      const spare = [...this.#all].find(({ isSpare }) => isSpare);
-      if (spare === undefined) throw full;
-      spare.end(full);
+      const evictable = [...this.#all].find(({ isEvictable }) => isEvictable);
+      if (evictable === undefined) throw full;
+      evictable.end(full);
     }
     const transfer = make();
     if (!transfer.signal.aborted) this.#all.add(transfer);
@@ -132,28 +132,28 @@ export class Transfers {
     return transfer;
   }
 
-  /** What is being deleted here, or copied while half is there, must not end with OK. */
-  #endWhatMoved(): void {
+  /** A transfer must fail if its partition is deleted here, or is copied during a partial import. */
+  #abortMoved(): void {
     for (const one of this.#all) {
       const refusal = this.#notHeld(one.partition);
       if (refusal !== undefined) one.end(refusal);
     }
-    for (const [partition, { incoming, holders }] of this.#imports) {
-      const { replicas, adding } = this.site.runtime.view.partitions[partition]!;
-      if (adding || replicas.some(({ name }) => !holders.includes(name))) {
+    for (const [partition, { incoming, replicaNames }] of this.#imports) {
+      const { replicas, adding } = this.migration.runtime.view.partitions[partition]!;
+      if (adding || replicas.some(({ name }) => !replicaNames.includes(name))) {
         incoming.end(moves(partition));
       }
     }
   }
 
   #notHeld(partition: number): ConnectError | undefined {
-    const { replicas } = this.site.runtime.view.partitions[partition]!;
+    const { replicas } = this.migration.runtime.view.partitions[partition]!;
     if (replicas.some(({ self }) => self)) return;
-    const holders = replicas.map(({ name, services, addr }) =>
+    const replicaNames = replicas.map(({ name, services, addr }) =>
       `${name} (${services.migration ?? addr})`
     );
     return new ConnectError(
-      `partition ${partition} is not here: it is held by ${holders.join(", ") || "nobody"}`,
+      `partition ${partition} is not here: it is held by ${replicaNames.join(", ") || "nobody"}`,
       Code.FailedPrecondition,
     );
   }
@@ -165,7 +165,7 @@ function beingReceived(partition: number): ConnectError {
 
 function moves(partition: number): ConnectError {
   return new ConnectError(
-    `partition ${partition} is moving: pause rebalancing, and send it anew to all who hold it then`,
+    `partition ${partition} is moving: pause rebalancing, and resend it to all of its replicas`,
     Code.Aborted,
   );
 }

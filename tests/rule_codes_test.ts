@@ -6,16 +6,15 @@ import { needs } from "./_needs.ts";
 const root = new URL("..", import.meta.url);
 const page = "docs/rule-codes.md";
 
-/** Comments and texts, as these are where codes stand. */
+/** Comments and strings, where codes appear. */
 const PROSE = /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`/g;
 const CODE = /(?<![\w.#+/-])(?!V8\b)[A-Z]-?\d{1,3}(?![\w-])/g;
-const PROMISE = /^[MOE]\d/;
 
-/** Which part of the page is about a file. */
+/** The section of the page that covers a file. Other modules must cite no codes. */
 function partOf(file: string): string {
   if (file.includes("scuttlebutt")) return "Scuttlebutt";
   if (file.includes("raft")) return "Raft";
-  return /^(gossip|transport|interop)\//.test(file) ? "SWIM" : "Partitions";
+  return /^(gossip|transport|tests\/interop)\//.test(file) ? "SWIM" : "";
 }
 
 function sources(): string[] {
@@ -38,8 +37,8 @@ describe("rule codes", needs("read"), () => {
     for (const file of sources()) {
       const prose = readFileSync(new URL(file, root), "utf8").match(PROSE)?.join("\n") ?? "";
       for (const [code] of prose.matchAll(CODE)) {
-        // The name of a test says in words which promise its number stands for.
-        if (PROMISE.test(code) && file.endsWith("_test.ts") && !file.startsWith("raft/")) continue;
+        // The store has a numbered test whose name already states the behaviour.
+        if (/^M\d/.test(code) && /^store\/.*_test\.ts$/.test(file)) continue;
         used.add(code);
         if (!known.get(partOf(file))?.includes(code)) missing.add(`${code} (${file})`);
       }

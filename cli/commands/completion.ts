@@ -51,7 +51,7 @@ export function completion({ argument }: Invocation): Outcome {
   return "done";
 }
 
-/** Prints what the last of the words can become. */
+/** Prints the completions of the last word. */
 export async function complete(words: readonly string[]): Promise<Outcome> {
   const last = words.at(-1) ?? "";
   const all = await candidates(words.slice(0, -1), last.startsWith("-"));

@@ -1,12 +1,12 @@
 import { counted } from "../../dashboard/core/words.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
-import { secretOf } from "../folder.ts";
+import { secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson } from "../terminal.ts";
 
-/** `drain NAME`: ends when the member holds nothing. What could never end is refused before anything changes. */
+/** `drain NAME`: waits until the member has no replicas. A drain that cannot finish is rejected beforehand. */
 export async function drain(invocation: Invocation): Promise<Outcome> {
   const name = invocation.argument;
   const options = { timeoutMs: invocation.timeoutMs(Infinity), secret: secretOf(invocation) };
@@ -18,29 +18,29 @@ export async function drain(invocation: Invocation): Promise<Outcome> {
     throw new Failure("failed", `there is no member named ${shown(name)}: there are ${names}`);
   }
   if (members.find((one) => one.name === self)?.says?.hearsMajority !== true) {
-    throw new Failure("critical", `${self} hears no majority, so nothing can move: see status`);
+    throw new Failure("critical", `${self} reaches no majority, so nothing can move: see status`);
   }
   if (!members.some((one) => one !== member && one.state === "up")) {
     throw new Failure("failed", `no other member can take what ${name} holds: start one first`);
   }
-  if (coordination === "gossip") await remote.turnTo(member, clusterName); // each speaks for itself
-  const ordered = remote.order("/drain", { member: name }, options);
-  if (!invocation.has("json")) tellProgress(remote, name);
-  await ordered.finally(() => remote.close());
+  if (coordination === "gossip") await remote.connectTo(member, clusterName); // a gossip member can only drain itself
+  const execution = remote.execute("/drain", { member: name }, options);
+  if (!invocation.has("json")) reportProgress(remote, name);
+  await execution.finally(() => remote.close());
   if (invocation.has("json")) printJson({ drained: name, held: member.holds });
   else print([printable(`${name} holds nothing, and can be stopped.`)]);
   return "done";
 }
 
 /** Until the remote is closed. */
-function tellProgress(remote: Remote, name: string): void {
-  let told: number | undefined;
+function reportProgress(remote: Remote, name: string): void {
+  let reported: number | undefined;
   remote.until(({ members }) => {
     const { holds, state } = members.find((one) => one.name === name) ?? {};
-    if (holds && holds !== told) {
+    if (holds && holds !== reported) {
       note([printable(`${name} is ${state}, and still holds ${counted(holds, "partition")}`)]);
     }
-    told = holds;
+    reported = holds;
     return false;
-  }, Infinity).catch(() => {}); // the order tells what went wrong
+  }, Infinity).catch(() => {}); // the drain request reports errors
 }

@@ -21,18 +21,18 @@ export async function plan(invocation: Invocation): Promise<Outcome> {
   return "done";
 }
 
-/** One row for all that goes the same way. */
+/** One row per source and target. */
 function linesOf({ moves, dropped }: Planned): readonly string[] {
   const all = [...moves, ...dropped.map((copy) => ({ ...copy, to: "(dropped)" }))];
   const rows = [...Map.groupBy(all, ({ from, to }) => `${from}\n${to}`)]
     .sort(([a], [b]) => compareNumbered(a, b)).map(([, same]) => {
       const ids = same.map(({ partition }) => partition).sort((a, b) => a - b).map(String);
-      return [same[0]!.from ?? "(new copy)", same[0]!.to, same.length, listed(ids, ", ")];
+      return [same[0]!.from ?? "(new replica)", same[0]!.to, same.length, listed(ids, ", ")];
     });
   const fewer = dropped.length === 0 ? "" : `, and ${dropped.length} would be dropped`;
   return [
-    `${counted(moves.length, "copy", "copies")} would move${fewer}.`,
+    `${counted(moves.length, "replica")} would move${fewer}.`,
     "",
-    ...table(["FROM", "TO", "COPIES", "PARTITIONS"], rows),
+    ...table(["FROM", "TO", "REPLICAS", "PARTITIONS"], rows),
   ];
 }

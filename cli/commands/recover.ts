@@ -1,5 +1,5 @@
 /**
- * `recover`: finds the member with the newest state, asks, and founds the cluster anew there.
+ * `recover`: finds the member with the newest state, asks for confirmation, and re-bootstraps the cluster there.
  *
  * @module
  */
@@ -8,30 +8,30 @@ import { createInterface } from "node:readline";
 import type { MemberStatus, Status } from "../../dashboard/status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { Failure, type Outcome } from "../failure.ts";
-import { secretOf } from "../folder.ts";
+import { secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
 
-/** Does nothing while anybody hears a majority, or if others answer after the question than before. */
+/** Refuses if any member has a quorum, or if the set of reachable members changes during the prompt. */
 export async function recover(invocation: Invocation): Promise<Outcome> {
   const options = { timeoutMs: invocation.timeoutMs(120), secret: secretOf(invocation) };
   const remote = new Remote(invocation);
   const first = await remote.clusterStatus();
   const newest = newestOf(first);
-  const status = await remote.turnTo(newest, first.clusterName);
+  const status = await remote.connectTo(newest, first.clusterName);
   const missing = missingOf(status);
   note(situationOf(status, newest));
-  if (!invocation.has("yes") && !await agrees(`Recover on ${newest.name}? Type yes: `)) {
+  if (!invocation.has("yes") && !await confirm(`Recover on ${newest.name}? Type yes: `)) {
     throw new Failure("failed", "nothing was changed: answer yes, or give --yes");
   }
-  const now = await remote.turnTo(newest, first.clusterName);
+  const now = await remote.connectTo(newest, first.clusterName);
   if (
     compareStates(newestOf(now), newest) > 0 || missingOf(now).join("\n") !== missing.join("\n")
   ) {
     throw new Failure("failed", "nothing was changed, as other members answer now: run it again");
   }
-  await remote.order("/recover", {}, options);
+  await remote.execute("/recover", {}, options);
   if (invocation.has("json")) printJson({ recovered: newest.name, without: missing });
   else {print([
       printable(`Recovered on ${newest.name}. The members that run join it by themselves.`),
@@ -39,7 +39,7 @@ export async function recover(invocation: Invocation): Promise<Outcome> {
   return "done";
 }
 
-/** Of those that answer; among equals always the same, whoever is asked. @throws {Failure} When there is nothing to recover. */
+/** The reachable member with the newest state; names break ties. @throws {Failure} When there is nothing to recover. */
 export function newestOf(
   { members, coordination }: Pick<Status, "members" | "coordination">,
 ): MemberStatus {
@@ -51,7 +51,7 @@ export function newestOf(
   }
   const working = members.find(({ says }) => says?.hearsMajority);
   if (working !== undefined) {
-    throw new Failure("failed", `${working.name} hears a majority: there is nothing to recover`);
+    throw new Failure("failed", `${working.name} reaches a majority: there is nothing to recover`);
   }
   const [newest] = members.filter(({ answers }) => answers)
     .sort((a, b) => compareStates(b, a) || compareNames(a.name, b.name));
@@ -88,7 +88,7 @@ function situationOf(
   ];
 }
 
-async function agrees(question: string): Promise<boolean> {
+async function confirm(question: string): Promise<boolean> {
   process.stderr.write(printable(question));
   try {
     for await (const line of createInterface({ input: process.stdin })) {

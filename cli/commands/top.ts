@@ -1,5 +1,5 @@
 /**
- * `top`: the status, once a second. When the member that is asked goes, the next one is asked.
+ * `top`: the status, once a second. Fails over to the next member.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { eventsOf, screenOf } from "../screen.ts";
-import { note, painted, print, printable, printJson, releaseInput } from "../terminal.ts";
+import { colorize, note, print, printable, printJson, releaseInput } from "../terminal.ts";
 
 const INTERVAL_MS = 1_000;
 
@@ -22,28 +22,28 @@ interface Display {
   close(): void;
 }
 
-/** Fills a terminal; anything else gets one update after the other. */
+/** Runs full screen on a terminal; otherwise prints successive updates. */
 export async function top(invocation: Invocation): Promise<Outcome> {
-  const count = invocation.whole("count", 1, 1_000_000_000) ?? Infinity;
-  const patienceMs = invocation.timeoutMs(count < Infinity ? 60 : Infinity);
+  const count = invocation.integer("count", 1, 1_000_000_000) ?? Infinity;
+  const timeoutMs = invocation.timeoutMs(count < Infinity ? 60 : Infinity);
   const remote = new Remote(invocation);
   const first = await remote.status();
   const isJson = invocation.has("json");
-  const fills = process.stdout.isTTY && process.stdin.isTTY && !isJson && count === Infinity;
-  const display = fills ? fullScreen(first, () => remote.close()) : lineByLine(isJson);
+  const isFullScreen = process.stdout.isTTY && process.stdin.isTTY && !isJson && count === Infinity;
+  const display = isFullScreen ? fullScreen(first, () => remote.close()) : lineByLine(isJson);
   try {
     display.show(first);
-    for (let shown = 1, heardMs = performance.now(); shown < count;) {
+    for (let shown = 1, lastResponseMs = performance.now(); shown < count;) {
       try {
         await pause(INTERVAL_MS, undefined, { signal: remote.signal });
         display.show(await remote.status());
-        heardMs = performance.now();
+        lastResponseMs = performance.now();
         shown++;
       } catch (error) {
         if (remote.signal.aborted) break;
-        const silentMs = performance.now() - heardMs;
-        if (!(error instanceof Failure) || silentMs >= patienceMs) throw error;
-        display.warn(`No answer for ${duration(silentMs)}: ${error.message}`);
+        const unreachableMs = performance.now() - lastResponseMs;
+        if (!(error instanceof Failure) || unreachableMs >= timeoutMs) throw error;
+        display.warn(`No answer for ${duration(unreachableMs)}: ${error.message}`);
       }
     }
   } finally {
@@ -60,7 +60,7 @@ function lineByLine(isJson: boolean): Display {
   };
 }
 
-/** The other screen, without cursor and wrapping; and back. */
+/** Enter and leave the alternate screen, without cursor and wrapping. */
 const ENTER = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 const SCROLLING = new Map([["\x1b[A", -1], ["k", -1], ["\x1b[B", 1], ["j", 1], ["\x1b[5~", -20], [
@@ -77,7 +77,9 @@ function fullScreen(first: Status, quit: () => void): Display {
     const height = Math.max(1, (stdout.rows || 24) - 1);
     const all = [...screenOf(status), ...eventsOf(status, Infinity)];
     offset = Math.max(0, Math.min(offset, all.length - height));
-    const head = warning ? painted(warning, "bad") : painted("Live. q ends, ↑ ↓ scroll.", "plain");
+    const head = warning
+      ? colorize(warning, "bad")
+      : colorize("Live. q ends, ↑ ↓ scroll.", "plain");
     stdout.write(`\x1b[H${[head, ...all.slice(offset, offset + height)].join("\x1b[K\r\n")}\x1b[J`);
   };
   const pressed = (chunk: unknown) => {

@@ -10,7 +10,7 @@ import process from "node:process";
 import { counted } from "../../dashboard/core/words.ts";
 import type { Status } from "../../dashboard/status.ts";
 import { Failure, type Outcome } from "../failure.ts";
-import { notePorts, prepareFolder, secretOf } from "../folder.ts";
+import { prepareFolder, savePorts, secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
@@ -22,15 +22,15 @@ const START_TIMEOUT_MS = 120_000;
 
 /** Runs until a signal comes. */
 export async function up(invocation: Invocation): Promise<Outcome> {
-  const count = invocation.whole("members", 1, NAMES.length) ?? 3;
-  const ports = await freePorts(invocation.whole("port", 0, 65_536 - count) ?? 7946, count);
+  const count = invocation.integer("members", 1, NAMES.length) ?? 3;
+  const ports = await freePorts(invocation.integer("port", 0, 65_536 - count) ?? 7946, count);
   const secretAt = prepareFolder(invocation);
   const addrs = ports.map((port) => `127.0.0.1:${port}`);
   const members = new Members(addrs, secretOf(invocation));
   const remote = new Remote(invocation, addrs);
   const stop = () => remote.close();
   const stopped = once(remote.signal, "abort");
-  const forgetPorts = notePorts(invocation, ports);
+  const removePorts = savePorts(invocation, ports);
   for (const signal of SIGNALS) process.on(signal, stop);
   try {
     const running = members.start();
@@ -46,13 +46,13 @@ export async function up(invocation: Invocation): Promise<Outcome> {
   } finally {
     stop();
     await members.end();
-    forgetPorts();
+    removePorts();
     releaseInput();
     for (const signal of SIGNALS) process.off(signal, stop);
   }
 }
 
-/** Ctrl-C reaches the members, too, and their end may be heard of before the signal. */
+/** Ctrl-C reaches the members, too, and their exit may be observed before the signal. */
 function settled(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, 100));
 }
@@ -156,7 +156,7 @@ class Members {
     });
   }
 
-  /** Nobody stays to hand anything to, so they end at once. */
+  /** Kills all members, since none remains to take a handoff. */
   async end(): Promise<void> {
     for (const child of this.#children.values()) child.kill("SIGKILL");
     if (this.#children.size > 0) await this.allEnded;

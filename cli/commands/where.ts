@@ -35,6 +35,6 @@ export async function where(invocation: Invocation): Promise<Outcome> {
     ]);
   }
   const isCutOff = members.find(({ name }) => name === self)?.says?.hearsMajority === false;
-  if (isCutOff) note([printable(`${self} hears no majority, so this may be out of date.`)]);
+  if (isCutOff) note([printable(`${self} reaches no majority, so this may be out of date.`)]);
   return leader === null || isCutOff ? "critical" : "done";
 }

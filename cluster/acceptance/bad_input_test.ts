@@ -28,7 +28,7 @@ function outsider(machines: Machines) {
 }
 
 describe("bad input", () => {
-  it("malformed and oversized questions are refused, logged once, and change nothing", async () => {
+  it("malformed and oversized requests are rejected, logged once, and change nothing", async () => {
     const machines = await Machines.with("abc");
     const a = machines.of("a");
     let cluster = "";
@@ -103,7 +103,7 @@ describe("bad input", () => {
     assertEquals(machines.all.flatMap(({ events }) => events), []);
   });
 
-  it("who lacks the secret changes nothing, and is never dialled", async () => {
+  it("a peer without the secret changes nothing and is never dialled", async () => {
     const machines = await Machines.with("abc", { secret: "one" });
     const { ask } = outsider(machines);
     let dialled = 0;
@@ -119,7 +119,7 @@ describe("bad input", () => {
     assertEquals([dialled, machines.of("a").events], [0, []]);
   });
 
-  it("a member that comes back to its disk with other partitions is refused", async () => {
+  it("a member that restarts on its disk with another partition count is rejected", async () => {
     const machines = await Machines.with("a", { disk: true });
     machines.kill("a");
     const { started } = machines.start("a", { partitions: 7 });

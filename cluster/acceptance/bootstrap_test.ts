@@ -13,7 +13,7 @@ const byName = (names: () => string) => ({
   },
 });
 
-describe("founding", () => {
+describe("bootstrap", () => {
   it("a member without seeds leads all when its start resolves, within 1.5 s", async () => {
     const machines = new Machines({ seeds: [] });
     const a = machines.start("a");
@@ -38,7 +38,7 @@ describe("founding", () => {
     },
   );
 
-  it("a silent seed is waited for and named, a closed port is not", async () => {
+  it("an unresponsive seed is awaited and reported; a closed port is not", async () => {
     const machines = new Machines();
     machines.split("c");
     const [a] = [machines.start("a"), machines.start("b")];
@@ -51,7 +51,7 @@ describe("founding", () => {
   });
 
   for (const names of ["ab", "abcd"]) {
-    it(`the only seed of ${names.length} members, restarted at once and empty, founds no second cluster`, async () => {
+    it(`the only seed of ${names.length} members, restarted at once and empty, bootstraps no second cluster`, async () => {
       const machines = await Machines.with(names, { seeds: addrs("a") });
       await machines.time.during(machines.of("b").cluster.setting("kept").set(1));
       machines.kill("a");
@@ -62,7 +62,7 @@ describe("founding", () => {
     });
   }
 
-  it("a name for many is resolved anew, and says what it lacks", async () => {
+  it("a DNS name for several members is resolved again, and missing members are reported", async () => {
     let listed = "";
     const machines = new Machines({ ...byName(() => listed), minClusterSize: 3 });
     const a = machines.start("a");
@@ -78,7 +78,7 @@ describe("founding", () => {
     machines.assertOneCluster("abc");
   });
 
-  it("a name that shows only the own address needs minClusterSize", async () => {
+  it("a DNS name that resolves only to this member needs minClusterSize", async () => {
     const machines = new Machines(byName(() => "a"));
     const a = machines.start("a");
     await machines.advance(3_000);
@@ -111,7 +111,7 @@ describe("founding", () => {
     await machines.within(8_000, () => ledBy(a) === 12);
   });
 
-  it("nothing is founded before discovery has answered", async () => {
+  it("no cluster is bootstrapped before discovery responds", async () => {
     const discovery = { source: "pods", discover: () => Promise.reject(new Error("away")) };
     const machines = new Machines({ seeds: [], discovery, minClusterSize: 1 });
     const a = machines.start("a");
@@ -183,7 +183,7 @@ describe("founding", () => {
     });
   }
 
-  it("the founder, evicted and started again without seeds, finds its cluster", async () => {
+  it("the first member finds its cluster after an eviction and a restart without seeds", async () => {
     const machines = new Machines({ disk: true, evictAfterMs: 2_000, seeds: addrs("a") });
     for (const name of "abc") machines.start(name);
     await machines.advance(4_000);
@@ -194,7 +194,7 @@ describe("founding", () => {
     machines.assertOneCluster("abc");
   });
 
-  it("a founder that dies between any two writes begins again by itself", async () => {
+  it("a bootstrap recovers from a crash between any two writes", async () => {
     for (let turns = 0; turns < 8; turns++) {
       const machines = new Machines({ disk: true, seeds: [] });
       let left = turns;

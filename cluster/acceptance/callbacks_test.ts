@@ -44,7 +44,7 @@ for (const [kind, fail] of Object.entries(FAULTS)) {
 
     it("as a hook", async () => {
       const logged = await run({ hooks: { leaderElected: fail, partitionUnassigned: fail } });
-      assertEquals(logged, ["a hook failed; it is called again"]);
+      assertEquals(logged, ["a hook failed and will be retried"]);
     });
 
     it("as an abort listener of a hook", async () => {

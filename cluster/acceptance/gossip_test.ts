@@ -20,7 +20,7 @@ async function three() {
 }
 
 describe("gossip()", () => {
-  it("both sides of a cut go on, and are one again with equal tables", async () => {
+  it("both sides of a network partition continue, and converge after it heals", async () => {
     const { coordination, members: [a, b, c] } = await three();
     coordination.split(["a"], ["b", "c"]);
     await coordination.advance(30_000);
@@ -35,7 +35,7 @@ describe("gossip()", () => {
     assertEquals([a.health.status, c.health.status], ["healthy", "healthy"]);
   });
 
-  it("what members must agree on is refused at the first call, with what helps", async () => {
+  it("operations that need consensus are rejected with a remedy", async () => {
     const { members: [a] } = await three();
     const key = "user:42";
     const calls: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -92,7 +92,7 @@ describe("gossip() over HTTP/2", needs("net", "read", "env", "sys"), () => {
     await Promise.all([a.close(), b.close()]);
   });
 
-  it("waits for seeds that are silent, and begins without them when told to", async () => {
+  it("waits for unreachable seeds, and starts without them on request", async () => {
     const [nobody] = await freePorts(1);
     const said = Promise.withResolvers<string>();
     const cluster = new Cluster({

@@ -39,7 +39,7 @@ describe("hooks", () => {
     return { data, work, join };
   }
 
-  it("data follows its partition when members join and leave, and only holders have it", async () => {
+  it("data follows its partition through joins and leaves, and only replicas keep it", async () => {
     const coordination = memory();
     const { data, join } = application();
     const a = await join("a", coordination);
@@ -77,7 +77,7 @@ describe("hooks", () => {
     }
   });
 
-  it("a thousand that hang, and call every read, hold up nothing but their partitions", async () => {
+  it("a thousand hung hooks that call every read block only their own partitions", async () => {
     const coordination = memory();
     const join = (name: string, hangs: boolean) =>
       Cluster.join({
@@ -101,14 +101,14 @@ describe("hooks", () => {
     await coordination.advance(60_000);
     assertEquals([a.health.reasons, led(a), b.members.length], [
       [
-        "1000 partitions with fewer than 2 copies",
+        "1000 partitions with fewer than 2 replicas",
       ],
       1_000,
       2,
     ]);
   });
 
-  it("one that fails is called again, and its partition waits", async () => {
+  it("a failed hook is retried while its partition waits", async () => {
     const coordination = memory();
     let calls = 0;
     const a = await Cluster.join({

@@ -78,7 +78,7 @@ describe("Cluster.join()", needs("net", "read", "write", "env", "sys"), () => {
 });
 
 describe("raft({ dir })", needs("net", "read", "write", "env", "sys"), () => {
-  it("goes on where the member ended, and belongs to one member and one process", async () => {
+  it("resumes after a restart, and belongs to one member and one process", async () => {
     const dir = await mkdtemp(`${tmpdir()}/member-`);
     const coordination = raft({ dir, leaseMs: 500 });
     try {

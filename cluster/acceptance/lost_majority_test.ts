@@ -5,7 +5,7 @@ import { addrOf, Machines } from "./_harness.ts";
 
 describe("a majority", () => {
   for (const [where, on] of [["in place", "bc"], ["elsewhere", "xy"]] as const) {
-    it(`that starts anew ${where} with earlier clocks is seen to be lost`, async () => {
+    it(`that restarts ${where} with earlier clocks is seen to be lost`, async () => {
       const machines = await Machines.with("abc", { seeds: [addrOf("a")] });
       machines.split("a"); // no closed port proves anything
       await machines.advance(3_000);
@@ -47,7 +47,7 @@ describe("a majority", () => {
     machines.split();
     await machines.advance(10_000);
     machines.assertOneCluster("ab");
-    assertStringIncludes(await removed, "as it is heard from");
+    assertStringIncludes(await removed, "as it is live");
   });
 
   it("is not lost by a voter that leaves while the only other member closes", async () => {
@@ -68,7 +68,7 @@ describe("a majority", () => {
     machines.assertOneCluster("ab");
   });
 
-  it("is two of three once two of five were taken out", async () => {
+  it("is two of three after two of five members were evicted", async () => {
     const machines = await Machines.with("abcde", { disk: true, evictAfterMs: 10_000 });
     machines.kill("de");
     await machines.advance(20_000);

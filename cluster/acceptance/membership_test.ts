@@ -65,7 +65,7 @@ describe("members", () => {
     }, 100);
   });
 
-  it("all hear once of each change of a member, and how long it was away", async () => {
+  it("every member gets each membership event once, with the time offline", async () => {
     const machines = await Machines.with("abc", { evictAfterMs: 3_000 });
     const away: (number | undefined)[] = [];
     machines.of("b").cluster.addEventListener("join", ({ detail }) => away.push(detail.offlineMs));
@@ -88,14 +88,14 @@ describe("members", () => {
     await machines.advance(6_000);
     assertEquals([a.events, a.cluster.version, ledBy(a)], [["healthChange critical"], version, 0]);
     assertEquals([heard(b, /health/), b.cluster.health.reasons], [["healthChange degraded"], [
-      "silent: a",
+      "unreachable: a",
     ]]);
     machines.split();
     await machines.advance(6_000);
     for (const one of [a, b]) assertEquals(heard(one, /health/).at(-1), "healthChange healthy");
   });
 
-  it("neither a cut between two followers nor a clock that jumps an hour puts anybody down", async () => {
+  it("neither a partition between two followers nor a one-hour clock jump marks a member down", async () => {
     const machines = await Machines.with("abc");
     machines.network.reaches = (from, to) => from === to || [from, to].includes(addrOf("a"));
     for (const byMs of [3_600_000, -7_200_000]) {
@@ -106,7 +106,7 @@ describe("members", () => {
     assertEquals(machines.all.flatMap(({ events }) => events), []);
   });
 
-  it("five vote, over zones; many deaths cost one lease, and learners take the votes", async () => {
+  it("five voters span the zones; many crashes cost one lease, and learners are promoted", async () => {
     const machines = new Machines();
     [..."abcdefghi"].forEach((name, i) =>
       machines.start(name, { zone: `zone ${Math.floor(i / 3)}` })
@@ -122,7 +122,7 @@ describe("members", () => {
     await machines.within(1_000, () => voters(machines).length === 5);
   });
 
-  it("with the longest evictAfterMs only remove() takes a member out", async () => {
+  it("with the maximum evictAfterMs, only remove() evicts a member", async () => {
     const machines = await Machines.with("abc", { evictAfterMs: 2 ** 31 });
     const { cluster } = machines.of("a");
     const reasons: string[] = [];
@@ -133,7 +133,7 @@ describe("members", () => {
     assertEquals(reasons, ["removed"]);
   });
 
-  it("a member with a disk comes back elsewhere, from a snapshot, and hears nothing of the past", async () => {
+  it("a persistent member restarts at another address from a snapshot, without replaying events", async () => {
     const machines = await Machines.with("abc", { disk: true, raft: { snapshotEntries: 8 } });
     await machines.time.during(machines.of("a").cluster.pauseRebalancing(60_000));
     machines.kill("c");
@@ -159,7 +159,7 @@ describe("members", () => {
     }
   });
 
-  it("a leadership ends by the clock in a process that stood still, and the next token is larger", async () => {
+  it("a paused process loses its leadership by the clock, and the next token is larger", async () => {
     const machines = await Machines.with("abc");
     const { cluster, sim } = machines.of("c");
     const { id } = cluster.partitions.find(({ leader }) => leader!.self)!;
@@ -201,7 +201,7 @@ describe("members", () => {
 });
 
 describe("settings", () => {
-  it("an update whose answer was lost happens once", async () => {
+  it("an update whose response was lost is applied once", async () => {
     const machines = await Machines.with("abc");
     const count = machines.of("c").cluster.setting<number>("count");
     machines.network.reaches = (from, to) => from !== addrOf("a") || to !== addrOf("c");

@@ -12,8 +12,8 @@ const ORPHANED =
   /^\.\/data belongs to cluster \w+\.1, whose members are unreachable: start its members, or delete \.\/data to start a new cluster$/;
 const emptied = () => ({ raft: { stores: new PersistentStorage() } });
 
-describe("a directory of a cluster that nobody answers for", () => {
-  it("is named when the others have begun anew, and deleting it helps", async () => {
+describe("the directory of a cluster that no longer responds", () => {
+  it("is reported after the others re-bootstrap, and deleting it lets the member join", async () => {
     const machines = await Machines.with("abc", { disk: true, seeds: [addrOf("a")] });
     machines.kill("abc");
     for (const name of "ab") machines.start(name, emptied());
@@ -27,7 +27,7 @@ describe("a directory of a cluster that nobody answers for", () => {
     machines.assertOneCluster("abc");
   });
 
-  it("is named by its member, which was taken out; the others say whose it is", async () => {
+  it("is reported by its evicted member, and the others name that member", async () => {
     const machines = new Machines({ disk: true });
     const stores = new PersistentStorage();
     await stores.save({ name: "c", clusterName: "default", life: 1, only: "7f3a.1" });

@@ -40,7 +40,7 @@ async function moving() {
 }
 
 describe("rebalancing", () => {
-  it("joins within a second are one rebalance, which all hear alike", async () => {
+  it("joins within a second cause one rebalance, with the same events on every member", async () => {
     const machines = await Machines.with("abc");
     for (const name of "defg") {
       machines.start(name);
@@ -61,7 +61,7 @@ describe("rebalancing", () => {
     for (const name of "ac") assertEquals(machines.of(name).events, events);
   });
 
-  it("two copies run at a time, and nothing is switched or deleted before they are whole", async () => {
+  it("two transfers run at a time, and nothing is switched or deleted before they complete", async () => {
     const { copies, machines, d } = await moving();
     await machines.advance(31_000);
     assertEquals(copies.calls.map(({ name }) => name), ["d", "d"]);
@@ -76,7 +76,7 @@ describe("rebalancing", () => {
       true,
     ]);
     assertEquals(
-      d.log.filter((line) => line.startsWith("a hook takes long: partitionAssigned")).length,
+      d.log.filter((line) => line.startsWith("a hook is slow: partitionAssigned")).length,
       2,
     );
     const rebalancing = machines.of("b").cluster.rebalance();
@@ -94,7 +94,7 @@ describe("rebalancing", () => {
     ]);
   });
 
-  it("a rebalance outlives its controller and a join, and useful copies go on", async () => {
+  it("a rebalance survives a controller failure and a join, and useful transfers continue", async () => {
     const { copies, machines, d } = await moving();
     const first = [...copies.calls];
     machines.start("e");
@@ -129,7 +129,7 @@ describe("rebalancing", () => {
     ]);
   });
 
-  it("the first holder begins with nothing, a promotion copies nothing, a repair waits for no pause", async () => {
+  it("the first replica starts empty, a promotion copies nothing, and repairs ignore a pause", async () => {
     const copies = new Copies();
     const machines = await Machines.with("abcd", { hooks: copies.hooks });
     assertEquals(copies.calls.splice(0).filter(({ from }) => from === "").length, 12);
@@ -146,7 +146,7 @@ describe("rebalancing", () => {
     await machines.within(200, () => cluster.health.status === "healthy");
   });
 
-  it("without a living whole copy nobody leads, until the partition is said to be lost", async () => {
+  it("a partition without a live in-sync replica has no leader until it is declared lost", async () => {
     const machines = await Machines.with("abc", { hooks: new Copies().hooks, replicas: 1 });
     const { cluster, events } = machines.of("a");
     machines.kill("c");
@@ -161,7 +161,7 @@ describe("rebalancing", () => {
     assertEquals(events.filter((event) => event === "partitionLost").length, 4);
   });
 
-  it("the return of a member is told before it is given anything", async () => {
+  it("a member's return is announced before it gets assignments", async () => {
     const machines = await Machines.with("abc", { hooks: new Copies().hooks });
     const { events } = machines.of("b");
     machines.kill("c");
@@ -238,7 +238,7 @@ describe("hooks that misbehave", () => {
     ]);
   });
 
-  it("one that ignores its signal holds up close() for drainTimeoutMs at most", async () => {
+  it("a hook that ignores its signal delays close() by at most drainTimeoutMs", async () => {
     const machines = await Machines.with("abc");
     const d = machines.start("d", {
       drainTimeoutMs: 3_000,

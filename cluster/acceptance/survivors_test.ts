@@ -23,7 +23,7 @@ async function afterLostMajority(told: (name: string, line: string) => void) {
 }
 
 describe("after a lost majority", () => {
-  it("data and settings stay though the new founder dies before it has told anything", async () => {
+  it("data and settings survive a crash of the re-bootstrapping member before it replicates", async () => {
     let last: string | undefined;
     const { coordination, members } = await afterLostMajority((name, line) => {
       if (line !== "joined a cluster" || last !== undefined) return;

@@ -5,7 +5,7 @@ import { HookQueue, MAX_CONCURRENT_HOOKS } from "./hook_queue.ts";
 const task = (key: string) => ({ key });
 
 describe("HookQueue", () => {
-  it("calls one hook at a time for a partition, and of those that wait only the last", () => {
+  it("runs one hook at a time per partition, and keeps only the latest pending task", () => {
     const queue = new HookQueue();
     queue.want(1, task("a"));
     assertEquals(queue.next(0), [{ type: "call", partition: 1, task: task("a") }]);
@@ -18,7 +18,7 @@ describe("HookQueue", () => {
     assertEquals(queue.size, 0);
   });
 
-  it("calls one that failed again, later each time", () => {
+  it("retries a failed hook with backoff", () => {
     const queue = new HookQueue();
     queue.want(1, task("a"));
     let now = 0;
@@ -34,7 +34,7 @@ describe("HookQueue", () => {
     assertEquals(waits, [1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000]);
   });
 
-  it("what is wanted again while it runs goes on", () => {
+  it("a running task continues when it is requested again", () => {
     const queue = new HookQueue();
     queue.want(1, task("a"));
     queue.next(0);

@@ -176,7 +176,7 @@ export class Assignments {
     const abort = callbackAbortController(logger, partition);
     this.#aborts.set(partition, abort);
     const cancelSlow = clock.setTimer(SLOW_MS, () => {
-      logger.warn(`a hook takes long: partition${task.type === "assigned" ? "A" : "Una"}ssigned`, {
+      logger.warn(`a hook is slow: partition${task.type === "assigned" ? "A" : "Una"}ssigned`, {
         partition,
       });
     });
@@ -192,7 +192,7 @@ export class Assignments {
     } catch (error) {
       succeeded = false;
       if (!abort.signal.aborted) {
-        logger.error("a hook failed; it is called again", { partition, hook: task.type, error });
+        logger.error("a hook failed and will be retried", { partition, hook: task.type, error });
       }
     } finally {
       cancelSlow();

@@ -69,7 +69,7 @@ class Scene {
 }
 
 describe("Assignments", () => {
-  it("never begins a partition anew while whoever has its data is silent", async () => {
+  it("never starts a partition empty while its in-sync replicas are down", async () => {
     using scene = new Scene();
     scene.silence("a~1");
     await scene.hear();
@@ -82,7 +82,7 @@ describe("Assignments", () => {
   for (const hearsLoss of [true, false]) {
     const how = hearsLoss ? "hears" : "misses";
 
-    it(`a late report of a copy does not count after a new beginning (${how} the loss)`, async () => {
+    it(`a late report of a replica is ignored after an empty start (${how} the loss)`, async () => {
       using scene = new Scene();
       await scene.hear();
       scene.evict("a~1");
@@ -94,7 +94,7 @@ describe("Assignments", () => {
       assertEquals(scene.reports.map((one) => scene.log.do(one).done), [false, true]);
     });
 
-    it(`copies again after another's copy of a store was chosen (${how} the loss)`, async () => {
+    it(`copies again after another replica of a store was chosen (${how} the loss)`, async () => {
       using scene = new Scene();
       scene.store();
       await scene.hear();

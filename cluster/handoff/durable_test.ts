@@ -56,7 +56,7 @@ describe("provide with durable data", () => {
 });
 
 describe("provide with one replica", () => {
-  it("nobody leads what moves, so no write stays behind", async () => {
+  it("a moving partition has no leader, so no write is lost", async () => {
     const { world, join } = withDisks({ replicas: 1 });
     let written = 0;
     const start = (name: string, provide: Rows) =>
@@ -88,7 +88,7 @@ describe("provide with one replica", () => {
     assertEquals(await Promise.all(keys.map((key) => b.store("beside").get(key))), keys);
   });
 
-  it("the giver leads again when the receiver dies", async () => {
+  it("the source leads again when the receiver crashes", async () => {
     const { world, join } = withDisks({ replicas: 1 });
     const provide = new Rows();
     const a = await join("a", { provide });

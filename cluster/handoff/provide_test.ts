@@ -138,7 +138,7 @@ describe("provide", () => {
     assertEquals(errors, []);
   });
 
-  it("when the source crashes half-way, another one gives everything anew", async () => {
+  it("the transfer restarts from another replica when the source crashes", async () => {
     const { coordination, join } = world({ partitions: 1, replicas: 3, minReplicas: 1 });
     const limits = { entriesPerSecond: 100 };
     const make = () => Object.assign(new Tables(), { limits });
@@ -160,7 +160,7 @@ describe("provide", () => {
     assert(c.isReplica(0 as never));
   });
 
-  it("goes on where it was after a break", async () => {
+  it("resumes a transfer after an interruption", async () => {
     const { coordination, errors, join } = world({ partitions: 1 });
     const one = Object.assign(new Tables(), { limits: { entriesPerSecond: 100 } });
     const two = new Tables();
@@ -187,7 +187,7 @@ describe("provide", () => {
       [{ entriesPerSecond: 20_000, bytesPerSecond: 400_000 }, 400],
     ] as const
   ) {
-    it(`holds to its limits over all receivers: ${JSON.stringify(limits)}`, async () => {
+    it(`respects its limits over all receivers: ${JSON.stringify(limits)}`, async () => {
       const { coordination, join } = world({ replicas: 3 });
       const one = Object.assign(new Tables(), { limits });
       const others = [new Tables(), new Tables()];
@@ -279,7 +279,7 @@ describe("provide", () => {
     assertEquals(a.replicas(0 as never).length, 1);
   });
 
-  it("close() hands on the last copy, also when the member comes back", async () => {
+  it("close() hands off the last replica, even if the member will return", async () => {
     for (const durable of [false, true]) {
       const coordination = inMemory("raft", {
         durable,
@@ -318,7 +318,7 @@ describe("provide", () => {
     assertEquals(seen.sort(), [-100, -100, 100, 100]);
   });
 
-  it("refuses what cannot work", () => {
+  it("rejects invalid options", () => {
     const make = (options: object) => () =>
       new Cluster({ advertiseAddr: "127.0.0.1:1", replicas: 1, ...options });
     const provide = new Tables();
@@ -332,7 +332,7 @@ describe("provide", () => {
 });
 
 describe("provide over HTTP/2", needs("net", "read", "write", "env", "sys"), () => {
-  it("what is durable is still there after a stop of all", async () => {
+  it("durable data survives a full shutdown", async () => {
     const dir = await mkdtemp(`${tmpdir()}/provide-`);
     try {
       const kept = Object.assign(new Tables(), { durable: true });

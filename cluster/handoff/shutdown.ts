@@ -120,5 +120,5 @@ function describeUnfinished({ state, strategy: { member } }: MemberRuntime): str
   );
   return length === 0
     ? "a hook had not ended, or the others had not taken over everything"
-    : `${length} partition${length === 1 ? "" : "s"} had no second copy yet`;
+    : `${length} partition${length === 1 ? "" : "s"} had no second replica yet`;
 }

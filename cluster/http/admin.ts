@@ -161,7 +161,9 @@ function nameIn(body: Body, field: string): string {
 }
 
 function subjectIn({ key, partition }: Body, { partitions }: ClusterAdmin): string | PartitionId {
-  if (partition === undefined) return typeof key === "string" ? key : refuse("key", "a text", key);
+  if (partition === undefined) {
+    return typeof key === "string" ? key : refuse("key", "a string", key);
+  }
   if (key !== undefined) refuse("key", "left out beside 'partition'", key);
   return parsePartition(
     typeof partition === "object" ? "" : String(partition),

@@ -24,7 +24,7 @@ export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
       c.header("x-content-type-options", "nosniff");
       const response = methods.includes(c.req.method)
         ? await handler(c, context)
-        : c.json({ error: `only ${allow} is answered here` }, 405, { allow });
+        : c.json({ error: `only ${allow} is allowed` }, 405, { allow });
       counts.addRequest(path, response.status);
       return response;
     });

@@ -87,7 +87,7 @@ describe("cluster.api()", () => {
     assertEquals(await (await atRoot.request("/nope")).text(), "404 Not Found");
   });
 
-  it("tells where keys are, who decides, and members page by page", async () => {
+  it("reports key placement, the controller, and paginated members", async () => {
     const { a, b } = await two();
     const get = async (path: string) => (await ask(b.api(), path)).body;
     const where = await get("/where?key=ключ");
@@ -104,7 +104,7 @@ describe("cluster.api()", () => {
     assertEquals([second.nodes[0].id, second.has_more], ["a", false]);
   });
 
-  it("tells the truth before the start, when cut off, and after the end", async () => {
+  it("reports accurately before startup, when isolated, and after shutdown", async () => {
     const statuses = (cluster: Cluster) =>
       Promise.all(
         ["/health", "/health/detailed", "/ready", "/"].map(async (path) =>
@@ -131,7 +131,7 @@ describe("cluster.api()", () => {
     assertEquals((await ask(a.api(), "/ready")).status, 503);
   });
 
-  it("takes orders from those who know the secret, and from nobody where there is none", async () => {
+  it("accepts admin requests only with the secret, and none without a configured secret", async () => {
     const { a } = await two();
     const api = a.api();
     for (const path of Object.keys(ADMIN_OPERATIONS)) {
@@ -155,7 +155,7 @@ describe("cluster.api()", () => {
     );
   });
 
-  it("refuses every odd parameter, and changes nothing by it", async () => {
+  it("rejects invalid parameters without side effects", async () => {
     const { a, coordination } = await two();
     const [{ version }, api] = [a, a.api()];
     const texts = ["", "NaN", "-1", "1e9", "0x1", "∞", "__proto__", "\0\r\n", "9".repeat(20_000)];
@@ -201,7 +201,7 @@ describe("cluster.api()", () => {
     assertEquals(a.members.length, 3);
   });
 
-  it("reads no further than the limit, and waits no longer", async () => {
+  it("enforces the body's size limit and timeout", async () => {
     const { a } = await settled(["a"], { secret });
     let chunks = 0;
     const long = new ReadableStream({

@@ -63,7 +63,7 @@ export async function forwarded(request: Request, options: ForwardOptions): Prom
   for (let failures = 0;; failures++) {
     request.signal.throwIfAborted();
     const leader = options.leader();
-    let why = "nobody leads this key now";
+    let why = "this key has no leader";
     if (leader !== undefined) {
       try {
         const response = await attempt(request, body, leader, options);

@@ -45,7 +45,7 @@ async function three(answer: RequestListener) {
 }
 
 describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
-  it("passes on what belongs to the request and to the answer, also after close()", async () => {
+  it("forwards end-to-end request and response data, also after close()", async () => {
     await using world = await three(async (request, response) => {
       const { url, headers } = request;
       const seen = [
@@ -162,7 +162,7 @@ describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
     assertEquals(await (await response).text(), "next a body");
   });
 
-  it("is passed on once; who passed it on tries again", async () => {
+  it("forwards at most one hop, and the first member retries", async () => {
     let tries = 0;
     await using world = await three(async (request, response) => {
       const body = await text(request);

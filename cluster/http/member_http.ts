@@ -56,7 +56,7 @@ export class MemberHttp {
         return c.json(metricsJson(this.#context));
       })
       .route("/", metricsRoutes(this.registry))
-      .all("/metrics", (c) => c.json({ error: `only ${allow} is answered here` }, 405, { allow }));
+      .all("/metrics", (c) => c.json({ error: `only ${allow} is allowed` }, 405, { allow }));
   }
 
   /** See `Cluster.forward()`. */

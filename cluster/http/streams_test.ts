@@ -9,7 +9,7 @@ async function messagesOf(response: Response) {
 }
 
 describe("streams of cluster.api()", () => {
-  it("tells every event in order, users' text as text, and ends with the member", async () => {
+  it("streams events in order with user text intact, and ends with the member", async () => {
     const { a, coordination } = await settled(["a"]);
     const api = a.api();
     const heard = messagesOf(await api.request("/v1/events"));

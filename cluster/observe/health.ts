@@ -59,16 +59,16 @@ export function healthOf(
   }
   const count = (number: number) => `${number} partition${number === 1 ? "" : "s"}`;
   const critical = [
-    ...operational ? [] : [outage ?? "hears no majority of the members"],
+    ...operational ? [] : [outage ?? "reaches no majority of the members"],
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
   ];
   const degraded = [
     ...members.filter(({ disk }) => disk === "fails")
       .map(({ name }) => `the disk of ${name} takes no writes: make room on it, or replace it`),
-    ...down.length === 0 ? [] : [`silent: ${listed(down.map(({ name }) => name), ", ")}`],
+    ...down.length === 0 ? [] : [`unreachable: ${listed(down.map(({ name }) => name), ", ")}`],
     ...underReplicated === 0
       ? []
-      : [`${count(underReplicated)} with fewer than ${targetReplicas} copies`],
+      : [`${count(underReplicated)} with fewer than ${targetReplicas} replicas`],
   ];
   // A serving member stays ready while it receives more replicas, because after a failure all members do so at once.
   const isEmpty = own?.awaitsShare === true ||
@@ -76,9 +76,9 @@ export function healthOf(
       !partitions.some(({ synced }) => synced.some((one) => one.member === member)));
   const notReady = [
     ...!isEmpty ? [] : [
-      receiving === 0 ? "waits for its share of the data" : `gets the data of ${count(receiving)}`,
+      receiving === 0 ? "waits for its share of the data" : `is receiving ${count(receiving)}`,
     ],
-    ...own?.leaving === undefined ? [] : ["is about to end"],
+    ...own?.leaving === undefined ? [] : ["is shutting down"],
   ];
   return Object.freeze({
     status: critical.length > 0

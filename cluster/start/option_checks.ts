@@ -55,7 +55,7 @@ export function secretOf(
     return text("secret", typeof secret === "string" ? trimSecret(secret) : secret);
   } catch {
     throw new TypeError(
-      "Cannot make a member as 'secret' must be a text of 1 to 200 characters, without a line break",
+      "Cannot create a member as 'secret' must be a string of 1 to 200 characters, without a line break",
     );
   }
 }
@@ -86,7 +86,7 @@ export function providerOf({ provide, replicas }: Unchecked): DataProvider | und
     }
   }
   if (replicas === undefined) {
-    fail("replicas", "must be given beside 'provide': you write to each of them", replicas);
+    fail("replicas", "must be given together with 'provide': you write to each of them", replicas);
   }
   return provide;
 }
@@ -107,7 +107,7 @@ export function memberOptions(options: MemberOptions): MemberOptions {
   const bytes = new TextEncoder().encode(JSON.stringify([services, metadata])).length;
   if (bytes > 4_096) fail("metadata", "must have at most 4 KiB with 'services'", `${bytes} bytes`);
   for (const [name, value] of Object.entries(record("metadata", metadata))) {
-    if (typeof value !== "string") fail(`metadata.${name}`, "must be a text", value);
+    if (typeof value !== "string") fail(`metadata.${name}`, "must be a string", value);
   }
   return {
     ...(zone !== undefined && { zone }),
@@ -138,7 +138,7 @@ export function text(option: string, value: unknown): string | undefined {
   if (value === undefined) return undefined;
   // deno-lint-ignore no-control-regex
   if (typeof value !== "string" || !/^[^\u0000-\u001f\u007f]{1,200}$/u.test(value)) {
-    fail(option, "must be a text of 1 to 200 characters", value);
+    fail(option, "must be a string of 1 to 200 characters", value);
   }
   return value;
 }
@@ -152,7 +152,9 @@ export function integer(option: string, value: unknown, min: number, max: number
 
 export function fail(option: string, rule: string, value: unknown): never {
   const Class = typeof value === "number" ? RangeError : TypeError;
-  throw new Class(`Cannot make a member as '${option}' ${rule}: current value is ${shown(value)}`);
+  throw new Class(
+    `Cannot create a member as '${option}' ${rule}: current value is ${shown(value)}`,
+  );
 }
 
 function record<T extends object>(option: string, value: T): T {

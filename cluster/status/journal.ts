@@ -14,7 +14,7 @@ const RUN_MS = 10_000;
 /** Which partitions changed. */
 interface Run {
   readonly leaders: Set<number>;
-  readonly copies: Set<number>;
+  readonly replicas: Set<number>;
 }
 
 interface Entry {
@@ -43,8 +43,8 @@ export class Journal {
     }
     if (type !== "partitionChange") return;
     const { before, after } = event.detail;
-    this.#run ??= { leaders: new Set(), copies: new Set() };
-    this.#run[before.leader?.name === after.leader?.name ? "copies" : "leaders"].add(after.id);
+    this.#run ??= { leaders: new Set(), replicas: new Set() };
+    this.#run[before.leader?.name === after.leader?.name ? "replicas" : "leaders"].add(after.id);
   }
 
   /** The events up to a version of the state, the latest last. */
@@ -56,7 +56,7 @@ export class Journal {
 
   #formatRun(): void {
     if (this.#run === undefined) return;
-    this.#entries.at(-1)!.text = (["leaders", "copies"] as const).flatMap((what) => {
+    this.#entries.at(-1)!.text = (["leaders", "replicas"] as const).flatMap((what) => {
       const ids = [...this.#run![what]].sort((a, b) => a - b).map(String);
       if (ids.length === 0) return [];
       return `${what} changed for partition${ids.length === 1 ? "" : "s"} ${listed(ids, ", ")}`;
@@ -79,13 +79,11 @@ function textOf({ type, detail }: ClusterEvent): string {
     case "up":
       return `${detail.member.name} is back after ${duration(detail.offlineMs)}`;
     case "partitionLost":
-      return `partition ${detail.partition} lost all of its whole copies`;
+      return `partition ${detail.partition} lost all in-sync replicas`;
     case "rebalanceStart":
-      return `${counted(detail.moves.length, "copy", "copies")} began to move`;
+      return `${counted(detail.moves.length, "replica")} began to move`;
     case "rebalanceComplete":
-      return `${counted(detail.moves.length, "copy", "copies")} moved in ${
-        duration(detail.durationMs)
-      }`;
+      return `${counted(detail.moves.length, "replica")} moved in ${duration(detail.durationMs)}`;
     case "healthChange":
       return detail.status === "healthy"
         ? "healthy again"

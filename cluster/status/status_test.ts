@@ -24,7 +24,7 @@ const accepting = (accept: string) => ({ headers: { accept } });
 const byGossip = () => inMemory("gossip", backendOf(gossip())!);
 
 describe("GET /status", () => {
-  it("tells what the members themselves say", async () => {
+  it("includes each member's own report", async () => {
     const { a, b, c } = await three({ metadata: { version: "4.2" } });
     const { health, members, partitions } = await read(b);
     assertEquals(health, { status: "healthy", ready: true, reasons: [] });
@@ -49,7 +49,7 @@ describe("GET /status", () => {
     }
   });
 
-  it("shows a silent member before and after the cluster calls it down", async () => {
+  it("shows an unreachable member before and after it is marked down", async () => {
     const { world, a } = await three();
     world.pause("c", 30_000);
     assertEquals((await read(a)).health.reasons, ["no answer: c"]);
@@ -60,7 +60,7 @@ describe("GET /status", () => {
     assertEquals(events.filter(({ text }) => text === "c is down").length, 1);
   });
 
-  it("names the member whose view stands still, whoever is asked", async () => {
+  it("every member reports the one whose view is stuck", async () => {
     const { world, join, a, c } = await three();
     const runtime = internalsOf(c, "test").running("test");
     const { state, view } = runtime;
@@ -69,7 +69,7 @@ describe("GET /status", () => {
     await world.advance(10_000);
     for (const asked of [a, c]) {
       const { health, members } = await read(asked);
-      assert(health.reasons.includes("another view: c"), health.reasons.join());
+      assert(health.reasons.includes("divergent view: c"), health.reasons.join());
       assertEquals(members[2]!.differs!.lines[0], "sees d as no member; most say up");
     }
   });
@@ -109,7 +109,7 @@ describe("GET /status", () => {
     );
   });
 
-  it("tells how far the copy of a store is", async () => {
+  it("reports the progress of a store's snapshot transfer", async () => {
     const world = memory();
     const join = (name: string) => Cluster.join({ name, coordination: world, partitions: 1 });
     const a = await join("a");
@@ -156,7 +156,7 @@ describe("GET /status", () => {
 });
 
 describe("the root of api()", () => {
-  it("is the page for who accepts HTML, and JSON for all others", async () => {
+  it("serves the dashboard to requests that accept HTML, and JSON otherwise", async () => {
     const cluster = await Cluster.join({ coordination: memory() });
     const app = new Hono().route("/ops", cluster.api());
     for (
@@ -183,7 +183,7 @@ describe("GET /plan", () => {
     partitions.flatMap(({ id, replicas }) => replicas.map(({ name }) => `${id} ${name}`));
 
   for (const make of [memory, byGossip]) {
-    it(`foretells what a join and a drain move, with ${make().name}()`, async () => {
+    it(`predicts what a join and a drain move, with ${make().name}()`, async () => {
       const { world, join, a, b } = await three({ replicas: 2 }, make());
       const changes = { "add=d@zone-d": () => join("d"), "drain=b": () => b.drain("b") };
       for (const [query, change] of Object.entries(changes)) {
@@ -200,7 +200,7 @@ describe("GET /plan", () => {
     });
   }
 
-  it("tells of copies that would be dropped, and refuses what cannot be", async () => {
+  it("reports dropped replicas and rejects invalid plans", async () => {
     const { a } = await three();
     assertEquals(await read<Planned>(a, "/plan"), { moves: [], dropped: [] });
     assertEquals((await read<Planned>(a, "/plan?drain=c")).dropped.length, 12);
@@ -245,7 +245,7 @@ describe("Journal", () => {
     const texts = journal.upTo(Infinity).map(({ text }) => text);
     assertEquals([texts.length, texts[0], texts.at(-1)], [
       200,
-      "partition 101 lost all of its whole copies",
+      "partition 101 lost all in-sync replicas",
       "leaders changed for partitions 0, 1, 2, 3, 4, 5, 6, 7, and 292 more",
     ]);
   });

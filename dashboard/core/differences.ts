@@ -1,5 +1,5 @@
 /**
- * Which member sees something else than most, and what.
+ * Detects members whose view diverges from the majority's.
  *
  * @module
  */
@@ -8,57 +8,60 @@ import type { Difference } from "../status.ts";
 import type { Report } from "./report.ts";
 import { counted } from "./words.ts";
 
-/** News takes a moment to reach all: a view that differs counts after so long. */
-const PATIENCE_MS = 2_000;
-/** Of the time between two looks that lie further apart nothing is known. */
-const LONGEST_GAP_MS = 3_000;
+/** Changes take time to propagate, so a view counts as divergent only after this time. */
+const GRACE_MS = 2_000;
+/** Comparisons further apart than this say nothing about the time between them. */
+const MAX_GAP_MS = 3_000;
 
-/** Since when a member differs, and which version most had then. */
-interface Noticed {
+/** When a member began to diverge, and the newest version at that time. */
+interface Divergence {
   readonly sinceMs: number;
   readonly version: number;
 }
 
-/** Compares views, look after look. */
+/** Compares views, across polling rounds. */
 export class Differences {
   readonly #ordered: boolean;
-  #noticed = new Map<string, Noticed>();
-  #lookedMs = -Infinity;
+  #divergences = new Map<string, Divergence>();
+  #comparedMs = -Infinity;
 
   /** @param ordered Whether all members go through the same versions, so that one who keeps up is merely late. */
   constructor(ordered: boolean) {
     this.#ordered = ordered;
   }
 
-  /** Who has differed for long enough, by name. Between views that equally many have, the newer one counts, then the first. */
-  look(reports: readonly Report[], nowMs: number): ReadonlyMap<string, Difference> {
-    const before = nowMs - this.#lookedMs <= LONGEST_GAP_MS ? this.#noticed : undefined;
-    this.#lookedMs = nowMs;
-    this.#noticed = new Map();
-    // Who has no view yet says so in its health.
-    const seeing = reports.filter(({ says }) => says.version !== 0);
-    const [most, ...others] = [...Map.groupBy(seeing, ({ says }) => says.viewHash).values()]
+  /** The members that diverged for longer than the grace period. Among equally common views the newer wins, then the first. */
+  compare(reports: readonly Report[], nowMs: number): ReadonlyMap<string, Difference> {
+    const before = nowMs - this.#comparedMs <= MAX_GAP_MS ? this.#divergences : undefined;
+    this.#comparedMs = nowMs;
+    this.#divergences = new Map();
+    // A member without a view reports that in its health.
+    const withView = reports.filter(({ says }) => says.version !== 0);
+    const [majority, ...others] = [...Map.groupBy(withView, ({ says }) => says.viewHash).values()]
       .sort((a, b) => b.length - a.length || versionOf(b[0]!) - versionOf(a[0]!));
     const found = new Map<string, Difference>();
-    if (most === undefined) return found;
-    const usual = most.reduce((a, b) => b.viewAgeMs > a.viewAgeMs ? b : a);
+    if (majority === undefined) return found;
+    const reference = majority.reduce((a, b) => b.viewAgeMs > a.viewAgeMs ? b : a);
     for (const report of others.flat()) {
-      let noticed = before?.get(report.name);
-      const slower = Math.min(versionOf(report), versionOf(usual));
-      if (noticed === undefined || (this.#ordered && slower >= noticed.version)) {
-        noticed = { sinceMs: nowMs, version: Math.max(versionOf(report), versionOf(usual)) };
+      let divergence = before?.get(report.name);
+      const slower = Math.min(versionOf(report), versionOf(reference));
+      if (divergence === undefined || (this.#ordered && slower >= divergence.version)) {
+        divergence = { sinceMs: nowMs, version: Math.max(versionOf(report), versionOf(reference)) };
       }
-      this.#noticed.set(report.name, noticed);
-      // Two views that both are old have differed all that time: so a single look can tell.
-      const forMs = Math.max(nowMs - noticed.sinceMs, Math.min(report.viewAgeMs, usual.viewAgeMs));
-      if (forMs < PATIENCE_MS) continue;
-      found.set(report.name, { forMs: Math.round(forMs), lines: this.#linesOf(report, usual) });
+      this.#divergences.set(report.name, divergence);
+      // Two views that both are old have differed all that time: so one comparison is enough.
+      const forMs = Math.max(
+        nowMs - divergence.sinceMs,
+        Math.min(report.viewAgeMs, reference.viewAgeMs),
+      );
+      if (forMs < GRACE_MS) continue;
+      found.set(report.name, { forMs: Math.round(forMs), lines: this.#linesOf(report, reference) });
     }
     return found;
   }
 
-  #linesOf(report: Report, usual: Report): readonly string[] {
-    const [own, common] = [report, usual].map(({ outline }) => new Map(outline?.members));
+  #linesOf(report: Report, reference: Report): readonly string[] {
+    const [own, common] = [report, reference].map(({ outline }) => new Map(outline?.members));
     const claims = Map.groupBy(
       [...new Set([...common!.keys(), ...own!.keys()])]
         .filter((name) => own!.get(name) !== common!.get(name)),
@@ -66,17 +69,19 @@ export class Differences {
     );
     const lines = [...claims].map(([claim, names]) => `sees ${listed(names, ", ")} as ${claim}`);
     const leaders = leadersOf(report);
-    const other = leadersOf(usual).flatMap((name, id) => name === leaders[id] ? [] : String(id));
+    const other = leadersOf(reference).flatMap((name, id) =>
+      name === leaders[id] ? [] : String(id)
+    );
     if (other.length > 0) {
       lines.push(
         `sees another leader for ${counted(other.length, "partition")}: ${listed(other, ", ")}`,
       );
     }
-    const aheadBy = versionOf(report) - versionOf(usual);
+    const aheadBy = versionOf(report) - versionOf(reference);
     if (this.#ordered && aheadBy !== 0) {
       lines.push(`has ${aheadBy < 0 ? "an older" : "a newer"} state than the others`);
     }
-    return lines.length > 0 ? lines : ["sees other addresses or copies than the others"];
+    return lines.length > 0 ? lines : ["sees other addresses or replicas than the others"];
   }
 }
 

@@ -8,7 +8,7 @@ function named(ordered: boolean, looks: readonly (readonly [number, number])[], 
   const differences = new Differences(ordered);
   return looks.map(([most, own], i) => {
     const reports = [reportOf("c", own), reportOf("a", most), reportOf("b", most)];
-    return [...differences.look(reports, i * gapMs).keys()].join();
+    return [...differences.compare(reports, i * gapMs).keys()].join();
   });
 }
 
@@ -30,12 +30,12 @@ describe("a view that differs", () => {
     assertEquals(named(false, [[2, 1], [3, 2]], 60_000), ["", ""]);
   });
 
-  it("counts at the first look if both views are old, and against the older of two", () => {
-    const look = (
+  it("counts at the first comparison if both views are old, and against the older of two", () => {
+    const compare = (
       ageMs: number,
-    ) => [...new Differences(true).look([reportOf("a", 1, 9_000), reportOf("b", 3, ageMs)], 0)];
-    assertEquals(look(1_999), []);
-    assertEquals(look(2_000), [["a", {
+    ) => [...new Differences(true).compare([reportOf("a", 1, 9_000), reportOf("b", 3, ageMs)], 0)];
+    assertEquals(compare(1_999), []);
+    assertEquals(compare(2_000), [["a", {
       forMs: 2_000,
       lines: [
         "sees m2, m3 as no member; most say up",

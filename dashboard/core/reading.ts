@@ -1,5 +1,5 @@
 /**
- * What page and commands read out of a status, so that both say the same.
+ * Interprets a status for both the dashboard and the CLI.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { listed } from "../../kit/pure/words.ts";
 import type { Health, MemberStatus, MoveStatus, Status } from "../status.ts";
 import { duration, percent, size } from "./words.ts";
 
-/** How much something should worry. */
+/** The severity with which a value is displayed. */
 export type Tone = "good" | "warn" | "bad" | "plain";
 
 const TONES: Readonly<Record<Exclude<Tone, "plain">, readonly string[]>> = {
@@ -17,12 +17,12 @@ const TONES: Readonly<Record<Exclude<Tone, "plain">, readonly string[]>> = {
   bad: ["critical", "down", "partitionLost", "conflict"],
 };
 
-/** Of a health, the state of a member, or the type of an event. */
+/** The tone of a health status, member state or event type. */
 export function toneOf(word: string): Tone {
   return (["good", "warn", "bad"] as const).find((tone) => TONES[tone].includes(word)) ?? "plain";
 }
 
-/** The own health, with what asking the others has shown. */
+/** Combines the local health with the results of polling the other members. */
 export function overallHealth(own: Health, members: readonly MemberStatus[]): Health {
   const naming = (what: string, holds: (member: MemberStatus) => boolean) => {
     const names = members.filter(holds).map(({ name }) => name);
@@ -33,7 +33,7 @@ export function overallHealth(own: Health, members: readonly MemberStatus[]): He
       "no answer",
       ({ answers, state }) => answers === false && (state !== "down" || own.status === "critical"),
     ),
-    ...naming("another view", ({ differs }) => differs !== undefined),
+    ...naming("divergent view", ({ differs }) => differs !== undefined),
   ];
   return {
     status: own.status === "healthy" && found.length > 0 ? "degraded" : own.status,
@@ -57,29 +57,29 @@ export function findingsOf({ differs, says }: MemberStatus, { health }: Status):
   return [...differs?.lines ?? [], ...own ?? []];
 }
 
-/** Its part in deciding; empty if it has none. */
+/** The member's consensus role; empty if it has none. */
 export function roleOf({ name, says }: MemberStatus, { controller }: Status): string {
   return name === controller ? "controller" : says?.votes === true ? "voter" : "";
 }
 
-/** When it was last heard of. */
+/** The time since the last contact. */
 export function contactOf({ answers, lastContactMs }: MemberStatus): string {
   if (answers === true) return "now";
   if (lastContactMs !== undefined) return `${duration(lastContactMs)} ago`;
   return answers === false ? "no answer" : "–";
 }
 
-/** Its view in a few characters, the same for those who see the same. */
+/** The short hash of the member's view. */
 export function viewOf({ says }: MemberStatus): string {
   return says === undefined || says.version === 0 ? "–" : says.viewHash.slice(0, 6);
 }
 
-/** The version of its program if it tells one, else that of this library. */
+/** The application's version if the member reports one, else the library's. */
 export function versionOf({ appVersion, says }: MemberStatus): string {
   return appVersion ?? says?.release ?? "–";
 }
 
-/** How far a copy is. */
+/** The progress of a replica transfer. */
 export function progressOf({ bytes, progress }: MoveStatus): string {
   const known = [
     ...bytes === undefined ? [] : [size(bytes)],
@@ -91,7 +91,7 @@ export function progressOf({ bytes, progress }: MoveStatus): string {
 /** What matters most about a partition. */
 export type Condition = "whole" | "moving" | "short" | "leaderless";
 
-/** For each partition. A copy on a member that is down does not count. */
+/** The condition of each partition. Replicas on down members do not count. */
 export function conditionsOf(status: Status): readonly Condition[] {
   const down = new Set(status.members.flatMap(({ name, state }) => state === "down" ? name : []));
   const moving = new Set(status.moves.map(({ partition }) => partition));

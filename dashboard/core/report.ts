@@ -1,9 +1,9 @@
 /**
- * What one member tells another for its page.
+ * The status report that members exchange.
  *
  * @module
  */
-import { type EventStatus, MAX_EVENTS, type MoveStatus, type Says } from "../status.ts";
+import { type EventStatus, MAX_EVENTS, type MoveStatus, type SelfReport } from "../status.ts";
 
 /** Enough of a view to say how it differs from another. */
 export interface Outline {
@@ -12,16 +12,16 @@ export interface Outline {
   readonly leaders: readonly number[];
 }
 
-/** The answer of one member. */
+/** The response of one member. */
 export interface Report {
   readonly name: string;
-  readonly says: Says;
-  /** For at least so long it has had this view. */
+  readonly says: SelfReport;
+  /** A lower bound on the age of the view. */
   readonly viewAgeMs: number;
-  /** Left out when the one that asks has the same view. */
+  /** Left out when the requester has the same view. */
   readonly outline?: Outline | undefined;
   readonly moves: readonly MoveStatus[];
-  /** Those that were asked for. */
+  /** The requested events. */
   readonly events: readonly EventStatus[];
 }
 
@@ -32,8 +32,8 @@ const flag: Check = (value) => typeof value === "boolean";
 const number: Check = Number.isFinite;
 const date: Check = (value) => number(value) && Math.abs(value as number) <= 8.64e15;
 const optional = (check: Check): Check => (value) => value === undefined || check(value);
-const list = (check: Check, most = 100_000): Check => (value) =>
-  Array.isArray(value) && value.length <= most && value.every(check);
+const list = (check: Check, max = 100_000): Check => (value) =>
+  Array.isArray(value) && value.length <= max && value.every(check);
 const record = (fields: Readonly<Record<string, Check>>): Check => (value) =>
   typeof value === "object" && value !== null &&
   Object.entries(fields).every(([name, check]) => check(Reflect.get(value, name)));

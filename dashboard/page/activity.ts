@@ -1,5 +1,5 @@
 /**
- * What goes on, and what happened.
+ * The sections for moves and events.
  *
  * @module
  */
@@ -8,12 +8,12 @@ import { counted, duration } from "../core/words.ts";
 import type { MoveStatus, Status } from "../status.ts";
 import { type Markup, markup, time } from "./markup.ts";
 
-/** Copies under way. */
+/** The moves in progress. */
 export function moves({ moves, rebalance, pausedForMs }: Status): Markup {
   const count = rebalance &&
-    markup`<small>${rebalance.done} of ${counted(rebalance.total, "copy", "copies")} done</small>`;
+    markup`<small>${rebalance.done} of ${counted(rebalance.total, "replica")} done</small>`;
   const whole = rebalance &&
-    markup`<progress aria-label="All copies" max="${rebalance.total}" value="${rebalance.done}"></progress>`;
+    markup`<progress aria-label="All replicas" max="${rebalance.total}" value="${rebalance.done}"></progress>`;
   const pause = pausedForMs !== undefined &&
     markup`<p class="warn">Paused for ${duration(pausedForMs)} more, except for repairs.</p>`;
   return markup`<div class="head"><h2>Moves</h2>${count}</div><div>${whole}${pause}</div>
@@ -26,7 +26,7 @@ function move(one: MoveStatus): Markup {
     markup`<progress aria-label="Partition ${partition}"
 value="${progress.toFixed(3)}"></progress>`;
   return markup`<li><i class="moving" data-p="${partition}">${partition}</i>
-<span><bdi>${from ?? "new copy"}</bdi> → <b>${to}</b></span>
+<span><bdi>${from ?? "new replica"}</bdi> → <b>${to}</b></span>
 <small>${progressOf(one)}</small>${bar}</li>`;
 }
 

@@ -8,12 +8,12 @@ import { counted, percent } from "../core/words.ts";
 import type { MemberStatus, Status } from "../status.ts";
 import { legend, type Markup, markup } from "./markup.ts";
 
-/** A bar has a tile for each partition up to so many; beyond that they would be thinner than the gaps between them. */
-const MOST_TILES = 96;
-const MEANINGS = { leads: "leads", holds: "holds a copy", behind: "gets a copy, or is behind" };
+/** A bar has a tile for each partition up to this count; beyond that they would be thinner than the gaps between them. */
+const MAX_TILES = 96;
+const MEANINGS = { leads: "leads", holds: "holds a replica", behind: "gets a replica, or lags" };
 
 type Bar = (member: MemberStatus) => Markup;
-type Holdings = Record<keyof typeof MEANINGS, number[]>;
+type MemberReplicas = Record<keyof typeof MEANINGS, number[]>;
 
 /** The table of members. */
 export function members(status: Status): Markup {
@@ -51,29 +51,29 @@ ${versionOf(member)} <small>${says?.runtime}</small></td>
 }
 
 function partitionBars({ members, partitions }: Status): Bar {
-  const all = new Map<string, Holdings>(
+  const all = new Map<string, MemberReplicas>(
     members.map(({ name }) => [name, { leads: [], holds: [], behind: [] }]),
   );
   for (const { id, leader, replicas, behind } of partitions) {
     for (const name of replicas) all.get(name)?.[name === leader ? "leads" : "holds"].push(id);
     for (const name of behind) all.get(name)?.behind.push(id);
   }
-  const most = Math.max(1, ...[...all.values()].map((own) => Object.values(own).flat().length));
+  const max = Math.max(1, ...[...all.values()].map((own) => Object.values(own).flat().length));
   return ({ name, leads, holds }) => {
     const tiles = Object.entries(all.get(name)!).flatMap(([kind, ids]) =>
-      most > MOST_TILES
-        ? [stretch(kind, ids.length / most)]
+      max > MAX_TILES
+        ? [stretch(kind, ids.length / max)]
         : ids.map((id) => markup`<i class="${kind}" data-p="${id}"><span>${id}</span></i>`)
     );
-    return markup`<td class="picture"><div class="bar" aria-hidden="true" style="--tiles:${most}">${tiles}</div></td>
+    return markup`<td class="picture"><div class="bar" aria-hidden="true" style="--tiles:${max}">${tiles}</div></td>
 <td class="number" data-label="leads">${leads}</td><td class="number" data-label="holds">${holds}</td>`;
   };
 }
 
 function shareBars({ members }: Status): Bar {
-  const most = Math.max(...members.map(({ share = 0 }) => share)) || 1;
+  const max = Math.max(...members.map(({ share = 0 }) => share)) || 1;
   return ({ share = 0 }) =>
-    markup`<td class="picture"><div class="bar">${stretch("leads", share / most)}</div></td>
+    markup`<td class="picture"><div class="bar">${stretch("leads", share / max)}</div></td>
 <td class="number" data-label="share">${percent(share, 1)}</td>`;
 }
 

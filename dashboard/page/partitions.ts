@@ -1,5 +1,5 @@
 /**
- * All partitions: a map that shows which need attention, and a table with leaders, copies and tokens.
+ * All partitions: a map that shows which need attention, and a table with leaders, replicas and tokens.
  *
  * @module
  */
@@ -10,11 +10,11 @@ import { legend, type Markup, markup } from "./markup.ts";
 const MEANINGS: Readonly<Record<Condition, string>> = {
   whole: "in place",
   moving: "moving",
-  short: "too few copies",
+  short: "too few replicas",
   leaderless: "no leader",
 };
 /** With more partitions the map has no numbers. */
-const MOST_NUMBERED = 256;
+const MAX_NUMBERED = 256;
 
 /** The script fills `#chosen` from the row of the partition that is chosen in the map. */
 export function partitions(status: Status): Markup {
@@ -23,16 +23,17 @@ export function partitions(status: Status): Markup {
 title="${MEANINGS[condition]}">${id}</i>`
   );
   const rows = status.partitions.map(({ id, leader = "nobody", token = "–", replicas, behind }) => {
-    const copies = [...replicas, ...behind.map((name) => `${name} (behind)`)].join(", ") || "none";
-    return markup`<tr><td>${id}<td>${leader}<td>${copies}<td>${token}</tr>`;
+    const names = [...replicas, ...behind.map((name) => `${name} (behind)`)].join(", ") ||
+      "none";
+    return markup`<tr><td>${id}<td>${leader}<td>${names}<td>${token}</tr>`;
   });
-  const labels = ["Partition", "Leader", "Copies", "Token"];
+  const labels = ["Partition", "Leader", "Replicas", "Token"];
   const fields = labels.map((label) => markup`<div><dt>${label}</dt><dd>–</dd></div>`);
   return markup`<div class="head"><h2>Partitions</h2>${legend(MEANINGS)}</div>
-<div id="map" class="${cells.length > MOST_NUMBERED && "dense"}" role="listbox" tabindex="0"
+<div id="map" class="${cells.length > MAX_NUMBERED && "dense"}" role="listbox" tabindex="0"
 aria-label="Partitions: choose one with the arrow keys">${cells}</div>
 <dl id="chosen" aria-live="polite" data-kept>${fields}</dl>
-<details><summary>All leaders, copies and tokens</summary>
+<details><summary>All leaders, replicas and tokens</summary>
 <div class="scroll" tabindex="0" role="group" aria-label="All partitions"><table>
 <thead><tr>${labels.map((label) => markup`<th>${label}</th>`)}</tr></thead>
 <tbody id="rows">${rows}</tbody></table></div></details>`;

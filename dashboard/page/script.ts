@@ -1,5 +1,5 @@
 /**
- * What runs in the browser. It is a text, as bundlers would rewrite the source of a function. All HTML that it handles was escaped by the member.
+ * What runs in the browser. It is a string, as bundlers would rewrite the source of a function. All HTML that it handles was escaped by the member.
  *
  * @module
  */
@@ -90,8 +90,8 @@ addEventListener("keydown", (event) => {
 `;
 
 /**
- * A page that is old says so. It connects again by itself, as an EventSource gives up after a status such as 502, and never notices silence. A
- * hidden tab lets go: browsers have six connections for a server.
+ * Marks a stale page and reconnects, since EventSource gives up after a status such as 502 and has no idle
+ * timeout. A hidden tab disconnects, because browsers allow six connections per server.
  */
 const LISTENING = `
 const SILENCE_MS = 6000;

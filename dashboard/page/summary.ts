@@ -1,5 +1,5 @@
 /**
- * The top of the page: how the cluster is, and why.
+ * The top of the page: the cluster's health.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { counted, duration } from "../core/words.ts";
 import type { Status } from "../status.ts";
 import { type Markup, markup } from "./markup.ts";
 
-/** Which cluster, and whose word this is. */
+/** The names of the cluster and of the reporting member. */
 export function heading({ clusterName, self, coordination }: Status): Markup {
   return markup`<h1>${clusterName || "Cluster"}</h1>
 <p>as <b>${self}</b> sees it · ${coordination}</p>`;
@@ -19,14 +19,14 @@ export function summary(status: Status): Markup {
   const { health, members, partitions } = status;
   const reasons = health.reasons.length > 0 ? health.reasons : ["Nothing needs attention."];
   const up = members.filter(({ state }) => state !== "down");
-  const seeing = members.filter(({ says }) => says !== undefined && says.version !== 0);
-  const agreeing = seeing.filter(({ differs }) => differs === undefined);
+  const withView = members.filter(({ says }) => says !== undefined && says.version !== 0);
+  const agreeing = withView.filter(({ differs }) => differs === undefined);
   const conditions = conditionsOf(status);
   const led = conditions.filter((condition) => condition !== "leaderless");
   const whole = conditions.filter((condition) => condition === "whole");
   const figures = [
     figure("Members up", up.length, members.length, "warn"),
-    seeing.length > 1 && figure("See the same", agreeing.length, seeing.length, "bad"),
+    withView.length > 1 && figure("See the same", agreeing.length, withView.length, "bad"),
     partitions.length > 0 && [
       figure("Partitions led", led.length, partitions.length, "bad"),
       figure("Partitions in place", whole.length, partitions.length, "warn"),
@@ -43,7 +43,7 @@ function figure(label: string, count: number, of: number, ifLess: Tone): Markup 
   return markup`<div><dt>${label}</dt><dd><b class="${tone}">${count}</b> of ${of}</dd></div>`;
 }
 
-/** Who sees something else than the others; nothing if nobody does. */
+/** The members with a divergent view, if any. */
 export function findings(status: Status): Markup {
   const items = status.members.flatMap((member) => {
     const lines = findingsOf(member, status).map((line) => markup`<li>${line}</li>`);

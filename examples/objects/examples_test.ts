@@ -20,14 +20,14 @@ function agree(pages: readonly Page[], letters: string): Promise<void> {
 }
 
 describe("examples of objects", needs("net", "read", "write", "run", "env", "sys"), () => {
-  it("O58 are short", () => {
+  it("are short", () => {
     for (const [name, most] of [["editor", 25], ["rate_limiter", 25], ["postgres", 40]] as const) {
       const source = readFileSync(new URL(`./${name}.ts`, import.meta.url), "utf8");
       assert(source.trimEnd().split("\n").length <= most, name);
     }
   });
 
-  it("O58 the rate limiter has one budget for a key over three copies", { timeout }, async () => {
+  it("the rate limiter has one budget for a key over three copies", { timeout }, async () => {
     await withCopies("./rate_limiter.ts", { PER_SECOND: "0" }, async (copies) => {
       for (const key of ["one", "another"]) {
         const statuses = await Promise.all(Array.from({ length: 45 }, async (_, i) => {
@@ -41,7 +41,7 @@ describe("examples of objects", needs("net", "read", "write", "run", "env", "sys
     });
   });
 
-  it("O58 the editor is used through three copies while its owner is killed", {
+  it("the editor is used through three copies while its owner is killed", {
     timeout,
     ...needsBrowser(),
   }, async () => {

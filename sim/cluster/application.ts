@@ -12,17 +12,17 @@ interface Work {
   endedMs: number | undefined;
 }
 
-/** Who was in trouble within so long may have lost its places. */
-const CALM_MS = TIMES.evictAfterMs + 2_000;
+/** A member with a fault within this time may have lost its replicas. */
+const STABLE_MS = TIMES.evictAfterMs + 2_000;
 
-/** An application that copies its data from other members, slowly, and fails, hangs and works on now and then. */
+/** An application whose hooks copy data slowly, and at random fail, hang or outlast their leadership. */
 export class Application implements Workload {
   readonly #world: ClusterWorld;
   readonly #replicas: number;
-  #beginnings = 0;
-  /** Who works under the leadership of each partition. */
+  #generations = 0;
+  /** The running leader work of each partition. */
   readonly #works = new Map<number, Set<Work>>();
-  /** Whether hooks do what they should by now. */
+  /** Whether fault injection has ended. */
   #calm = false;
 
   constructor(world: ClusterWorld, replicas: number = REPLICAS) {
@@ -41,8 +41,8 @@ export class Application implements Workload {
   unsettled(): string | undefined {
     const living = [...this.#world.living.values()];
     for (const process of living) {
-      const wrong = misplaced(process, living);
-      if (wrong !== undefined) return `${process.name} ${wrong}`;
+      const violation = misplaced(process, living);
+      if (violation !== undefined) return `${process.name} ${violation}`;
     }
     return undefined;
   }
@@ -107,12 +107,12 @@ export class Application implements Workload {
         one !== process && one.sim.awake && !one.closing &&
         one.cluster.isReplica(partition as never) && !oneLags(one, process, partition) &&
         world.time.nowMs -
-              Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= CALM_MS
+              Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= STABLE_MS
       );
       if (other !== undefined) {
         world.fail(`${name} begins ${partition} anew, and ${other.name} has it`);
       }
-      data.set(partition, { beginning: ++this.#beginnings, sinceMs: world.time.nowMs });
+      data.set(partition, { generation: ++this.#generations, sinceMs: world.time.nowMs });
       return;
     }
     const other = [...world.living.values()].find((one) => one.addr === source.addr);
@@ -124,12 +124,12 @@ export class Application implements Workload {
     }
     signal.throwIfAborted();
     const copy = other.data.get(partition);
-    if (copy === undefined) throw new Error("the source has nothing"); // it may have begun anew
-    data.set(partition, { beginning: copy.beginning, sinceMs: world.time.nowMs });
+    if (copy === undefined) throw new Error("the source has nothing"); // it may have restarted
+    data.set(partition, { generation: copy.generation, sinceMs: world.time.nowMs });
     world.log(`    ${name}: ${partition} from ${source.name} is whole`);
   }
 
-  /** A leadership that is handed on is waited for, as long as its session lives. */
+  /** Checks that a handoff waits for the previous leader's work while that leader holds its lease. */
   #begun(partition: number, process: Process, signal: AbortSignal): Work {
     const world = this.#world;
     if (!process.data.has(partition)) {
@@ -159,22 +159,22 @@ export class Application implements Workload {
   }
 }
 
-/** No member is asked to begin a partition while its own table names somebody who has it. */
+/** A member must not start a partition empty while its own table lists an in-sync replica. */
 function knownHolder({ name, cluster, state }: Process, partition: number): string | undefined {
   const [holder] = state?.version === cluster.version ? state.partitions[partition]!.synced : [];
   return holder && `${name} begins ${partition} anew, and knows that ${holder.member} has it`;
 }
 
 /**
- * Whether one of two members has not heard of a change of a partition yet. Then a copy may have lost its place, or a beginning may come too
- * late to count. `States` checks the change itself.
+ * Whether two members have different versions of a partition's record. A replica may then be unassigned already,
+ * or an empty start may lose the race. `StateChecker` checks the change itself.
  */
 function oneLags({ state: a }: Process, { state: b }: Process, partition: number): boolean {
   return a?.cluster === b?.cluster &&
     a?.partitions[partition]?.number !== b?.partitions[partition]?.number;
 }
 
-/** Data lies where the cluster says, and all copies are of one beginning. */
+/** Checks that data is stored where the table says, and that all replicas have the same generation. */
 function misplaced({ cluster, data }: Process, living: readonly Process[]): string | undefined {
   for (const { id, replicas, leader } of cluster.partitions) {
     const own = data.get(id);
@@ -182,7 +182,7 @@ function misplaced({ cluster, data }: Process, living: readonly Process[]): stri
       return own === undefined ? `lacks the data of ${id}` : `did not delete ${id}`;
     }
     const first = living.find(({ name }) => name === leader?.name)?.data.get(id);
-    if (own !== undefined && own.beginning !== first?.beginning) {
+    if (own !== undefined && own.generation !== first?.generation) {
       return `has other data of ${id} than its leader ${leader?.name}`;
     }
   }

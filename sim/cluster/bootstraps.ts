@@ -1,19 +1,19 @@
 import type { Process } from "./process.ts";
 
-/** So long two clusters may seem to work: those of a lost one have not heard of it yet. */
+/** How long two clusters may appear active, until members of the lost one notice. */
 const OVERLAP_MS = 3_000;
-/** Who was in trouble within so long may have been out of reach when a cluster began. */
-const CALM_MS = 6_000;
+/** A member with a fault within this time may have been unreachable during a bootstrap. */
+const STABLE_MS = 6_000;
 
-/** Sees to it that there is one cluster. */
-export class Foundings {
+/** Checks that only one cluster exists. */
+export class BootstrapChecker {
   readonly #known = new Set<string>();
   readonly #seeds: readonly string[];
   readonly #living: () => readonly Process[];
-  /** As whom each process was told of its last state. */
-  readonly #toldAs = new Map<Process, string | undefined>();
+  /** The incarnation with which each process applied its last state. */
+  readonly #incarnations = new Map<Process, string | undefined>();
   #sinceMs: number | undefined;
-  /** All seeds had lost their memory while the rest was out of reach: nothing can cover that. */
+  /** All seeds lost their state while the other members were unreachable, so a split brain was unavoidable. */
   excused = false;
 
   constructor(seeds: readonly string[], living: () => readonly Process[]) {
@@ -21,15 +21,15 @@ export class Foundings {
     this.#living = living;
   }
 
-  /** Whether two clusters worked at the last look. */
+  /** Whether two clusters were active at the last check. */
   get overlap(): boolean {
     return this.#sinceMs !== undefined;
   }
 
-  /** A member was told of a cluster. @returns What is wrong, if anything is. */
-  heard(process: Process, cluster: string, nowMs: number): string | undefined {
+  /** A member observed a cluster. @returns The violation, if any. */
+  observe(process: Process, cluster: string, nowMs: number): string | undefined {
     const { name, strategy } = process;
-    this.#toldAs.set(process, strategy?.member);
+    this.#incarnations.set(process, strategy?.member);
     const root = rootOf(cluster);
     if (this.#known.has(root)) return undefined;
     this.#known.add(root);
@@ -38,14 +38,14 @@ export class Foundings {
     );
     if (others.length === 0) return undefined;
     const within = others.find(({ addr, calmSinceMs }) =>
-      this.#seeds.includes(addr) || nowMs - calmSinceMs >= CALM_MS
+      this.#seeds.includes(addr) || nowMs - calmSinceMs >= STABLE_MS
     );
     this.excused ||= within === undefined;
     return within && `${name} founds ${cluster} beside ${within.state!.cluster} of ${within.name}`;
   }
 
-  /** @returns What is wrong, if anything is. */
-  look(nowMs: number): string | undefined {
+  /** @returns The violation, if any. */
+  check(nowMs: number): string | undefined {
     const working = new Set(
       this.#living().flatMap(({ sim, strategy, state }) =>
         sim.awake && state !== undefined && strategy?.holdsLease ? state.cluster : []
@@ -58,10 +58,11 @@ export class Foundings {
       : undefined;
   }
 
-  /** Who was taken out of a Raft group begins a life without a log, like a new process. */
+  /** A member that is evicted from Raft starts a new incarnation without a log, like a new process. */
   #forgot(process: Process): boolean {
     const { strategy } = process;
-    return strategy?.remembered !== undefined && strategy.member !== this.#toldAs.get(process);
+    return strategy?.remembered !== undefined &&
+      strategy.member !== this.#incarnations.get(process);
   }
 }
 

@@ -1,12 +1,12 @@
 import { type ClusterPlayOptions, playCluster, type Played } from "./play.ts";
 
-/** A seed that broke something. */
+/** A seed that violated an invariant. */
 export interface BrokenSeed {
   readonly seed: number;
   readonly violation: string;
 }
 
-/** What came of many seeds. */
+/** The combined results of many seeds. */
 export interface ClusterCampaign {
   readonly seeds: number;
   readonly broken: readonly BrokenSeed[];
@@ -26,7 +26,7 @@ export interface ClusterCampaignOptions {
   readonly stopAtFailure?: boolean;
   /** Added to the command that replays a seed. */
   readonly flags?: string;
-  /** Hears of broken seeds. */
+  /** Receives reports of failed seeds. */
   readonly say?: (line: string) => void;
 }
 

@@ -24,14 +24,14 @@ interface Revision {
 }
 
 interface Watcher {
-  readonly tell: (revision: number) => void;
+  readonly notify: (revision: number) => void;
   readonly end: () => void;
 }
 
-/** After so long a client gives a call up. */
+/** The client's request timeout. */
 const TIMEOUT_MS = 140;
 
-/** All members of one etcd, as one. */
+/** Models an etcd cluster as one node. */
 export class EtcdModel {
   readonly #time: VirtualTime;
   readonly #random: Prng;
@@ -63,7 +63,7 @@ export class EtcdModel {
       else entries.set(key, value);
     }
     this.#history.push({ entries, changes });
-    for (const { tell } of this.#watchers) tell(this.revision);
+    for (const { notify } of this.#watchers) notify(this.revision);
   }
 
   compact(): void {
@@ -82,7 +82,7 @@ export class EtcdModel {
     this.#watchers.clear();
   }
 
-  /** How one process reaches it. */
+  /** Creates the client of one process. */
   client(addr: string, sim: SimProcess): KeyValue {
     const call = <T>(act: () => T, signal: AbortSignal) =>
       signal.aborted
@@ -103,7 +103,7 @@ export class EtcdModel {
     return this.#time.nowMs >= Math.max(this.untilMs.away, this.cutUntilMs.get(addr) ?? 0);
   }
 
-  /** A call that was given up may still be carried out, also much later. */
+  /** A request that timed out may still execute, even much later. */
   #call<T>(addr: string, sim: SimProcess, act: () => T): Promise<T> {
     const time = this.#time;
     const { promise, resolve, reject } = Promise.withResolvers<T>();
@@ -145,7 +145,7 @@ export class EtcdModel {
     const inOrder: (() => void)[] = [];
     const watcher: Watcher = {
       end: () => sim.run(() => reject(new EtcdError("away", "etcd ended the watch"))),
-      tell: (revision) => {
+      notify: (revision) => {
         if (signal.aborted || sim.dead || !this.#answers(addr)) this.#watchers.delete(watcher);
         const changes = this.#history[revision]!.changes.filter(([one]) => isIn(key, one));
         if (!this.#watchers.has(watcher) || revision < fromRevision || changes.length === 0) return;
@@ -155,7 +155,9 @@ export class EtcdModel {
     };
     if (fromRevision < this.#compacted) throw new EtcdError("compacted", "etcd has compacted");
     this.#watchers.add(watcher);
-    for (let revision = fromRevision; revision <= this.revision; revision++) watcher.tell(revision);
+    for (let revision = fromRevision; revision <= this.revision; revision++) {
+      watcher.notify(revision);
+    }
     return promise;
   }
 }

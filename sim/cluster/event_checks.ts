@@ -1,18 +1,18 @@
 import type { Cluster, Partition } from "../../cluster/mod.ts";
 
-/** What somebody knows who hears events alone: it must be what the member shows. */
-export class Told {
+/** Rebuilds a view from events alone, and checks that it equals the member's view. */
+export class EventChecker {
   readonly #cluster: Cluster;
   #members: Map<string, boolean> | undefined;
   #partitions: string[] = [];
   #version = 0;
-  #wrong: string | undefined;
+  #violation: string | undefined;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     const known = (name: string, live: boolean | undefined, event: string) => {
       if (this.#members !== undefined && this.#members.get(name) !== live) {
-        this.#wrong ??= `was told '${event}' of ${name}, which was ${
+        this.#violation ??= `was told '${event}' of ${name}, which was ${
           wordOf(this.#members.get(name))
         }`;
       }
@@ -36,16 +36,20 @@ export class Told {
     cluster.addEventListener("partitionChange", ({ detail: { before, after } }) => {
       if (this.#members === undefined) return;
       const [was, knew] = [holdersOf(before), this.#partitions[after.id]];
-      if (was !== knew) this.#wrong ??= `was told that ${after.id} was ${was} before, not ${knew}`;
-      if (was === holdersOf(after)) this.#wrong ??= `was told a change of ${after.id} that is none`;
+      if (was !== knew) {
+        this.#violation ??= `was told that ${after.id} was ${was} before, not ${knew}`;
+      }
+      if (was === holdersOf(after)) {
+        this.#violation ??= `was told a change of ${after.id} that is none`;
+      }
       this.#partitions[after.id] = holdersOf(after);
     });
   }
 
-  /** What is wrong, if anything is. To be called when nothing happens at the moment. */
-  look(): string | undefined {
+  /** The violation, if any. To be called when nothing happens at the moment. */
+  check(): string | undefined {
     const { version, members, partitions } = this.#cluster;
-    if (version === this.#version || this.#wrong !== undefined) return this.#wrong;
+    if (version === this.#version || this.#violation !== undefined) return this.#violation;
     this.#version = version;
     if (this.#members === undefined) {
       this.#members = new Map(members.map(({ name, live }) => [name, live]));
@@ -53,12 +57,12 @@ export class Told {
       return undefined;
     }
     const shown = members.map(({ name, live }) => `${name} ${wordOf(live)}`).join();
-    const told = [...this.#members].sort(([a], [b]) => a < b ? -1 : 1)
+    const derived = [...this.#members].sort(([a], [b]) => a < b ? -1 : 1)
       .map(([name, live]) => `${name} ${wordOf(live)}`).join();
-    if (shown !== told) return this.#wrong = `shows ${shown}, and events told ${told}`;
+    if (shown !== derived) return this.#violation = `shows ${shown}, and events told ${derived}`;
     const other = partitions.find((one, id) => holdersOf(one) !== this.#partitions[id]);
     return other &&
-      (this.#wrong = `shows that ${other.id} is ${holdersOf(other)}, and events told ${
+      (this.#violation = `shows that ${other.id} is ${holdersOf(other)}, and events told ${
         this.#partitions[other.id]
       }`);
   }

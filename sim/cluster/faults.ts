@@ -1,10 +1,10 @@
-import { AIMED_FAULTS, type WeightedFault } from "./targeted_faults.ts";
+import { TARGETED_FAULTS, type WeightedFault } from "./targeted_faults.ts";
 import type { Process } from "./process.ts";
 import { TIMES } from "./process.ts";
 import type { ClusterWorld } from "./world.ts";
 
 const FAULTS: readonly WeightedFault[] = [
-  ...AIMED_FAULTS,
+  ...TARGETED_FAULTS,
   [12, (world, process) => {
     world.say(`kills ${process.name}`);
     world.kill(process);
@@ -64,17 +64,19 @@ const FAULTS: readonly WeightedFault[] = [
     );
   }],
   [2, (world, process) => {
-    // Always the same one: somebody must hold what there is.
+    // Always the same member, so that others remain to host the data.
     const { name, addr } = world.slots[0]!;
     const drained = world.living.get(addr);
     // The end of its start sets the weight.
-    const life = (drained?.strategy?.session ?? 0) > 0 ? drained?.strategy?.member : undefined;
+    const incarnation = (drained?.strategy?.session ?? 0) > 0
+      ? drained?.strategy?.member
+      : undefined;
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     world.say(`drains ${name}, asked by ${process.name}`);
     world.call(process, `drain(${name})`, async (cluster) => {
-      const { foundings } = world;
+      const { bootstraps } = world;
       await cluster.drain(name);
-      if (drained !== undefined && world.foundings === foundings) drained.drained = life;
+      if (drained !== undefined && world.bootstraps === bootstraps) drained.drained = incarnation;
     });
   }],
   [2, (world, process, { name }) => {
@@ -85,10 +87,10 @@ const FAULTS: readonly WeightedFault[] = [
   [3, (world, process) => loseDisk(world, process)],
 ];
 
-const ALL = FAULTS.reduce((sum, [weight]) => sum + weight, 0);
+const TOTAL_WEIGHT = FAULTS.reduce((sum, [weight]) => sum + weight, 0);
 
-/** Lets something happen to one member, or starts it. */
-export function disturb(world: ClusterWorld): void {
+/** Injects a fault into a random member, or starts it if it is down. */
+export function injectFault(world: ClusterWorld): void {
   const slot = world.slots[world.int(world.slots.length)]!;
   const other = world.slots[world.int(world.slots.length)]!;
   const process = world.living.get(slot.addr);
@@ -96,14 +98,14 @@ export function disturb(world: ClusterWorld): void {
     if (world.chance(0.6)) world.start(slot);
     return;
   }
-  let draw = world.random() * ALL;
+  let draw = world.random() * TOTAL_WEIGHT;
   for (const [weight, fault] of FAULTS) {
     draw -= weight;
     if (draw < 0) return fault(world, process, other);
   }
 }
 
-/** A disk is gone for good, with its process. The others must be able to go on without it: a lost majority needs a person. */
+/** Destroys a disk and its process, but only if a majority remains: otherwise an operator would have to recover. */
 function loseDisk(world: ClusterWorld, process: Process): void {
   if (world.disks === undefined || world.counts["loses"] !== undefined) return;
   const all = [...world.living.values()];

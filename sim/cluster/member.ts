@@ -38,7 +38,9 @@ export function memberIn(
   const simulated = coordination("simulated", {
     durable: world.disks !== undefined,
     load: () =>
-      Promise.resolve((around) => process().strategy = strategyOf(world, process(), around)),
+      Promise.resolve((baseOptions) =>
+        process().strategy = strategyOf(world, process(), baseOptions)
+      ),
     simulatedHost: () => place,
   });
   const write = (level: string) => (message: string, fields?: object) => {
@@ -64,12 +66,12 @@ export function memberIn(
   });
 }
 
-function strategyOf(world: ClusterWorld, process: Process, around: StrategyOptions): Strategy {
+function strategyOf(world: ClusterWorld, process: Process, baseOptions: StrategyOptions): Strategy {
   const options: StrategyOptions = {
-    ...around,
+    ...baseOptions,
     changed: (state) => {
       world.committed(process, state);
-      around.changed(state);
+      baseOptions.changed(state);
     },
   };
   return world.scenario.strategy?.(options, process, world) ??

@@ -6,26 +6,26 @@ import type {
 import { MemoryLogStore, MemorySnapshotStore } from "../../raft/mod.ts";
 import { DataDisk } from "./store/data_disk.ts";
 
-/** What a member keeps on a disk that loses nothing: it outlives the member's processes. */
+/** Lossless coordination storage that survives restarts. */
 export class PersistentStorage implements MemberStorage {
   readonly durable = true;
-  /** Its stores lie on one that keeps only what was synced. */
+  /** The store's disk, which keeps only synced writes. */
   readonly data: DataDisk = new DataDisk();
-  #memory: MemberIdentity | undefined;
+  #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
 
   open(): Promise<MemberIdentity | undefined> {
-    return Promise.resolve(this.#memory);
+    return Promise.resolve(this.#identity);
   }
 
-  save(memory: MemberIdentity): Promise<void> {
-    this.#memory = memory;
+  save(identity: MemberIdentity): Promise<void> {
+    this.#identity = identity;
     return Promise.resolve();
   }
 
-  fresh(memory: MemberIdentity): Promise<RaftStores> {
-    this.#memory = memory;
+  fresh(identity: MemberIdentity): Promise<RaftStores> {
+    this.#identity = identity;
     this.#log = new MemoryLogStore();
     this.#snapshots = new MemorySnapshotStore();
     return Promise.resolve({ log: this.#log, snapshots: this.#snapshots });

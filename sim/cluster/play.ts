@@ -1,15 +1,15 @@
 /**
- * Whole clusters, as shipped, in virtual time: members are killed, paused, cut off, started anew, and what must always hold is looked at after
- * every instant.
+ * Simulates whole clusters in virtual time. Members are killed, paused, partitioned and restarted, and
+ * invariants are checked after every step.
  *
  * @module
  */
-import { disturb } from "./faults.ts";
+import { injectFault } from "./faults.ts";
 import type { Scenario, Workload } from "./scenario.ts";
 import { scenario as members } from "./scenarios/members.ts";
 import { ClusterWorld } from "./world.ts";
 
-/** What became of a play. */
+/** The result of one run. */
 export interface Played {
   readonly seed: number;
   readonly violation: string | undefined;
@@ -23,13 +23,13 @@ export interface Played {
 export interface ClusterPlayOptions {
   /** What runs on the members. @default {that of `scenarios/members.ts`} */
   readonly scenario?: Scenario;
-  /** Told what happens. */
+  /** Receives the run's log. */
   readonly log?: (atMs: number, text: string) => void;
   /** How long there are faults, virtual milliseconds. @default {12000} */
   readonly faultsMs?: number;
 }
 
-/** How long it may take until all is well again. */
+/** The deadline for recovery after the faults end. */
 const RECOVERY_MS = 60_000;
 
 /** Plays one seed. */
@@ -55,9 +55,9 @@ async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
   const untilMs = time.nowMs + faultsMs;
   while (time.nowMs < untilMs) {
     await time.advance(world.random() ** 3 * 2_500);
-    disturb(world);
+    injectFault(world);
   }
-  // All comes back, and can talk: it must become one healthy cluster.
+  // With all members restarted and the network healed, one healthy cluster must form.
   world.calm();
   await until(world, () => [...world.living.values()].every(({ closing }) => !closing));
   world.startAll();

@@ -14,13 +14,13 @@ async function logged(seed: number) {
 }
 
 describe("playCluster()", () => {
-  it("M158 is a function of the seed", { timeout: 300_000 }, async () => {
+  it("is a function of the seed", { timeout: 300_000 }, async () => {
     assertEquals(await logged(7), await logged(7));
   });
 });
 
 describe("playClusters()", () => {
-  it("tells how to replay what was broken", async () => {
+  it("prints the command that replays a failed seed", async () => {
     const said: string[] = [];
     const { seeds, broken, counts } = await playClusters({
       from: 4,

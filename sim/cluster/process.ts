@@ -16,27 +16,27 @@ export interface Process {
   readonly sim: SimProcess;
   readonly cluster: Cluster;
   /** Partitions whose data it has. */
-  readonly data: Map<number, Copy>;
-  /** What decides in it; `undefined` before its start. */
+  readonly data: Map<number, PartitionData>;
+  /** Its coordination strategy; `undefined` before its start. */
   strategy: Strategy | undefined;
-  /** The latest state that it was told of. */
+  /** The latest state that it applied. */
   state: State | undefined;
-  /** Whether its end was asked for. */
+  /** Whether shutdown was requested. */
   closing: boolean;
-  /** Its life when it was emptied for good. */
+  /** The incarnation that was drained. */
   drained: string | undefined;
   /** Since when it could run and be reached. */
   calmSinceMs: number;
-  /** Until when it stands still. */
+  /** When its pause ends. */
   pausedUntilMs: number;
   /** Calls that have not ended. */
   readonly calls: Set<string>;
 }
 
 /** The data of one partition. */
-export interface Copy {
-  /** Which beginning of the partition it comes from. */
-  readonly beginning: number;
+export interface PartitionData {
+  /** Identifies the empty start from which this data descends. */
+  readonly generation: number;
   readonly sinceMs: number;
 }
 
@@ -45,7 +45,7 @@ export const TIMES = Object.freeze({ leaseMs: 1_000, evictAfterMs: 4_000, drainT
 
 /** How many partitions they have. */
 export const PARTITIONS = 8;
-/** Copies of each. */
+/** Replicas per partition. */
 export const REPLICAS = 3;
 
 /** The partition of a key. */

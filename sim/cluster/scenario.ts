@@ -11,7 +11,7 @@ import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";
 import type { ClusterWorld } from "./world.ts";
 
-/** An application on all members of one world, with its checks. A text that is returned is a violation. */
+/** An application on all members of one world, with its checks. A returned string is a violation. */
 export interface Workload {
   /** More options for a member. `process()` can be called once the member exists. */
   options?(process: () => Process, random: Prng): Partial<ClusterOptions>;
@@ -19,7 +19,7 @@ export interface Workload {
   attach?(process: Process, random: Prng): void;
   /** A member has started. A rejection is a violation. */
   run?(process: Process, random: Prng): unknown;
-  /** A member was told of a state. */
+  /** A member observed a state. */
   committed?(state: State, process: Process): void;
   /** A process was killed. */
   killed?(process: Process): void;
@@ -41,7 +41,7 @@ export interface Scenario {
   readonly diskChance?: number;
   /** Makes the strategy of one process. @default {Raft} */
   strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy;
-  /** Paths in patches begin at `cluster/`. */
+  /** Paths in patches are relative to the repository's root. */
   readonly bugs?: readonly ClusterBug[];
 }
 

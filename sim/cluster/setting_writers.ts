@@ -7,7 +7,7 @@ import type { ClusterWorld } from "./world.ts";
 /** Every member appends numbers to one setting: each is there once at most, and for certain if its `update` resolved. */
 export class SettingWriters implements Workload {
   readonly #world: ClusterWorld;
-  readonly #confirmed: number[] = [];
+  readonly #acknowledged: number[] = [];
   /** More than one: a majority was lost, and with it what only those had. */
   readonly #clusters = new Set<string>();
   #count = 0;
@@ -22,7 +22,7 @@ export class SettingWriters implements Workload {
       const number = ++this.#count;
       this.#world.call(process, `update(${number})`, async (cluster) => {
         await cluster.setting<readonly number[]>("list").update((old = []) => [...old, number]);
-        this.#confirmed.push(number);
+        this.#acknowledged.push(number);
       });
       await new Promise<void>((resolve) =>
         void process.sim.clock.setTimer(2_000 * random(), resolve)
@@ -42,7 +42,7 @@ export class SettingWriters implements Workload {
     for (const { name, cluster } of this.#world.living.values()) {
       const list = cluster.setting<readonly number[]>("list").value ?? [];
       if (new Set(list).size < list.length) return `an update of a setting happened twice: ${list}`;
-      const lost = this.#confirmed.find((number) => !list.includes(number));
+      const lost = this.#acknowledged.find((number) => !list.includes(number));
       if (lost !== undefined && this.#clusters.size === 1) return `${name} lacks update ${lost}`;
     }
     return undefined;

@@ -1,6 +1,6 @@
 import { PARTITIONS, type Process } from "./process.ts";
 
-/** What is not as it is to be once all is well; `undefined`: nothing. */
+/** Why the cluster has not converged; `undefined` if it has. */
 export function unsettled(living: readonly Process[]): string | undefined {
   const names = living.map(({ name }) => name).sort().join();
   for (const process of living) {
@@ -11,13 +11,13 @@ export function unsettled(living: readonly Process[]): string | undefined {
     const seen = cluster.members.map((member) => member.name).join();
     if (seen !== names) return `${name} sees ${seen} instead of ${names}`;
     if (calls.size > 0) return `${name} waits for ${[...calls].join(", ")}`;
-    const wrong = unbalanced(process);
-    if (wrong !== undefined) return `${name} ${wrong}`;
+    const violation = unbalanced(process);
+    if (violation !== undefined) return `${name} ${violation}`;
   }
   return undefined;
 }
 
-/** Whoever has a share leads and holds a fair one, the others nothing. */
+/** Checks that members with weight have a fair share of leaderships and replicas, and others none. */
 function unbalanced({ cluster, drained, strategy, state }: Process): string | undefined {
   const holders = cluster.members.filter(({ weight }) => weight > 0).length;
   const { weight } = cluster.self;

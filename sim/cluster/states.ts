@@ -2,16 +2,16 @@ import { memberOf, type PartitionRecord, type State } from "../../coordination/c
 import { type Process, replicaOf } from "./process.ts";
 
 /** Ten times what a busy seed has. */
-const MOST_STATES = 3_000;
+const MAX_STATES = 3_000;
 
-/** Looks at every state that is committed, on every member. */
-export class States {
+/** Checks every state that is committed, on every member. */
+export class StateChecker {
   readonly #first = new Map<string, State>();
   /** For each process the state that its last one was equal to. */
   readonly #twins = new Map<Process, State>();
   /** The latest state of each cluster. */
   readonly #latest = new Map<string, State>();
-  /** Of which partitions members had a whole copy while the table was in doubt. */
+  /** Of which partitions members had a complete replica while the table was in doubt. */
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
 
@@ -19,7 +19,7 @@ export class States {
     this.#living = living;
   }
 
-  /** A member was told of a state. @returns What is wrong, if anything is. */
+  /** A member observed a state. @returns The violation, if any. */
   committed(process: Process, state: State): string | undefined {
     this.#noteCopies(process, state);
     const key = `${state.cluster} ${state.version}`;
@@ -33,21 +33,23 @@ export class States {
       }`;
     }
     this.#first.set(key, state);
-    if (this.#first.size > MOST_STATES) return "commits have no end";
+    if (this.#first.size > MAX_STATES) return "commits have no end";
     const before = this.#latest.get(state.cluster);
     if (before !== undefined && before.version > state.version) return undefined;
     this.#latest.set(state.cluster, state);
     if (before === undefined) return undefined;
-    // Whoever is first to apply a command applies each one.
+    // The first member to reach a version has skipped no command.
     for (const partition of state.partitions.keys()) {
-      const wrong = this.#change(partition, before, state);
-      if (wrong !== undefined) return `partition ${partition}, version ${state.version}: ${wrong}`;
+      const violation = this.#change(partition, before, state);
+      if (violation !== undefined) {
+        return `partition ${partition}, version ${state.version}: ${violation}`;
+      }
     }
     return undefined;
   }
 
-  /** Whoever believes in its session has it. @returns What is wrong, if anything is. */
-  look({ name, strategy, state, closing }: Process): string | undefined {
+  /** Checks that a lease holder's session is still open. @returns The violation, if any. */
+  check({ name, strategy, state, closing }: Process): string | undefined {
     if (closing || strategy === undefined || state === undefined || !strategy.holdsLease) {
       return undefined;
     }
@@ -56,7 +58,7 @@ export class States {
     if (latest === undefined || latest.version < session) return undefined;
     return latest.members.some((one) => one.id === member && one.session?.number === session)
       ? undefined
-      : `${name} believes in its session ${session}, which is over`;
+      : `${name} holds a lease for session ${session}, which is over`;
   }
 
   #noteCopies(process: Process, { cluster, partitions }: State): void {
@@ -90,16 +92,18 @@ export class States {
       if (after.leader !== undefined && after.leader.token < leader.token) {
         return `the token fell from ${leader.token} to ${after.leader.token}`;
       }
-      const believer = this.#living().find(({ sim, cluster }) =>
+      const leaseHolder = this.#living().find(({ sim, cluster }) =>
         sim.awake && cluster.leadership(partition as never)?.token === leader.token
       );
-      if (believer !== undefined) return `it is free while ${believer.name} believes that it leads`;
+      if (leaseHolder !== undefined) {
+        return `it is free while ${leaseHolder.name} still acts as leader`;
+      }
     }
-    // After a founding anew the table may be older than the copies, which decide.
+    // After a re-bootstrap the table may be older than the replicas, which take precedence.
     if (before.doubt && after.chosen === after.number && after.synced.length > 0) {
       return this.#checkChoice(partition, before, after.synced[0]!.member);
     }
-    // And it may name a holder that never heard of the store in the lost cluster, and so made no copy.
+    // The table may also list a member that never learned of the store in the lost cluster, and so has no replica.
     const holders = before.synced.map(({ member }) => member).filter((member) =>
       !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
     );

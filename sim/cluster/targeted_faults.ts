@@ -6,7 +6,7 @@
 import { type Process, TIMES } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
 
-/** Something that may happen to a process, and how often beside the others. */
+/** A fault with its relative probability. */
 export type WeightedFault = readonly [
   weight: number,
   fault: (world: ClusterWorld, process: Process, other: Slot) => void,
@@ -14,7 +14,7 @@ export type WeightedFault = readonly [
 
 const { leaseMs } = TIMES;
 
-export const AIMED_FAULTS: readonly WeightedFault[] = [
+export const TARGETED_FAULTS: readonly WeightedFault[] = [
   [4, (world, process) => {
     const controller = controllerOf(world) ?? process;
     if (controller === process) return;

@@ -4,7 +4,7 @@ import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
-import { Judge } from "./checker.ts";
+import { Checker } from "./checker.ts";
 import type { PersistentStorage } from "./persistent_storage.ts";
 import { memberIn } from "./member.ts";
 import type { Process } from "./process.ts";
@@ -25,16 +25,16 @@ export class ClusterWorld {
   readonly random: Prng;
   readonly slots: readonly Slot[];
   readonly living: Map<string, Process> = new Map();
-  /** What each member keeps, by its address; `undefined`: nobody keeps anything. */
+  /** Persistent storage by address; `undefined` without persistence. */
   readonly disks: Map<string, PersistentStorage> | undefined;
   readonly #streams: Streams;
   readonly network: SimNetwork;
   readonly #log: ((atMs: number, text: string) => void) | undefined;
   readonly #cut = new Set<string>();
-  readonly #judge: Judge;
+  readonly #checker: Checker;
   readonly scenario: Scenario;
   readonly workloads: readonly Workload[];
-  #lives = 0;
+  #incarnations = 0;
   #calm = false;
 
   constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
@@ -46,8 +46,8 @@ export class ClusterWorld {
     this.network.reaches = (from, to) => this.reaches(from, to);
     if (this.chance(0.3)) {
       const latency = this.#streams.named("latency");
-      const mostMs = 1 + 49 * this.random();
-      this.network.latencyMs = () => mostMs * (0.1 + 0.9 * latency());
+      const maxMs = 1 + 49 * this.random();
+      this.network.latencyMs = () => maxMs * (0.1 + 0.9 * latency());
     } else this.network.latencyMs = () => 0.25; // what is sent together takes one instant
     const size = this.chance(0.05) ? 10 : 3 + this.int(4);
     const withIdle = this.chance(0.2);
@@ -57,11 +57,11 @@ export class ClusterWorld {
       weight: withIdle && i % 3 === 2 ? 0 : 1,
     }));
     this.disks = this.chance(scenario.diskChance ?? 0.35) ? new Map() : undefined;
-    this.#judge = new Judge({ living: () => [...this.living.values()], seeds: this.seeds });
+    this.#checker = new Checker({ living: () => [...this.living.values()], seeds: this.seeds });
     this.workloads = scenario.workloads(this);
     this.time.afterEach = () => {
       for (const workload of this.workloads) this.fail(workload.look?.());
-      this.#judge.look(this.time.nowMs, this.living.values());
+      this.#checker.check(this.time.nowMs, this.living.values());
     };
   }
 
@@ -77,12 +77,12 @@ export class ClusterWorld {
 
   /** Ends the play with a violation, if there is one. */
   fail(what: string | undefined): void {
-    this.#judge.fail(what);
+    this.#checker.fail(what);
   }
 
-  /** A member was told of a state. */
+  /** A member observed a state. */
   committed(process: Process, state: State): void {
-    this.#judge.committed(process, state, this.time.nowMs);
+    this.#checker.committed(process, state, this.time.nowMs);
     for (const workload of this.workloads) workload.committed?.(state, process);
   }
 
@@ -96,14 +96,14 @@ export class ClusterWorld {
     return this.slots.slice(0, 3).map(({ addr }) => addr);
   }
 
-  /** Whether two clusters had to come to be. */
+  /** Whether a split brain was unavoidable. */
   get excused(): boolean {
-    return this.#judge.excused;
+    return this.#checker.excused;
   }
 
-  /** How many clusters were founded, anew or not. */
-  get foundings(): number {
-    return this.#judge.foundings;
+  /** The number of bootstraps and re-bootstraps. */
+  get bootstraps(): number {
+    return this.#checker.bootstraps;
   }
 
   /** Draws a whole number below another. */
@@ -116,7 +116,7 @@ export class ClusterWorld {
     return this.random() < probability;
   }
 
-  /** Tells what happens; the first word is counted. */
+  /** Logs an action and counts its first word. */
   say(text: string): void {
     this.count(text.split(/[ :]/, 1)[0]!);
     this.log(text);
@@ -127,10 +127,10 @@ export class ClusterWorld {
     this.counts[kind] = (this.counts[kind] ?? 0) + times;
   }
 
-  /** What is not yet as it is to be. */
+  /** Why the cluster or a workload has not converged. */
   unsettled(): string | undefined {
     return unsettled([...this.living.values()]) ??
-      this.workloads.map((one) => one.unsettled?.()).find((wrong) => wrong !== undefined);
+      this.workloads.map((one) => one.unsettled?.()).find((violation) => violation !== undefined);
   }
 
   /** Starts most members. */
@@ -138,7 +138,7 @@ export class ClusterWorld {
     for (const slot of this.slots) if (this.chance(0.9)) this.start(slot);
   }
 
-  /** Starts whoever does not run. */
+  /** Starts all members that are down. */
   startAll(): void {
     for (const slot of this.slots) if (!this.living.has(slot.addr)) this.start(slot);
   }
@@ -150,13 +150,13 @@ export class ClusterWorld {
     for (const workload of this.workloads) workload.calm?.();
   }
 
-  /** Keeps what one sends from another. */
+  /** Blocks traffic in one direction. */
   cut(from: string, to: string): void {
     this.#cut.add(`${from} ${to}`);
-    for (const addr of [from, to]) this.#trouble(addr, Infinity);
+    for (const addr of [from, to]) this.#markFaulty(addr, Infinity);
   }
 
-  /** Takes one cut back. */
+  /** Unblocks traffic in one direction. */
   mend(from: string, to: string): void {
     this.#cut.delete(`${from} ${to}`);
     this.network.changed();
@@ -167,11 +167,11 @@ export class ClusterWorld {
     this.time.at(this.time.nowMs + ms, () => this.#calm || act());
   }
 
-  /** Lets all reach each other. @returns Whether anybody could not. */
+  /** Heals all network partitions. @returns Whether there were any. */
   heal(): boolean {
     if (this.#cut.size === 0) return false;
     for (const pair of this.#cut) {
-      for (const addr of pair.split(" ")) this.#trouble(addr, this.time.nowMs, true);
+      for (const addr of pair.split(" ")) this.#markFaulty(addr, this.time.nowMs, true);
     }
     this.#cut.clear();
     this.network.changed();
@@ -191,23 +191,23 @@ export class ClusterWorld {
   pause(process: Process, ms: number, suspended: boolean): void {
     process.sim.pause(ms, { suspended });
     process.pausedUntilMs = Math.max(process.pausedUntilMs, this.time.nowMs + ms);
-    this.#trouble(process.addr, this.time.nowMs + ms);
+    this.#markFaulty(process.addr, this.time.nowMs + ms);
   }
 
-  #trouble(addr: string, untilMs: number, over = false): void {
+  #markFaulty(addr: string, untilMs: number, over = false): void {
     const process = this.living.get(addr);
     if (process === undefined) return;
     process.calmSinceMs = Math.max(over ? process.pausedUntilMs : process.calmSinceMs, untilMs);
   }
 
-  /** Ends a process without a word. */
+  /** Crashes a process. */
   kill(process: Process): void {
     this.living.delete(process.addr);
     this.network.kill(process.addr);
     for (const workload of this.workloads) workload.killed?.(process);
   }
 
-  /** Asks a process to end. */
+  /** Shuts a process down gracefully. */
   end(process: Process, how: "close" | "leave"): void {
     if (process.closing || !process.sim.awake) return;
     process.closing = true;
@@ -215,16 +215,16 @@ export class ClusterWorld {
       if (this.living.get(process.addr) !== process) return;
       this.log(`closed ${process.name}`);
       this.living.delete(process.addr);
-    }, (error) => this.#judge.fail(`${how}() of ${process.name} failed: ${error}`));
+    }, (error) => this.#checker.fail(`${how}() of ${process.name} failed: ${error}`));
   }
 
-  /** Calls something of a member, which has to end one day. */
+  /** Starts an operation on a member, which must eventually settle. */
   call(process: Process, what: string, act: (cluster: Cluster) => Promise<unknown>): void {
     const name = `${what} since ${this.time.nowMs.toFixed(0)}`;
     process.calls.add(name);
     act(process.cluster).then(() => "done", (error) => {
       if (error?.name !== "ClusterError" && error?.name !== "StoppedError") {
-        this.#judge.fail(`${what} of ${process.name} failed: ${error}`);
+        this.#checker.fail(`${what} of ${process.name} failed: ${error}`);
       }
       return String(error);
     }).then((outcome) => {
@@ -238,7 +238,7 @@ export class ClusterWorld {
     const { name, addr, weight } = slot;
     this.say(`starts ${name}`);
     const sim = new SimProcess(this.time, 1 - this.random() * 0.09);
-    const random = this.#streams.named(`${name} ${++this.#lives}`);
+    const random = this.#streams.named(`${name} ${++this.#incarnations}`);
     const cluster = memberIn(this, { slot, sim, random, process: () => process });
     const isCut = [...this.#cut].some((pair) => pair.split(" ").includes(addr));
     const process: Process = {
@@ -257,7 +257,7 @@ export class ClusterWorld {
       calls: new Set(),
     };
     this.living.set(addr, process);
-    this.#judge.follow(process);
+    this.#checker.follow(process);
     for (const workload of this.workloads) workload.attach?.(process, random);
     cluster.start().then(() => {
       this.log(`started ${name}`);
@@ -269,7 +269,7 @@ export class ClusterWorld {
       this.log(`start of ${name} failed: ${error}`);
       if (this.living.get(addr) === process) this.living.delete(addr);
       if (!process.closing && error?.name !== "StoppedError") {
-        this.#judge.fail(`${name} could not start: ${error}`);
+        this.#checker.fail(`${name} could not start: ${error}`);
       }
     });
   }

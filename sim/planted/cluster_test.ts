@@ -27,6 +27,6 @@ describe("planted bugs of clusters", needs("read", "write"), () => {
     for (let seed = 1; seed <= 5 && said.at(-1) === undefined; seed++) {
       said.push((await play(seed)).violation);
     }
-    assert(said.at(-1)?.includes("believes that it leads"), `${said}`);
+    assert(said.at(-1)?.includes("still acts as leader"), `${said}`);
   });
 });

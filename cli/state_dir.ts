@@ -1,5 +1,5 @@
 /**
- * What `up` leaves for the other commands: the secret, and the ports of its members.
+ * The state directory of `up`: the secret and the members' ports.
  *
  * @module
  */
@@ -17,7 +17,7 @@ function pathOf(invocation: Invocation, file: string): string {
 }
 
 /** A file that the user has named. @throws {Failure} When it cannot be read. */
-export function textAt(path: string): string {
+export function readTextFile(path: string): string {
   try {
     return decodeText(readFileSync(path));
   } catch (error) {
@@ -38,7 +38,7 @@ export function secretOf(invocation: Invocation): string {
       "this needs the cluster's secret: set CLUSTER_SECRET, or give --secret-file",
     );
   }
-  return oneLine(textAt(path).trim(), path);
+  return oneLine(readTextFile(path).trim(), path);
 }
 
 function oneLine(secret: string, source: string): string {
@@ -63,11 +63,13 @@ export function prepareFolder(invocation: Invocation): string {
 /** Ports and no URLs, so that a folder from elsewhere cannot send a secret off this machine. */
 export function portsOf(invocation: Invocation): readonly string[] {
   const path = pathOf(invocation, "ports");
-  return existsSync(path) ? textAt(path).split(/\s+/).filter((word) => /^\d+$/.test(word)) : [];
+  return existsSync(path)
+    ? readTextFile(path).split(/\s+/).filter((word) => /^\d+$/.test(word))
+    : [];
 }
 
-/** Notes where the members are. @returns Takes that back, unless a later `up` has noted its own. */
-export function notePorts(invocation: Invocation, ports: readonly number[]): () => void {
+/** Saves the members' ports. @returns A function that removes them, unless a later `up` has replaced them. */
+export function savePorts(invocation: Invocation, ports: readonly number[]): () => void {
   const path = pathOf(invocation, "ports");
   writeFileSync(path, `${ports.join("\n")}\n`);
   return () => {

@@ -1,5 +1,5 @@
 /**
- * What the service is made with, and what it uses of its member.
+ * The options of the migration service, and its access to the member.
  *
  * @module
  */
@@ -18,18 +18,18 @@ import { wordOf } from "../kit/pure/words.ts";
 export interface MigrationOptions {
   /** Where the data is, for a member that moves it by hooks. @default {undefined} the member's `provide` */
   readonly provide?: DataProvider;
-  /** For each direction, over all calls. @default {undefined} those of `provide`; what goes out shares them with the cluster's own moves */
+  /** Rate limits per direction, across all calls. @default {undefined} those of `provide`; exports share them with the cluster's own moves */
   readonly limits?: DataLimits;
-  /** Transfers at once; a named one that goes out keeps up to 32 MiB. 1 to 1,000. @default {8} */
+  /** The maximum number of concurrent transfers; a named export buffers up to 32 MiB. 1 to 1,000. @default {8} */
   readonly maxTransfers?: number;
 }
 
 /** For errors of misuse. */
 export const ACTION = "serve migration";
-/** Entries that are to wait for less go together; and nobody keeps the event loop for longer. */
+/** The shortest rate-limit delay, and the longest time without yielding to the event loop. */
 const SLICE_MS = 10;
 
-/** @param config That of the member. @throws {TypeError | RangeError} When the service cannot work so. */
+/** @param config The member's configuration. @throws {TypeError | RangeError} If an option is invalid. */
 export function checkOptions(
   options: MigrationOptions,
   config: Readonly<Record<string, unknown>>,
@@ -57,12 +57,12 @@ export function checkOptions(
 }
 
 /** A member that serves migration. */
-export class Site {
+export class MigrationContext {
   readonly runtime: MemberRuntime;
   readonly provider: DataProvider;
   readonly maxTransfers: number;
   readonly #waiting: Internals["waiting"];
-  readonly #paces: Readonly<Record<"in" | "out", RateLimiter>>;
+  readonly #limiters: Readonly<Record<"in" | "out", RateLimiter>>;
   readonly #throttle = new LogThrottle(60_000);
   #yieldedMs = 0;
 
@@ -76,7 +76,7 @@ export class Site {
     this.maxTransfers = maxTransfers;
     this.#waiting = waiting;
     const own = () => new RateLimiter(limits ?? this.provider.limits);
-    this.#paces = { in: own(), out: provide || limits ? own() : runtime.sender.rateLimiter };
+    this.#limiters = { in: own(), out: provide || limits ? own() : runtime.sender.rateLimiter };
   }
 
   /** Waits until an entry may pass. */
@@ -87,15 +87,15 @@ export class Site {
   ): Promise<void> | undefined {
     const { clock } = this.runtime;
     const nowMs = clock.now();
-    const waitMs = this.#paces[direction].take(bytes, nowMs) - nowMs;
-    if (waitMs <= SLICE_MS) return this.yieldNowAndThen();
+    const waitMs = this.#limiters[direction].take(bytes, nowMs) - nowMs;
+    if (waitMs <= SLICE_MS) return this.yieldIfDue();
     const due = Promise.withResolvers<void>();
     const cancel = clock.setTimer(waitMs, due.resolve);
     return this.#waiting(abortable(due.promise, signal)).finally(cancel);
   }
 
   /** A provider that never waits would keep the member from renewing its lease. */
-  yieldNowAndThen(): Promise<void> | undefined {
+  yieldIfDue(): Promise<void> | undefined {
     if (performance.now() - this.#yieldedMs < SLICE_MS) return;
     return setImmediate().then(() => void (this.#yieldedMs = performance.now()));
   }
@@ -106,7 +106,7 @@ export class Site {
     if (heldBack !== undefined) this.runtime.logger.warn(message, { ...fields, heldBack });
   }
 
-  /** What the caller hears when the provider has failed. */
+  /** Logs a provider failure and returns the error for the caller. */
   failure(method: string, partition: number, error: unknown): ConnectError {
     this.warn(`${method}() failed in a migration`, { partition, error });
     return new ConnectError(`${method}() failed: ${wordOf(error)}`, Code.Internal);
