@@ -10,6 +10,7 @@ export type ClusterFailure =
   | "notReplica"
   | "alive"
   | "gone"
+  | "upgradePending"
   // deno-lint-ignore ban-types -- keeps the known ones in completion
   | (string & {});
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isProtocolRange } from "../core/levels.ts";
 type Fields = Readonly<Record<string, unknown>>;
 type Check = (value: unknown) => boolean;
 
@@ -51,6 +52,7 @@ const isProfile = shape({
   minReplicas: isReplicas,
   copies: isFlag,
   leaseMs: optional(within(1, 60_000)),
+  protocols: isProtocolRange,
   session: absent,
 });
 
@@ -81,6 +83,8 @@ const isCommand = byType({
   }),
   pause: shape({ forMs: within(0, 86_400_000), atMs: isCount }),
   store: shape({ partition: isCount, token: isCount }),
+  storeMany: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
+  configureStore: shape({ name: isString, evict: isFlag, maxBytes: optional(isCount) }),
   set: shape({
     name: isString,
     text: (value) => value === null || (typeof value === "string" && value.length <= 2 ** 21),

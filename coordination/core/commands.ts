@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { MemberId, Move, Profile } from "./state.ts";
+import type { MemberId, Move, Profile, StoreRecord } from "./state.ts";
 
 /**
  * The leader for a leaderless partition. Ignored if it has one by then, or the member is
@@ -150,6 +150,23 @@ export interface SetSetting {
   readonly id?: readonly [writer: string, sequence: number];
 }
 
+/** Raises the protocol level, if all members still support it. */
+export interface Upgrade {
+  readonly type: "upgrade";
+  readonly level: number;
+}
+
+/** The batch form of {@link BeginStore}. Needs level 2. */
+export interface BeginStores {
+  readonly type: "storeMany";
+  readonly tokens: readonly (readonly [partition: number, token: number])[];
+}
+
+/** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. Needs level 2. */
+export interface ConfigureStore extends StoreRecord {
+  readonly type: "configureStore";
+}
+
 /** All commands. */
 export type Command =
   | BootstrapCommand
@@ -164,7 +181,10 @@ export type Command =
   | Evict
   | Pause
   | SetSetting
-  | BeginStore;
+  | BeginStore
+  | Upgrade
+  | BeginStores
+  | ConfigureStore;
 
 /** The result of applying a command. */
 export type Outcome =

@@ -20,6 +20,8 @@ import { Draft } from "./draft.ts";
 import { end, join, lowerMinInSync, open, release } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
+import { levelOf, permits, supports } from "./levels.ts";
+import { beginStores, configureStore } from "./reduce_stores.ts";
 
 /** The state after a command, and the command's outcome. */
 export interface Reduced {
@@ -32,7 +34,9 @@ export function reduce(state: State, command: Command, index: number): Reduced {
   if (command.type === "found") return bootstrap(state, command, index);
   const number = state.base + index;
   const draft = new Draft(state, number);
-  const outcome = state.cluster === "" ? outdated : applied(draft, command);
+  const outcome = state.cluster === "" || !permits(state, command)
+    ? outdated
+    : applied(draft, command);
   return { state: outcome.done ? draft.finish() : state, outcome };
 }
 
@@ -103,15 +107,17 @@ function applied(draft: Draft, command: Exclude<Command, BootstrapCommand>): Out
         ...(command.forMs === 0 && { pinned: [] }),
       });
       return done;
-    case "store": {
-      const record = draft.partitions[command.partition];
-      if (record?.leader?.token !== command.token) return outdated;
-      if (record.stored !== undefined) return done;
-      draft.setPartition(command.partition, {
-        data: true,
-        stored: draft.number,
-        floor: Math.min(draft.minReplicas, record.synced.length),
-      });
+    case "store":
+      return beginStores(draft, [[command.partition, command.token]]) ?? done;
+    case "storeMany":
+      return beginStores(draft, command.tokens) ?? done;
+    case "configureStore":
+      return configureStore(draft, command) ?? done;
+    case "upgrade": {
+      const { level } = command;
+      const isSupported = draft.before.members.every((member) => supports(member, level));
+      if (!isSupported || level <= levelOf(draft.before)) return outdated;
+      draft.set({ level });
       return done;
     }
     case "set":

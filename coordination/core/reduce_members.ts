@@ -15,9 +15,11 @@ import {
 } from "./commands.ts";
 import type { Draft } from "./draft.ts";
 import { incarnationOf, nameOf } from "./state.ts";
+import { levelOf, supports } from "./levels.ts";
 
 /** A new incarnation replaces one that is down. It inherits the name, but no replicas. */
 export function join(draft: Draft, { member, profile }: Join): Outcome | undefined {
+  if (!supports(profile, levelOf(draft.before))) return outdated;
   const before = draft.named(nameOf(member));
   if (before?.id === member) return undefined;
   if (before?.session !== undefined) return nameTaken;
@@ -38,6 +40,7 @@ export function join(draft: Draft, { member, profile }: Join): Outcome | undefin
 export function open(draft: Draft, { member, start, profile, atMs }: Open): Outcome {
   const before = draft.member(member);
   if (before === undefined) return gone;
+  if (!supports(profile, levelOf(draft.before))) return outdated;
   if (before.session !== undefined) {
     return before.session.start === start
       ? { done: true, number: before.session.number }

@@ -8,6 +8,9 @@
 /** `name~incarnation`. A member that starts without its state is a new incarnation. */
 export type MemberId = string;
 
+/** An inclusive range of protocol versions. */
+export type ProtocolRange = readonly [min: number, max: number];
+
 /** What a member announces about itself. */
 export interface Profile {
   /** Where the other members reach it: `host:port`. */
@@ -31,6 +34,8 @@ export interface Profile {
    * new replicas.
    */
   readonly disk?: "works" | "fails";
+  /** The protocol versions that it speaks. If absent, only version 1. */
+  readonly protocols?: ProtocolRange;
 }
 
 /** A session makes a member live and eligible to lead. */
@@ -139,6 +144,15 @@ export interface SettingRecord {
   readonly number: number;
 }
 
+/** A store's memory policy. */
+export interface StoreRecord {
+  readonly name: string;
+  /** Whether its entries may be evicted. */
+  readonly evict: boolean;
+  /** Its size limit per member. */
+  readonly maxBytes?: number;
+}
+
 /** The cluster state. */
 export interface State {
   /** The cluster id, which changes at a re-bootstrap. Empty before the first command. */
@@ -167,6 +181,10 @@ export interface State {
   readonly departed: readonly Departed[];
   /** Sorted by name. */
   readonly settings: readonly SettingRecord[];
+  /** The protocol level; 1 if absent. */
+  readonly level?: number;
+  /** Stores with a policy other than the default. The array keeps its identity while unchanged. */
+  readonly stores?: readonly StoreRecord[];
 }
 
 /** Before the first command. */

@@ -41,7 +41,7 @@ interface Batch {
 export const MIN_INTERVAL_MS = 50;
 /** Limits user data, to reserve space for the controller's own changes. */
 const MAX_ADDED_BYTES = 1_200 * 1024;
-const ADDING: readonly Command["type"][] = ["join", "update", "set"];
+const ADDING: readonly Command["type"][] = ["join", "update", "set", "configureStore"];
 
 /** Writes for one term. */
 export class DocumentWriter {

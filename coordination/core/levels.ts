@@ -1,0 +1,88 @@
+/**
+ * Protocol negotiation. Each member announces a range of versions, and the cluster's level is the
+ * version that all of them use.
+ *
+ * @module
+ */
+import type { Command } from "./commands.ts";
+import type { Profile, ProtocolRange, State } from "./state.ts";
+
+/** The highest protocol version of this release. */
+export const MAX_PROTOCOL = 2;
+
+/** A profile, member record or hello. */
+type Announcer = Pick<Profile, "protocols">;
+
+const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze({
+  found: 1,
+  join: 1,
+  open: 1,
+  end: 1,
+  release: 1,
+  assign: 1,
+  copied: 1,
+  update: 1,
+  leave: 1,
+  evict: 1,
+  pause: 1,
+  set: 1,
+  store: 1,
+  // If a version 1 member joins first, it skips this command and all others reject it.
+  upgrade: 1,
+  storeMany: 2,
+  configureStore: 2,
+});
+
+/** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */
+export function levelOf(state: State): number {
+  return state.level ?? 1;
+}
+
+function rangeOf({ protocols = [1, 1] }: Announcer): ProtocolRange {
+  return protocols;
+}
+
+/** Whether a member speaks a protocol version. */
+export function supports(member: Announcer, level: number): boolean {
+  const [min, max] = rangeOf(member);
+  return min <= level && level <= max;
+}
+
+/** The highest version that this release and all of these members have reached. */
+export function commonLevel(members: readonly Announcer[]): number {
+  return members.reduce((level, member) => Math.min(level, rangeOf(member)[1]), MAX_PROTOCOL);
+}
+
+/** The higher level that all members support, including those that are down, if there is one. */
+export function dueUpgrade(state: State): number | undefined {
+  const level = commonLevel(state.members);
+  return state.members.length > 0 && level > levelOf(state) ? level : undefined;
+}
+
+/** Whether this release can apply a command. */
+export function isKnownCommand({ type }: Command): boolean {
+  return Object.hasOwn(COMMAND_LEVELS, type);
+}
+
+/** Whether the cluster's level permits a command. */
+export function permits(state: State, { type }: Command): boolean {
+  return COMMAND_LEVELS[type] <= levelOf(state);
+}
+
+/** Cause and remedy if a member does not speak the cluster's level. */
+export function incompatibility(state: State, member: Announcer): string | undefined {
+  const level = levelOf(state);
+  if (supports(member, level)) return undefined;
+  const [min, max] = rangeOf(member);
+  return `the cluster uses protocol version ${level}, and this member ` +
+    (max < level
+      ? `supports at most ${max}: upgrade @ck/cluster on it, or raise its 'maxProtocol'`
+      : `needs at least ${min}: upgrade the other members first`);
+}
+
+/** Validates a received `protocols` field, which version 1 members omit. */
+export function isProtocolRange(value: unknown): value is ProtocolRange | undefined {
+  return value === undefined ||
+    (Array.isArray(value) && value.length === 2 && value.every(Number.isSafeInteger) &&
+      value[0] >= 1 && value[0] <= value[1]);
+}
