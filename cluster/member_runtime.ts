@@ -35,6 +35,8 @@ import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import { isTopicRequest, Topics } from "../transport/rpc/topics.ts";
 import { Views } from "../coordination/view.ts";
+import { permits } from "../coordination/core/levels.ts";
+import { upgradePending } from "../coordination/protocol.ts";
 
 /** Options of {@link MemberRuntime}. */
 export interface MemberRuntimeOptions extends Environment {
@@ -197,6 +199,7 @@ export class MemberRuntime implements DataContext {
   }
 
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
+    if (!permits(this.state, command)) throw upgradePending(this.state, `commit ${command.type}`);
     const outcome = await this.strategy.propose(command, signal);
     if (outcome.done && this.#current) {
       const { number } = outcome;

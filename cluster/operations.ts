@@ -10,6 +10,7 @@ import { memberNamed, nameOf, type State } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
+import { dueUpgrade } from "../coordination/core/levels.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);
@@ -130,7 +131,9 @@ export async function rebalance(runtime: MemberContext, signal?: AbortSignal): P
 /** Waits until every partition that has a live candidate has a leader. */
 export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal): Promise<void> {
   await runtime.until(
-    ({ members, partitions }) => {
+    (state) => {
+      if (dueUpgrade(state) !== undefined) return false;
+      const { members, partitions } = state;
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
       const anyHolds = members.some(canHostReplicas);
       return partitions.length > 0 && partitions.every(({ leader, synced, behind }) => {

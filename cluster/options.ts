@@ -25,6 +25,7 @@ import {
   text,
 } from "./start/option_checks.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
+import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {
@@ -55,6 +56,14 @@ export interface ClusterOptions extends MemberOptions {
    * `rebalance()` do not wait. The controller's value applies; not with `gossip()`. 0 to 3,600,000 ms. @default {1000}
    */
   readonly rebalanceDelayMs?: number;
+  /**
+   * The highest protocol version that this member announces: 1 or 2. With 1 the cluster stays at
+   * level 1, so that an upgrade can be rolled back. A cluster that is already at a higher level
+   * refuses the member with `otherSettings`.
+   *
+   * @default {2}
+   */
+  readonly maxProtocol?: number;
   /** How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period. @default {25000} */
   readonly drainTimeoutMs?: number;
   /** Callbacks for partition assignment and leadership. */
@@ -90,6 +99,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   minReplicas: true,
   evictAfterMs: true,
   rebalanceDelayMs: true,
+  maxProtocol: true,
   drainTimeoutMs: true,
   hooks: true,
   listeners: true,
@@ -178,6 +188,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     minReplicas: integer("minReplicas", options.minReplicas ?? Math.min(2, replicas), 1, replicas),
     evictAfterMs,
     rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
+    maxProtocol: integer("maxProtocol", options.maxProtocol ?? MAX_PROTOCOL, 1, MAX_PROTOCOL),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
     hooks,
     listeners: listenersOf(options),

@@ -37,6 +37,7 @@ export interface ResolvedOptions {
   readonly minReplicas: number;
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs: number;
+  readonly maxProtocol: number;
   readonly drainTimeoutMs: number;
   readonly hooks: MemberHooks;
   readonly listeners: ClusterListeners;
@@ -50,7 +51,7 @@ export interface ResolvedOptions {
 
 /** The profile that a member advertises, once its address is known. */
 export function profileOf(
-  { replicas, minReplicas, hooks, provide, member }: ResolvedOptions,
+  { replicas, minReplicas, hooks, provide, member, maxProtocol }: ResolvedOptions,
   addr: string,
   durable: boolean,
 ): Profile {
@@ -70,6 +71,7 @@ export function profileOf(
     minReplicas,
     copies: hooks.partitionAssigned !== undefined || provide !== undefined,
     durable,
+    protocols: [1, maxProtocol],
   };
 }
 

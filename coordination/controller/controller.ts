@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import type { Command, Outcome } from "../core/commands.ts";
+import { type Command, type Outcome, outdated } from "../core/commands.ts";
 import { partitionsInRecovery } from "../core/rebalancer.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
@@ -19,6 +19,7 @@ import type {
   RenewRequest,
 } from "./messages.ts";
 import { type QueryReplicas, recoverReplicas } from "./replica_recovery.ts";
+import { permits } from "../core/levels.ts";
 
 /** The consensus log that orders a controller's commands. */
 export interface CommandLog {
@@ -48,6 +49,8 @@ export interface ControllerOptions {
   readonly leaseMs: number;
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs?: number | undefined;
+  /** Caps protocol upgrades, for the sake of members that are about to join. */
+  readonly maxLevel?: () => number;
   readonly logger: Logger;
   readonly queryReplicas: QueryReplicas;
 }
@@ -118,6 +121,7 @@ export class Controller {
         });
       case "command": {
         const { command } = request;
+        if (!permits(this.#options.state(), command)) return { type: "outcome", outcome: outdated };
         const outcome = await this.#propose(
           "atMs" in command ? { ...command, atMs: this.#options.wallMs() } : command,
         );
@@ -185,7 +189,8 @@ export class Controller {
     if (outcome === undefined) return this.#redirect();
     // An earlier request may have opened the session, and it may already be expiring.
     if (outcome.done) {
-      return this.#term?.renewed(state(), { member, start }, clock.now()) ?? { type: "wait" };
+      return this.#term?.renewed(state(), { member, start, profile }, clock.now()) ??
+        { type: "wait" };
     }
     return outcome.reason === "gone" ? { type: "gone" } : { type: "wait" };
   }
@@ -234,12 +239,19 @@ export class Controller {
         this.#dirty = false;
         const term = this.#term;
         if (term === undefined) return;
-        const command = term.next(state(), clock.now(), wallMs());
+        const command = term.next(
+          state(),
+          clock.now(),
+          wallMs(),
+          this.#options.maxLevel?.() ?? Infinity,
+        );
         if (command === undefined) break;
         const outcome = await this.#propose(command);
         if (!outcome?.done) continue;
         this.#dirty = true;
-        if (command.type === "end") {
+        if (command.type === "upgrade") {
+          logger.info("raised the protocol level", { protocol: command.level });
+        } else if (command.type === "end") {
           logger.warn("a member's session expired, so it lost its leaderships", {
             member: command.member,
           });

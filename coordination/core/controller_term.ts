@@ -14,8 +14,10 @@ import {
   memberOf,
   type MemberRecord,
   nameOf,
+  type Profile,
   type State,
 } from "./state.ts";
+import { dueUpgrade, incompatibility } from "./levels.ts";
 
 /** A response that needs no commit. */
 export type Verdict =
@@ -33,6 +35,7 @@ interface Requester {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
+  readonly profile: Pick<Profile, "protocols">;
 }
 
 /** One controller term. `nowMs` is always monotonic. */
@@ -66,6 +69,8 @@ export class ControllerTerm {
     requester: Requester & { readonly start: string },
     nowMs: number,
   ): Verdict | undefined {
+    const refusal = otherProtocol(state, requester);
+    if (refusal !== undefined) return refusal;
     const record = memberOf(state, requester.member);
     if (record === undefined) return { type: "gone" };
     if (record.session === undefined) return otherSettings(state, requester);
@@ -86,7 +91,7 @@ export class ControllerTerm {
     if (state.cluster === "") return { type: "wait" };
     const { member, addr } = requester;
     const known = memberNamed(state, nameOf(member));
-    const other = otherSettings(state, requester);
+    const other = otherProtocol(state, requester) ?? otherSettings(state, requester);
     if (other !== undefined || known === undefined) return other;
     if (known.id !== member && incarnationOf(member) <= incarnationOf(known.id)) {
       return { type: "older", life: incarnationOf(known.id) };
@@ -104,7 +109,7 @@ export class ControllerTerm {
   }
 
   /** Advances the expiry timers. @returns The next command to commit, if any. */
-  next(state: State, nowMs: number, wallMs: number): Command | undefined {
+  next(state: State, nowMs: number, wallMs: number, maxLevel: number): Command | undefined {
     if (state.cluster === "") return undefined;
     const live = new Map<number, MemberRecord>();
     const down: MemberId[] = [];
@@ -119,6 +124,8 @@ export class ControllerTerm {
       return this.end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
     if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
+    const level = dueUpgrade(state);
+    if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
     return this.#rebalancer.next(state, nowMs, wallMs);
   }
 
@@ -153,5 +160,11 @@ function otherSettings(state: State, { partitions, hash }: Requester): Verdict |
     : hash !== undefined && hash !== state.hash
     ? `this cluster finds partitions by ${state.hash}, and ${hash} was asked for`
     : undefined;
+  return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };
+}
+
+/** Version 1 members print the detail of an `otherSettings` refusal. */
+function otherProtocol(state: State, { profile }: Requester): Verdict | undefined {
+  const detail = incompatibility(state, profile);
   return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };
 }

@@ -5,7 +5,7 @@
  */
 import type { EtcdError } from "./client/key_value.ts";
 import { Mirror } from "./client/mirror.ts";
-import { memberOf, type State } from "../core/state.ts";
+import { memberNamed, memberOf, type State } from "../core/state.ts";
 import { type Holder, holderOf } from "./controller_key.ts";
 import { compareHistory, type Document, givesWay } from "./core/history.ts";
 import { Succession } from "./core/succession.ts";
@@ -14,6 +14,7 @@ import type { LocalState } from "./local_state.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
 import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
+import { incompatibility, levelOf, supports } from "../core/levels.ts";
 
 /** Options of {@link Election}. */
 export interface ElectionOptions extends EtcdStrategyOptions, Pick<TermOptions, "queryReplicas"> {
@@ -31,6 +32,8 @@ export interface Obstacle {
    * Whether a controller can fix it by writing back the members' state. If not, an operator must.
    */
   readonly recoverable: boolean;
+  /** Whether this member does not speak the cluster's protocol level. */
+  readonly incompatible?: true;
 }
 
 /** One member's part in the controller election. */
@@ -102,12 +105,15 @@ export class Election {
     if (this.#closed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
     if (!this.#isRead && problem === undefined) return;
     const own = memberOf(state, member);
+    const controller = this.#holder && memberNamed(state, this.#holder.name);
+    // A version 1 member ignores the level, and admits itself if it finds the key free.
+    const isOutdated = controller !== undefined && !supports(controller, levelOf(state));
     const step = this.#succession.tick({
       available: problem === undefined,
       slow: clock.now() - lastContactMs > 0.3 * leaseMs,
       holder: this.#holder?.id,
       beat: this.#holder?.beat ?? 0,
-      lost: this.#obstacle !== undefined,
+      lost: this.#obstacle !== undefined || isOutdated,
       role: own === undefined ? "new" : own.leaving === undefined ? "member" : "leaving",
       others: state.members.some((one) => one !== own && one.session !== undefined),
       reachedMs,
@@ -150,6 +156,10 @@ export class Election {
     const standing = compareHistory(state, stored);
     const { cluster, partitions, hash } = stored?.state ?? state;
     const fits = partitions.length === state.partitions.length && hash === state.hash;
+    const problem = stored && incompatibility(stored.state, this.#options.profile());
+    if (standing === "follows" && problem !== undefined) {
+      return { text: problem, recoverable: false, incompatible: true };
+    }
     if (standing === "follows" && (fits || state.cluster === "")) return undefined;
     const recoverable = standing === "lost" || (seen && givesWay(cluster, state.cluster, wallMs()));
     const text = recoverable

@@ -174,10 +174,13 @@ export class EtcdStrategy implements Strategy {
     const session = this.#session;
     this.#election.tick(this.#controller.reachedMs);
     if (this.#closing !== undefined) return;
-    const { holder, problem } = this.#election;
+    const { holder, problem, obstacle } = this.#election;
     const { error } = this.#controller;
     if (problem?.reason === "refused") {
       session.refuse(new ClusterError("etcdRefused", `Cannot join as ${problem.message}`));
+    }
+    if (obstacle?.incompatible) {
+      session.refuse(new ClusterError("otherSettings", `Cannot join as ${obstacle.text}`));
     }
     if (error instanceof SecretError) {
       session.refuse(new ClusterError("otherSecret", error.message));

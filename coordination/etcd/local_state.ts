@@ -10,6 +10,7 @@ import type { MemberIdentity } from "../storage/member_storage.ts";
 import { rootOf } from "./core/history.ts";
 import { isState, shareUnchanged } from "./document.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
+import { levelOf } from "../core/levels.ts";
 
 type Saved = MemberIdentity & { readonly state?: State };
 
@@ -128,8 +129,9 @@ export class LocalState implements Membership {
     const { stores, name, clusterName } = this.#options;
     this.#cancelSave?.();
     this.#cancelSave = undefined;
-    const done = this.#saving.then(() => {
+    const done = this.#saving.then(async () => {
       const state = this.#state;
+      await stores?.requireLevel?.(levelOf(state));
       // `only` prevents raft() from bootstrapping a cluster over this directory's data.
       const kept: Saved = {
         name,

@@ -9,5 +9,5 @@ export interface EtcdStrategyOptions extends StrategyOptions {
   readonly etcd: KeyValue;
   readonly keys: Keys;
   /** The member's directory, if it has one. */
-  readonly stores: Pick<MemberStorage, "open" | "save" | "close"> | undefined;
+  readonly stores: Pick<MemberStorage, "open" | "save" | "requireLevel" | "close"> | undefined;
 }

@@ -27,6 +27,8 @@ export interface GroupOptions {
   readonly stores: RaftStores;
   /** Whether it bootstraps the group as the only voter. */
   readonly bootstraps: boolean;
+  /** At a bootstrap: the protocol level that the waiting peers support. */
+  readonly peerLevel: number | undefined;
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
   readonly strategyOptions: StrategyOptions;
@@ -35,6 +37,9 @@ export interface GroupOptions {
 
 /** Seconds since 2020 leave room for a million commands each. */
 const VERSION_EPOCH_MS = Date.UTC(2020, 0, 1);
+
+/** How long after a bootstrap older peers have to join, before the level rises without them. */
+const JOIN_GRACE_MS = 5_000;
 
 const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
 
@@ -80,7 +85,7 @@ export class Group {
     } = options;
     const { clock, wallMs, random, defer, logger, evictAfterMs, rebalanceDelayMs } =
       strategyOptions;
-    const { snapshotEntries = 1_024 } = options;
+    const { snapshotEntries = 1_024, peerLevel = Infinity } = options;
     const id = options.id ?? raftId(member, cluster);
     const parts: { controller?: Controller } = {};
     const machine = new ClusterStateMachine((state) => {
@@ -122,8 +127,10 @@ export class Group {
       completing ??= completeBootstrap(node, machine, options).finally(() =>
         completing = undefined
       );
+    const graceEndMs = clock.now() + JOIN_GRACE_MS;
     const controller = parts.controller = raftController(node, {
       state: () => machine.state,
+      maxLevel: () => clock.now() < graceEndMs ? peerLevel : Infinity,
       clock,
       wallMs,
       leaseMs,

@@ -14,9 +14,10 @@ import {
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
-import { forceSoleVoter, Group } from "./group.ts";
+import { forceSoleVoter, Group, type GroupOptions } from "./group.ts";
 import { raftId } from "./raft_id.ts";
 import type { MemberIdentity, MemberStorage } from "../storage/member_storage.ts";
+import { levelOf } from "../core/levels.ts";
 
 /** Options of {@link RaftIdentity}. */
 export interface RaftIdentityOptions extends StrategyOptions {
@@ -112,15 +113,19 @@ export class RaftIdentity {
     await group.close();
   }
 
-  /** Bootstraps a one-member cluster, or re-bootstraps from the local state. */
-  async bootstrap(): Promise<void> {
+  /**
+   * Bootstraps a one-member cluster, or re-bootstraps from the local state.
+   *
+   * @param peerLevel The protocol level that the waiting peers support.
+   */
+  async bootstrap(peerLevel: number): Promise<void> {
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
     const former = this.#former;
     const mark = Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0");
     if (before === undefined || (former ?? before).position === NO_POSITION) { // its log is empty
       await before?.close();
-      await this.#open(`${mark}.1`, { bootstraps: true });
+      await this.#open(`${mark}.1`, { bootstraps: true, peerLevel });
     } else {
       const { cluster } = before;
       await before.close();
@@ -130,7 +135,7 @@ export class RaftIdentity {
       // Save the new id first: after a crash, this member must not be sole voter under the old one.
       await stores.save({ ...this.#identity, cluster: next, raftId: id });
       await forceSoleVoter({ cluster, id, addr: profile().addr }, stores.reopen(), logger);
-      await this.#open(next, { id });
+      await this.#open(next, { id, peerLevel });
     }
     const group = this.#group!;
     await group.bootstrap();
@@ -192,7 +197,9 @@ export class RaftIdentity {
 
   async #open(
     cluster: string,
-    { bootstraps = false, id }: { readonly bootstraps?: boolean; readonly id?: string },
+    { bootstraps = false, id, peerLevel }: Partial<
+      Pick<GroupOptions, "bootstraps" | "id" | "peerLevel">
+    >,
   ): Promise<void> {
     const { stores, profile, leaseMs, groupChanged, led, logger } = this.#options;
     groupChanged();
@@ -207,6 +214,7 @@ export class RaftIdentity {
         ? await stores.fresh({ ...this.#identity, cluster, raftId: this.#raftId })
         : stores.reopen(),
       bootstraps,
+      peerLevel,
       snapshotEntries: this.#options.snapshotEntries,
       leaseMs,
       queryReplicas: this.#options.queryReplicas,
@@ -216,6 +224,9 @@ export class RaftIdentity {
           if (state.cluster === cluster) this.#former = undefined;
           this.#options.changed(state);
           this.#scheduleDump();
+          stores.requireLevel?.(levelOf(state)).catch((error) =>
+            logger.warn("member.json was not written", { error })
+          );
         },
       },
     });

@@ -20,6 +20,7 @@ import { memberOfRaftId } from "./raft_id.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { Session } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
+import { commonLevel } from "../core/levels.ts";
 
 /** Options of {@link RaftStrategy} beside those of every strategy. */
 export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptions, "resolve"> {
@@ -241,12 +242,14 @@ export class RaftStrategy implements Strategy {
   #own(): Omit<Hello, "askers" | "seeds" | "knowsYou"> {
     const { name, clusterName, profile, minClusterSize = 1, stores } = this.#options;
     const cluster = this.#identity.summary(this.hasQuorum);
+    const { addr, protocols } = profile();
     const { only, incarnation: life } = this.#identity;
     return {
       name,
       life,
       start: this.#session.start,
-      addr: profile().addr,
+      addr,
+      ...(protocols !== undefined && { protocols }),
       clusterName,
       minClusterSize,
       disk: stores.durable,
@@ -256,7 +259,7 @@ export class RaftStrategy implements Strategy {
   }
 
   async #bootstrap(): Promise<void> {
-    await this.#identity.bootstrap();
+    await this.#identity.bootstrap(commonLevel(this.#bootstrapDriver.answering));
     await this.#session.renewOnce(this.#identity.group!);
     this.#session.renew();
     this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap

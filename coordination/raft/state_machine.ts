@@ -7,6 +7,7 @@ import type { AppliedCommand, StateMachine } from "../../raft/state_machine.ts";
 import { decodeCommand, type Outcome } from "../core/commands.ts";
 import { reduce, type Reduced } from "../core/reduce.ts";
 import { NO_STATE, type State } from "../core/state.ts";
+import { incompatibility, isKnownCommand, MAX_PROTOCOL } from "../core/levels.ts";
 
 const encoder = new TextEncoder();
 
@@ -28,17 +29,27 @@ export class ClusterStateMachine implements StateMachine<Outcome> {
   apply(commands: readonly AppliedCommand[]): readonly Outcome[] {
     return commands.map(({ index, command }) => {
       const { state, outcome } = this.#reduced(command, index);
-      if (state !== this.#state) {
-        this.#state = state;
-        this.#changed(state);
-      }
+      if (state !== this.#state) this.#publish(state);
       return outcome;
     });
   }
 
-  /** A malformed command is a no-op on every member. */
+  #publish(state: State): void {
+    const problem = incompatibility(state, { protocols: [1, MAX_PROTOCOL] });
+    if (problem !== undefined) throw new Error(`Cannot apply the cluster's state as ${problem}`);
+    this.#state = state;
+    this.#changed(state);
+  }
+
+  /** A malformed command is a no-op everywhere. An unknown one throws, since skipping it diverges. */
   #reduced(command: Uint8Array, index: number): Reduced {
     const decoded = decodeCommand(command);
+    if (decoded !== undefined && !isKnownCommand(decoded)) {
+      const type = JSON.stringify(decoded.type).slice(0, 80);
+      throw new Error(
+        `Cannot apply log entry ${index} as the command ${type} is unknown: upgrade @ck/cluster on this member`,
+      );
+    }
     try {
       if (decoded !== undefined) return reduce(this.#state, decoded, index);
     } catch {
@@ -55,8 +66,10 @@ export class ClusterStateMachine implements StateMachine<Outcome> {
     const decoder = new TextDecoder();
     let text = "";
     for await (const chunk of chunks) text += decoder.decode(chunk, { stream: true });
-    this.#state = frozen(JSON.parse(text + decoder.decode()));
-    this.#changed(this.#state);
+    const state: State = JSON.parse(text + decoder.decode());
+    const { stores } = this.#state;
+    const hasSameStores = stores && JSON.stringify(stores) === JSON.stringify(state.stores);
+    this.#publish(frozen(hasSameStores ? { ...state, stores } : state));
   }
 }
 

@@ -9,10 +9,12 @@ import { type FileSystem, readIfPresent, writeAtomically } from "../../kit/files
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 import type { State } from "../core/state.ts";
 import type { MemberIdentity, MemberStorage, RaftStores } from "./member_storage.ts";
+import { MAX_PROTOCOL } from "../core/levels.ts";
 
 /** What `member.json` holds. */
 interface MemberFile extends MemberIdentity {
-  readonly format: 1;
+  /** The highest protocol level that this directory was used with. */
+  readonly format: number;
   /** The folder of the log, and the cluster and name that it was made for. */
   readonly log?: { readonly folder: string; readonly cluster: string; readonly nodeId: string };
 }
@@ -36,6 +38,9 @@ export class DiskStorage implements MemberStorage {
   readonly #files: FileSystem;
   #lock: DirectoryLock | undefined;
   #file: MemberFile | undefined;
+  #format = 1;
+  /** Serializes the writes of `member.json`. */
+  #writing: Promise<void> = Promise.resolve();
 
   constructor(options: DiskStorageOptions) {
     this.#options = options;
@@ -58,6 +63,7 @@ export class DiskStorage implements MemberStorage {
           `Cannot use ${directory} as it must be this member's: it belongs to ${file.name} of the cluster '${file.clusterName}'`,
         );
       }
+      this.#format = file.format ?? 1;
       this.#file = file;
       return file;
     } catch (error) {
@@ -68,7 +74,13 @@ export class DiskStorage implements MemberStorage {
 
   async save(identity: MemberIdentity): Promise<void> {
     const log = this.#file?.log;
-    await this.#write({ ...identity, format: 1, ...(log !== undefined && { log }) });
+    await this.#write({ ...identity, ...(log !== undefined && { log }) });
+  }
+
+  async requireLevel(level: number): Promise<void> {
+    if (level <= this.#format) return;
+    this.#format = level;
+    await this.#write();
   }
 
   async fresh(identity: MemberIdentity): Promise<RaftStores> {
@@ -78,7 +90,7 @@ export class DiskStorage implements MemberStorage {
     // The number increases, so that the remains of an abandoned folder are never read as a log.
     const folder = `log-${Number(before?.folder.slice(4) ?? 0) + 1}`;
     await this.#removeAll(`${directory}/${folder}`);
-    await this.#write({ ...identity, format: 1, log: { folder, cluster, nodeId } });
+    await this.#write({ ...identity, log: { folder, cluster, nodeId } });
     if (before !== undefined) {
       await this.#removeAll(`${directory}/${before.folder}`).catch(() => {});
     }
@@ -101,15 +113,24 @@ export class DiskStorage implements MemberStorage {
   }
 
   async close(): Promise<void> {
+    await this.#writing;
     const lock = this.#lock;
     this.#lock = undefined;
     await lock?.close();
   }
 
-  async #write(file: MemberFile): Promise<void> {
-    const bytes = new TextEncoder().encode(`${JSON.stringify(file, null, 2)}\n`);
-    await writeAtomically(this.#files, this.#options.directory, { name: FILE, bytes });
-    this.#file = file;
+  /** Without `content`, rewrites the existing file in the current format. */
+  #write(content?: Omit<MemberFile, "format">): Promise<void> {
+    const written = this.#writing.then(async () => {
+      const latest = content ?? this.#file;
+      if (latest === undefined) return;
+      const file = { ...latest, format: this.#format };
+      const bytes = new TextEncoder().encode(`${JSON.stringify(file, null, 2)}\n`);
+      await writeAtomically(this.#files, this.#options.directory, { name: FILE, bytes });
+      this.#file = file;
+    });
+    this.#writing = written.catch(() => {});
+    return written;
   }
 
   /** Removes the files of a log that is not needed any more. */
@@ -128,9 +149,9 @@ function read(bytes: Uint8Array, path: string): MemberFile {
   } catch {
     // Reported below.
   }
-  if (file?.format !== undefined && file.format !== 1) {
+  if (file?.format !== undefined && !(file.format >= 1 && file.format <= MAX_PROTOCOL)) {
     throw new Error(
-      `Cannot read ${path} as its format must be 1: current value is ${file.format}, of a later version`,
+      `Cannot read ${path} as its format must be at most ${MAX_PROTOCOL}: current value is ${file.format}, of a later version`,
     );
   }
   if (typeof file?.life !== "number" || typeof file.name !== "string") {

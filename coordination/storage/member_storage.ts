@@ -27,6 +27,8 @@ export interface MemberStorage {
   open(): Promise<MemberIdentity | undefined>;
   /** Saves the identity. */
   save(identity: MemberIdentity): Promise<void>;
+  /** Locks out releases below a protocol level, which would misread the log. */
+  requireLevel?(level: number): Promise<void>;
   /** Replaces the Raft stores with empty ones. */
   fresh(identity: MemberIdentity): Promise<RaftStores>;
   /** Writes a human-readable state, which is never read back. */

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import type { MemberId } from "../state.ts";
+import type { MemberId, ProtocolRange } from "../state.ts";
+import { isProtocolRange } from "../levels.ts";
 
 /** Orders states: by bootstrap time, then by Raft term and index. */
 export type Position = readonly [base: number, term: number, index: number];
@@ -37,6 +38,8 @@ export interface Hello {
   readonly minClusterSize: number;
   /** Whether the sender persists its state. */
   readonly disk: boolean;
+  /** The protocol versions that the sender speaks. If absent, only version 1. */
+  readonly protocols?: ProtocolRange;
   readonly cluster?: ClusterSummary;
   /** The cluster that evicted the sender. It joins no other. */
   readonly only?: string;
@@ -91,7 +94,8 @@ export function readHello(value: unknown): Hello | undefined {
   const fits = texts.every((text) => typeof text === "string" && text.length <= 1_024) &&
     numbers.every((number) => Number.isSafeInteger(number) && (number as number) >= 0) &&
     isList(it.seeds, (seed) => typeof seed === "string") && isList(it.askers, isPair) &&
-    typeof it.disk === "boolean" && (it.only === undefined || typeof it.only === "string") &&
+    typeof it.disk === "boolean" && isProtocolRange(it.protocols) &&
+    (it.only === undefined || typeof it.only === "string") &&
     (it.cluster === undefined || isClusterSummary(it.cluster));
   return fits ? it as unknown as Hello : undefined;
 }

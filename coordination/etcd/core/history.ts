@@ -10,6 +10,7 @@
 import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
 import { reduce } from "../../core/reduce.ts";
 import { NO_STATE, type State } from "../../core/state.ts";
+import { levelOf } from "../../core/levels.ts";
 
 /** A cluster's data in etcd. */
 export interface Document {
@@ -101,10 +102,12 @@ export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStar
   if (stored !== undefined && rootOf(before.cluster) !== rootOf(lost.cluster)) {
     return { ...bootstrapped(lost, nextId(lost.cluster)), replaced: rootOf(before.cluster) };
   }
+  const newer = before.version > lost.version ? before : lost;
+  const level = Math.max(levelOf(before), levelOf(lost));
   const later = isAfter(before.cluster, lost.cluster) ? before : lost;
   return {
     ...stored,
-    ...bootstrapped(before.version > lost.version ? before : lost, nextId(later.cluster)),
+    ...bootstrapped(level > 1 ? { ...newer, level } : newer, nextId(later.cluster)),
   };
 }
 

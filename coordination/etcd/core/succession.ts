@@ -18,7 +18,7 @@ export interface Observation {
   readonly holder: string | undefined;
   /** Changes with each write of the key. */
   readonly beat: number;
-  /** Whether etcd lacks something that this member knows. */
+  /** Whether the holder must be replaced despite its heartbeats, as when etcd has lost data. */
   readonly lost: boolean;
   /** `new`: it knows no cluster, or is not in it. */
   readonly role: "member" | "leaving" | "new";

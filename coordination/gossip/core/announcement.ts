@@ -4,6 +4,7 @@
  * @module
  */
 import type { Profile } from "../../core/state.ts";
+import { isProtocolRange } from "../../core/levels.ts";
 
 /** How keys map to partitions. Fixed, and equal on all members. */
 export interface Layout {
@@ -41,16 +42,20 @@ export function parseAnnouncement(text: string | undefined): Announcement | unde
   }
   if (typeof it !== "object" || it === null) return undefined;
   const { addr, zone, weight, services, metadata, replicas, minReplicas, copies, durable } = it;
-  const { partitions, hash, leaving, whole } = it;
+  const { partitions, hash, leaving, whole, protocols } = it;
   const fits = [addr, hash, whole, zone ?? ""].every((one) => typeof one === "string") &&
     [copies, durable, leaving].every((one) => typeof one === "boolean") &&
     typeof weight === "number" && weight >= 0 && weight <= 1_000 &&
     isIn(replicas, 7) && isIn(minReplicas, 7) && isIn(partitions, 4_096) &&
-    isStringRecord(services) && isStringRecord(metadata);
+    isStringRecord(services) && isStringRecord(metadata) && isProtocolRange(protocols);
   if (!fits) return undefined;
   const profile = { addr, weight, services, metadata, replicas, minReplicas, copies, durable };
   const rest = { partitions, hash, leaving, whole, ...(zone !== undefined && { zone }) };
-  return Object.freeze({ ...profile, ...rest }) as Announcement;
+  return Object.freeze({
+    ...profile,
+    ...rest,
+    ...(protocols !== undefined && { protocols }),
+  }) as Announcement;
 }
 
 function isIn(value: unknown, max: number): boolean {

@@ -18,6 +18,7 @@ import {
 } from "../../core/state.ts";
 import { type Announcement, isComplete, type Layout } from "./announcement.ts";
 import { tableOf } from "./table.ts";
+import { commonLevel } from "../../core/levels.ts";
 
 /** The session of this member, in its own view; all others have the next number. */
 export const OWN_SESSION = 1;
@@ -77,6 +78,7 @@ export class StateBuilder {
       cluster: "gossip",
       version,
       hash: layout.hash,
+      level: commonLevel(members.map(({ announcement }) => announcement)),
       members: Object.freeze(
         members.map((member) => kept(records.get(member.name), this.#recordOf(member))),
       ),
