@@ -76,8 +76,20 @@ export function planOf(state: State): Plan {
   });
 }
 
-/** Leaders for partitions that have none. */
+/** Leaders for partitions that have none. A member whose disk fails is the last resort, for reads. */
 export function elected(
+  members: readonly MemberRecord[],
+  partitions: readonly PartitionRecord[],
+  free: readonly number[],
+): readonly Lead[] {
+  const leads = electAmong(members, partitions, free);
+  if (!members.some(({ disk }) => disk === "fails")) return leads;
+  const led = new Map(leads);
+  const anyDisk = members.map(({ disk: _, ...member }) => member);
+  return [...leads, ...electAmong(anyDisk, partitions, free.filter((id) => !led.has(id)))];
+}
+
+function electAmong(
   members: readonly MemberRecord[],
   partitions: readonly PartitionRecord[],
   free: readonly number[],

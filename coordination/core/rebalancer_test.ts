@@ -69,6 +69,21 @@ describe("Rebalancer", () => {
     assertEquals(shares(log.state), { a: [0, 12], b: [6, 12], c: [6, 12] });
   });
 
+  it("elects a member whose disk fails only if no other replica is live", () => {
+    const log = new Log().bootstrap(2);
+    const session = log.join("a~1");
+    log.join("b~1", { disk: "fails" });
+    log.join("c~1");
+    const changes = [["a~1", "b~1", "c~1"], ["a~1", "b~1"]].map((synced, partition) => ({
+      partition,
+      on: log.state.partitions[partition]!.number,
+      synced,
+      lead: "a~1",
+    }));
+    log.do({ type: "assign", changes, atMs: 0 });
+    assertEquals(new Rebalancer().successors(log.state, session), [[0, "c~1"], [1, "b~1"]]);
+  });
+
   it("moves everything off a member that leaves, at once", () => {
     const log = new Log().bootstrap(12);
     const control = new Rebalancer();
