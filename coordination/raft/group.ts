@@ -15,6 +15,7 @@ import { ClusterStateMachine } from "./state_machine.ts";
 import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
+import { ClusterError } from "../errors.ts";
 
 /** Options of {@link Group}. */
 export interface GroupOptions {
@@ -145,6 +146,12 @@ export class Group {
   /** The locally applied state. */
   get state(): State {
     return this.#machine.state;
+  }
+
+  /** Why the node has halted, if it has. Raft's own error omits the state machine's message. */
+  get failure(): Error | undefined {
+    const { failure } = this.node;
+    return failure?.cause instanceof ClusterError ? failure.cause : failure;
   }
 
   /** The position of the local log. */

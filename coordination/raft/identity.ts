@@ -237,9 +237,10 @@ export class RaftIdentity {
       if (detail.leader !== undefined) led();
     });
     events.addEventListener("halted", ({ detail }) => {
-      logger.error("this member has halted and must be restarted", { error: detail });
+      const error = group.failure ?? detail;
+      logger.error("this member has halted and must be restarted", { error });
       group.controller.close();
-      this.#options.halted(detail);
+      this.#options.halted(error);
     });
   }
 

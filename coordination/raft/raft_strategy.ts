@@ -184,7 +184,7 @@ export class RaftStrategy implements Strategy {
   }
 
   get waiting(): readonly string[] {
-    const failure = this.#identity.group?.node.failure;
+    const failure = this.#identity.group?.failure;
     return failure === undefined
       ? this.#bootstrapDriver.waiting
       : [`has halted and must be restarted: ${failure.message}`];

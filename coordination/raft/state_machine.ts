@@ -8,6 +8,7 @@ import { decodeCommand, type Outcome } from "../core/commands.ts";
 import { reduce, type Reduced } from "../core/reduce.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { incompatibility, isKnownCommand, MAX_PROTOCOL } from "../core/levels.ts";
+import { ClusterError } from "../errors.ts";
 
 const encoder = new TextEncoder();
 
@@ -36,7 +37,9 @@ export class ClusterStateMachine implements StateMachine<Outcome> {
 
   #publish(state: State): void {
     const problem = incompatibility(state, { protocols: [1, MAX_PROTOCOL] });
-    if (problem !== undefined) throw new Error(`Cannot apply the cluster's state as ${problem}`);
+    if (problem !== undefined) {
+      throw new ClusterError("otherSettings", `Cannot apply the cluster's state as ${problem}`);
+    }
     this.#state = state;
     this.#changed(state);
   }
@@ -46,7 +49,8 @@ export class ClusterStateMachine implements StateMachine<Outcome> {
     const decoded = decodeCommand(command);
     if (decoded !== undefined && !isKnownCommand(decoded)) {
       const type = JSON.stringify(decoded.type).slice(0, 80);
-      throw new Error(
+      throw new ClusterError(
+        "otherSettings",
         `Cannot apply log entry ${index} as the command ${type} is unknown: upgrade @ck/cluster on this member`,
       );
     }
