@@ -8,6 +8,7 @@ import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
+import { changedPartitions } from "./core/changed_partitions.ts";
 
 /** Exclusive ownership of a leadership, lock or singleton task. */
 export interface Held {
@@ -108,9 +109,8 @@ export class Leaderships {
     const session = this.#options.session();
     const isSameSession = session === this.#session;
     this.#session = session;
-    state.partitions.forEach((record, partition) => {
-      if (isSameSession && record === former?.[partition]) return;
-      const { leader, next } = record;
+    changedPartitions(isSameSession ? former : undefined, state.partitions).forEach((partition) => {
+      const { leader, next } = state.partitions[partition]!;
       if (leader !== undefined && leader.token !== former?.[partition]?.leader?.token) {
         this.#counts[partition] = this.countOf(partition) + 1;
       }

@@ -5,6 +5,7 @@
  */
 import type { PartitionId } from "./placement/mod.ts";
 import type { MemberRecord, PartitionRecord, State } from "./core/state.ts";
+import { changedPartitions } from "./core/changed_partitions.ts";
 
 /** A member, as this one sees it. Frozen. */
 export interface Member {
@@ -80,13 +81,12 @@ export class Views {
     const byId = new Map([...members].map(([{ id }, member]) => [id, member]));
     const sameMembers = members.size === before.size &&
       [...members.keys()].every((record) => before.has(record));
-    // Copied first, as frozen arrays are slow to walk.
-    const records = [...state.partitions];
-    const partitions = records.map((record, id) =>
-      sameMembers && this.#records[id] === record
-        ? this.#view.partitions[id]!
-        : kept(this.#view.partitions[id], partitionOf(record, id, byId))
-    );
+    const records = state.partitions;
+    const partitions = [...this.#view.partitions];
+    partitions.splice(records.length);
+    for (const id of changedPartitions(sameMembers ? this.#records : undefined, records)) {
+      partitions[id] = kept(partitions[id], partitionOf(records[id]!, id, byId));
+    }
     this.#members = members;
     this.#records = records;
     return this.#view = Object.freeze({

@@ -10,6 +10,7 @@ import type { Logger } from "../../kit/logger.ts";
 import type { Copied } from "../../coordination/core/commands.ts";
 import { type HookEffect, HookQueue, type Task } from "../core/hook_queue.ts";
 import type { MemberId, State } from "../../coordination/core/state.ts";
+import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
 
 /** A replica to load or delete. */
 export interface AssignmentTask extends Task {
@@ -93,8 +94,10 @@ export class Assignments {
     const before = this.#state?.partitions ?? [];
     const sameMembers = this.#state?.members === state.members;
     this.#state = state;
-    state.partitions.forEach((record, partition) => {
-      if (sameMembers && record === before[partition] && !this.#sources.has(partition)) return;
+    const changed = changedPartitions(sameMembers ? before : undefined, state.partitions);
+    new Set([...changed, ...this.#sources.keys()]).forEach((partition) => {
+      const record = state.partitions[partition];
+      if (record === undefined) return;
       const { synced, behind, leader } = record;
       const replica = behind.find(({ member }) => member === own);
       const complete = this.#complete.get(partition);

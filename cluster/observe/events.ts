@@ -20,6 +20,7 @@ import type {
 } from "./event_map.ts";
 import { History, isBootstrapMember } from "./history.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
+import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
 
 /** A state, and how the application sees it. */
 export interface LocalView {
@@ -111,7 +112,10 @@ export class EventFeed {
   }
 
   #partitions(before: LocalView, after: LocalView, emit: Emit): void {
-    after.view.partitions.forEach((partition, id) => {
+    const sameMembers = before.state.members === after.state.members;
+    const former = sameMembers ? before.state.partitions : undefined;
+    changedPartitions(former, after.state.partitions).forEach((id) => {
+      const partition = after.view.partitions[id]!;
       if (
         after.state.partitions[id] === before.state.partitions[id] &&
         partition === before.view.partitions[id]

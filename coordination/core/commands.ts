@@ -167,6 +167,15 @@ export interface ConfigureStore extends StoreRecord {
   readonly type: "configureStore";
 }
 
+/** Commands that members send for individual partitions. Their only failure is `outdated`. */
+export type BatchedCommand = Copied | Release | BeginStore | BeginStores;
+
+/** Independent commands that share one log entry and number. Needs level 2. */
+export interface Batch {
+  readonly type: "batch";
+  readonly commands: readonly BatchedCommand[];
+}
+
 /** All commands. */
 export type Command =
   | BootstrapCommand
@@ -183,13 +192,19 @@ export type Command =
   | SetSetting
   | BeginStore
   | Upgrade
+  | Batch
   | BeginStores
   | ConfigureStore;
 
 /** The result of applying a command. */
 export type Outcome =
   /** `number`: that of the session that `open` opened or found, else that of the command. */
-  | { readonly done: true; readonly number: number }
+  | {
+    readonly done: true;
+    readonly number: number;
+    /** For a batch: which of its commands applied. */
+    readonly applied?: readonly boolean[];
+  }
   | {
     readonly done: false;
     readonly reason: "nameTaken" | "gone" | "alive" | "outdated" | "tooLarge";

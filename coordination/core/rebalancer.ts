@@ -15,6 +15,7 @@ import {
   samePlacementInputs,
 } from "./planning.ts";
 import type { MemberId, MemberRecord, Move, State } from "./state.ts";
+import { TransferWindow } from "./transfer_window.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
 export const BALANCE_DELAY_MS = 1_000;
@@ -23,6 +24,7 @@ export const BALANCE_DELAY_MS = 1_000;
 export class Rebalancer {
   readonly #leasesExpiredMs: number;
   readonly #delayMs: number;
+  readonly #window = new TransferWindow();
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
@@ -92,7 +94,7 @@ export class Rebalancer {
         })),
       );
     }
-    const moved = this.#moved(state, mayBalance, wallMs) ?? this.#placed(state, wallMs);
+    const moved = this.#moved(state, mayBalance, nowMs, wallMs) ?? this.#placed(state, wallMs);
     if (moved === undefined) this.#idle = { state, mayBalance };
     return moved;
   }
@@ -126,7 +128,7 @@ export class Rebalancer {
     return this.#plan.value;
   }
 
-  #moved(state: State, mayBalance: boolean, wallMs: number): Assign | undefined {
+  #moved(state: State, mayBalance: boolean, nowMs: number, wallMs: number): Assign | undefined {
     const holders = state.members.filter(canHostReplicas);
     if (holders.length === 0) return undefined;
     const { replicas, repairs, moves, surplus, lost } = this.#planOf(state);
@@ -164,9 +166,14 @@ export class Rebalancer {
         change(partition, { synced: [...synced, ids.get(to)!] });
       }
     }
+    const inProgress = running(state);
+    // Transfers by the application keep the fixed limit, since their cost is unknown.
+    const limits = holders.some(({ copies }) => copies)
+      ? {}
+      : { perMember: this.#window.update(inProgress, nowMs) };
     const started = [
       ...withData.filter(({ sources }) => sources.length === 0),
-      ...nextMoves(withData.filter(({ sources }) => sources.length > 0), running(state)),
+      ...nextMoves(withData.filter(({ sources }) => sources.length > 0), inProgress, limits),
     ];
     for (const { partition, to } of started) {
       const record = state.partitions[partition]!;

@@ -113,6 +113,10 @@ function applied(draft: Draft, command: Exclude<Command, BootstrapCommand>): Out
       return beginStores(draft, command.tokens) ?? done;
     case "configureStore":
       return configureStore(draft, command) ?? done;
+    case "batch": {
+      const results = command.commands.map((one) => applied(draft, one).done);
+      return results.includes(true) ? { ...done, applied: results } : outdated;
+    }
     case "upgrade": {
       const { level } = command;
       const isSupported = draft.before.members.every((member) => supports(member, level));

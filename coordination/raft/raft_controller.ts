@@ -4,9 +4,11 @@
  * @module
  */
 import type { RaftNode } from "../../raft/mod.ts";
-import { encodeCommand, type Outcome } from "../core/commands.ts";
+import { type Command, encodeCommand, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import { VoterReconciler } from "./voter_changes.ts";
+import { levelOf } from "../core/levels.ts";
+import { CommandBatcher, isBatchable } from "./command_batcher.ts";
 
 /** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
 export type Moved = Map<string, { readonly from: string; readonly to: string }>;
@@ -21,6 +23,8 @@ export function raftController(
 ): Controller {
   const { leaseMs } = options;
   const votes = new VoterReconciler({ ...options, node });
+  const commit = async (command: Command) => (await node.propose(encodeCommand(command))).result;
+  const batcher = new CommandBatcher(commit);
   let activeTerm = 0;
   const controller = new Controller({
     ...options,
@@ -29,7 +33,8 @@ export function raftController(
         if (command.type === "evict" && await votes.keeps(command)) {
           throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
         }
-        return (await node.propose(encodeCommand(command))).result;
+        const canBatch = levelOf(options.state()) >= 2 && isBatchable(command);
+        return await (canBatch ? batcher.propose(command) : commit(command));
       },
       verifyLeader: async () => {
         await node.verifyLeader({ timeoutMs: leaseMs });
