@@ -153,6 +153,14 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     }
   });
 
+  it("raises the protocol level after the last old member, and then refuses it", async (members) => {
+    const old = await members.join("a", { maxProtocol: 1 });
+    await members.join("b");
+    await old.close();
+    await members.logged(/b: raised the protocol level/);
+    await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 2");
+  });
+
   it("a closing controller hands off, and the last member leaves no session behind", async (members) => {
     const [a, b] = [await members.join("a"), await members.join("b")];
     await b.setting("stays").set(1);
