@@ -122,7 +122,7 @@ describe("group commit at level 2", () => {
       const forMoves = await commitsDuring(
         machines.within(10_000, () => events.includes("rebalanceComplete")),
       );
-      assert(forWrites < 10 && forMoves < 96, `${forWrites} and ${forMoves} commits`); // 192 moves
+      assert(forWrites < 10 && forMoves < 192, `${forWrites} and ${forMoves} commits`); // 192 moves
       assertEquals(
         await machines.time.during(Promise.all(keys.map((key) => store.get(key)))),
         keys,

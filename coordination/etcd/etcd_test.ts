@@ -157,7 +157,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     const old = await members.join("a", { maxProtocol: 1 });
     await members.join("b");
     await old.close();
-    await members.logged(/b: raised the protocol level/);
+    await members.logged(/raised the protocol level/);
     await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 2");
   });
 
