@@ -35,7 +35,9 @@ describe("bad input", () => {
     internalsOf(a.cluster, "test").onStart(({ state }) => cluster = state.cluster);
     const { version } = a.cluster;
     const { ask, transport } = outsider(machines);
-    const profiles = [{ weight: "1" }, { replicas: 1e9 }, { addr: null }, { services: [] }, {
+    const profiles = [{ weight: "1" }, { protocols: 2 }, { replicas: 1e9 }, { addr: null }, {
+      services: [],
+    }, {
       metadata: { a: "x".repeat(1e5) },
     }];
     const commands = [
@@ -90,7 +92,11 @@ describe("bad input", () => {
     const machines = await Machines.with("abc");
     const { member } = machines.of("c").strategy;
     assertEquals(
-      await outsider(machines).ask({ type: "join", member, profile: profile(addrOf("z")) }),
+      await outsider(machines).ask({
+        type: "join",
+        member,
+        profile: profile(addrOf("z"), { protocols: [1, 2] }),
+      }),
       "wait",
     );
     const { started } = machines.start("c", { on: "x" });
@@ -112,7 +118,11 @@ describe("bad input", () => {
       connection: () => void dialled++,
     };
     assertEquals(
-      await ask({ type: "join", member: "z~1", profile: profile(addrOf("z")) }),
+      await ask({
+        type: "join",
+        member: "z~1",
+        profile: profile(addrOf("z"), { protocols: [1, 2] }),
+      }),
       "no answer",
     );
     await machines.advance(3_000);
