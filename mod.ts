@@ -42,7 +42,16 @@ export type {
 export type { ClusterView, Member, Partition, PartitionId } from "./cluster/mod.ts";
 export type { ApiOptions, Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./cluster/mod.ts";
-export type { EntriesOptions, ReadOptions, Store, WriteOptions } from "./cluster/mod.ts";
+export type {
+  EntriesOptions,
+  GetOrSetOptions,
+  PrefixOptions,
+  ReadOptions,
+  Store,
+  StoreEntry,
+  StoreOptions,
+  WriteOptions,
+} from "./cluster/mod.ts";
 export type { Coordination, MemoryCoordination, MemoryOptions } from "./cluster/mod.ts";
 export type { ClusterFailure, EtcdOptions, RaftCoordinationOptions } from "./cluster/mod.ts";
 

@@ -25,7 +25,9 @@ import { type ClusterOptions, resolveOptions } from "./options.ts";
 import { configOf, type MemberOptions, profileOf, unstartedMember } from "./resolved_options.ts";
 import { memberOptions } from "./start/option_checks.ts";
 import { type Setting, settingOf } from "./setting.ts";
-import { type Store, storeOf } from "../store/store.ts";
+import { storeOf } from "../store/store.ts";
+import type { Store, StoreOptions } from "../store/types.ts";
+import { internalsOf } from "./internals.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import { Lifecycle } from "./lifecycle.ts";
 
@@ -181,11 +183,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     return this.#lifecycle.http.forward(of, request);
   }
 
-  /** A partitioned, replicated key-value store. A name refers to the same store on every member. Not with `gossip()`. */
-  store<V>(name: string): Store<V> {
+  /** A partitioned, replicated key-value store. A name refers to the same store on every member. Not with `gossip()`. @throws {TypeError | RangeError} When the name or an option is invalid. */
+  store<V>(name: string, options?: StoreOptions): Store<V> {
     this.#lifecycle.assertConsensus("use a store");
-    return storeOf<V>(name, {
-      runtime: (action) => this.#lifecycle.running(action),
+    return storeOf<V>(name, options, {
+      onStart: internalsOf(this, "use a store").onStart,
+      running: (action) => this.#lifecycle.running(action),
       partition: (key) => this.partition(key),
       waiting: (promise) => this.#lifecycle.waiting(promise),
     });

@@ -1,4 +1,5 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
+import { batchedDefer } from "../kit/turn.ts";
 import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { ClusterReader } from "./facade.ts";
@@ -8,7 +9,7 @@ import { leaderHookWork, runAssignmentHook } from "./hook_calls.ts";
 import { profileOf, type ResolvedOptions } from "./resolved_options.ts";
 import { applyProviderAssignment } from "./handoff/provider_transfer.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
-import { Persistence } from "../store/persistence.ts";
+import { Persistence } from "../store/server/persistence.ts";
 import { secured } from "../transport/rpc/secret.ts";
 import { systemEnvironment } from "../coordination/environment.ts";
 
@@ -35,13 +36,17 @@ export function createRuntime(
   if (simulatedHost === undefined) warnAboutEnvironment(options(), seeds);
   const name = simulatedHost?.name ?? rest.name ?? addr;
   const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment();
+  // Shared by the disk and the network, so that the writes of one turn are synced and sent together.
+  const deferBatched = batchedDefer(defer);
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;
   const persistence = new Persistence({
     clock,
-    defer,
+    defer: deferBatched,
     logger,
     dir: simulatedHost?.openDisk ?? backendOf(coordination)!.dir,
-    forgets: provide === undefined ? hooks.partitionAssigned !== undefined : !provide.durable,
+    hasVolatileData: provide === undefined
+      ? hooks.partitionAssigned !== undefined
+      : !provide.durable,
     announce: (profile) => runtime.propose({ type: "update", name, profile }),
   });
   const runtime: MemberRuntime = new MemberRuntime({
@@ -50,7 +55,8 @@ export function createRuntime(
     clock,
     wallMs,
     random,
-    defer,
+    defer: deferBatched,
+    addr,
     writer,
     persistence,
     strategy: (calls) =>

@@ -19,21 +19,23 @@ import { type ClusterHealth, healthOf } from "./observe/health.ts";
 import { type AssignmentCall, Assignments } from "./handoff/assignments.ts";
 import { Leaderships } from "../coordination/leaderships.ts";
 import { Calls } from "../kit/calls.ts";
-import { isPageRequest } from "./handoff/entries.ts";
+import { isPageRequest, PAGE } from "./handoff/entries.ts";
 import { assertPersistentAssignments, createSender } from "./handoff/provider_transfer.ts";
 import type { PartitionSender } from "./handoff/sender.ts";
 import { SoleReplicas } from "./handoff/sole_replicas.ts";
 import { until } from "../kit/until.ts";
 import type { DataContext } from "../store/partition_data.ts";
-import type { Data } from "../store/data.ts";
-import type { Persistence } from "../store/persistence.ts";
+import { DataPlane } from "../store/server/data_plane.ts";
+import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
-import type { Requests } from "../store/requests.ts";
+import { StoreClient } from "../store/client/client.ts";
 import type { Transfer } from "../store/transfer.ts";
-import { storesOf } from "../store/wiring.ts";
+import { levelOf } from "../coordination/protocol.ts";
+import { JOBS } from "../jobs/method.ts";
+import { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
-import { isTopicRequest, Topics } from "../transport/rpc/topics.ts";
+import { isTopicRequest } from "../compat/transport/topics.ts";
 import { Views } from "../coordination/view.ts";
 import { permits } from "../coordination/core/levels.ts";
 import { upgradePending } from "../coordination/protocol.ts";
@@ -42,6 +44,7 @@ import { upgradePending } from "../coordination/protocol.ts";
 export interface MemberRuntimeOptions extends Environment {
   readonly options: ResolvedOptions;
   readonly name: string;
+  readonly addr: string;
   /** Creates the coordination strategy with the runtime's callbacks. */
   readonly strategy: (
     calls: Pick<StrategyOptions, "changed" | "sessionChanged" | "handleRequest">,
@@ -63,10 +66,10 @@ export class MemberRuntime implements DataContext {
   readonly strategy: Strategy;
   readonly leaderships: Leaderships;
   readonly assignments: Assignments;
-  readonly data: Data;
+  readonly data: DataPlane;
   readonly sender: PartitionSender;
   readonly calls: Calls = new Calls();
-  readonly requests: Requests;
+  readonly requests: StoreClient;
   readonly persistence: Persistence;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
   readonly clock: StrategyOptions["clock"];
@@ -77,7 +80,7 @@ export class MemberRuntime implements DataContext {
   readonly coordination: DataContext["coordination"];
   /** The options as they were at startup. */
   readonly options: ResolvedOptions;
-  readonly rpc: Topics = new Topics((addr, request) => this.strategy.request(addr, request));
+  readonly rpc: MemberRpc;
   readonly watchers: Watchers = new Watchers();
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
   /** The state that is visible to the application. */
@@ -108,10 +111,23 @@ export class MemberRuntime implements DataContext {
       sessionChanged: () => this.#sessionChanged(),
       handleRequest: (request) =>
         isTopicRequest(request)
-          ? this.rpc.handle(request)
+          ? this.rpc.handle(request.topic, request.question)
           : isPageRequest(request)
           ? this.sender.handle(request)
-          : this.data.say(request as ReplicaQuery),
+          : this.data.report(request as ReplicaQuery),
+    });
+    this.rpc = new MemberRpc({
+      transport: this.protocols.transport("rpc"),
+      addr: options.addr,
+      clock,
+      defer: options.defer,
+      timeoutMs: 2 * this.strategy.leaseMs,
+      onError: (error, peer) =>
+        logger.error("a member's message could not be handled", { peer, error }),
+      fallback: (addr, topic, question) =>
+        levelOf(this.state) >= 2
+          ? undefined
+          : this.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
     });
     this.leaderships = new Leaderships({
       clock,
@@ -136,15 +152,19 @@ export class MemberRuntime implements DataContext {
     this.sender = createSender(this, this.soleReplicas);
     const { hooks, provide } = this.options;
     const hasOwnData = hooks.partitionAssigned !== undefined || provide !== undefined;
-    ({ data: this.data, requests: this.requests } = storesOf(this, {
-      writer: options.writer,
-      persistence: this.persistence,
-      leads: (partition) =>
+    this.data = new DataPlane(this, {
+      replicas: this.persistence.replicas,
+      maxDataBytes: this.options.maxDataBytes,
+      epochOf: (partition) =>
         this.leaderships.tokenOf(partition) ?? this.soleReplicas.tokenOf(partition),
-      isCarried: (partition, added) => !hasOwnData || this.assignments.isComplete(partition, added),
-    }));
+      isHandedOff: (partition, added) =>
+        !hasOwnData || this.assignments.isComplete(partition, added),
+      checkHealth: () => this.#checkHealth(),
+    });
+    this.requests = new StoreClient(this, this.data, options.writer);
+    this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     // A partition's leader coordinates its locks and jobs, even if this process declares none.
-    this.rpc.serve("jobs", async (request) => {
+    this.rpc.respond(JOBS, async (request) => {
       const { jobServiceOf } = await import("../jobs/job_service.ts");
       return await jobServiceOf(this).handle(request);
     });
@@ -195,6 +215,7 @@ export class MemberRuntime implements DataContext {
       member: this.strategy.member,
       operational: !this.#closed && this.#current && this.strategy.hasQuorum,
       waiting: this.strategy.waiting,
+      dataProblems: [...this.data.healthReasons, ...this.requests.healthReasons],
     });
   }
 
@@ -236,6 +257,7 @@ export class MemberRuntime implements DataContext {
     this.assignments.close();
     this.sender.close();
     this.data.close();
+    this.rpc.close();
     this.leaderships.close();
     await this.strategy.close(returns || hasOnlyDurableReplica(this.#latest, this.strategy.member))
       .finally(() => this.persistence.close());
@@ -276,7 +298,7 @@ export class MemberRuntime implements DataContext {
     this.assignments.update(state);
     this.persistence.update(state, strategy.member);
     this.data.update(state);
-    this.requests.changed(state);
+    this.requests.update(state);
     const changes = this.soleReplicas.stalledMoveChanges(state);
     if (changes.length > 0) this.#send({ type: "assign", changes, atMs: 0 });
     this.#checkHealth();

@@ -23,7 +23,16 @@ export type { HookEvent, Hooks } from "./hooks.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./handoff/provider.ts";
 export type { ApiOptions } from "./http/limits.ts";
 export type { Setting } from "./setting.ts";
-export type { EntriesOptions, ReadOptions, Store, WriteOptions } from "../store/store.ts";
+export type {
+  EntriesOptions,
+  GetOrSetOptions,
+  PrefixOptions,
+  ReadOptions,
+  Store,
+  StoreEntry,
+  StoreOptions,
+  WriteOptions,
+} from "../store/types.ts";
 export type { Held } from "../coordination/leaderships.ts";
 export type { ClusterHealth } from "./observe/health.ts";
 export type {

@@ -57,6 +57,11 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly rebalanceDelayMs?: number;
   /**
+   * The memory budget of this member's replicas, in bytes, from 65,536. When it is used up, caches are evicted, and then writes that add
+   * data fail with `full`. The default is a quarter of the heap limit or of the container's memory, whichever is less.
+   */
+  readonly maxDataBytes?: number;
+  /**
    * The highest protocol version that this member announces: 1 or 2. With 1 the cluster stays at
    * level 1, so that an upgrade can be rolled back. A cluster that is already at a higher level
    * refuses the member with `otherSettings`.
@@ -99,6 +104,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   minReplicas: true,
   evictAfterMs: true,
   rebalanceDelayMs: true,
+  maxDataBytes: true,
   maxProtocol: true,
   drainTimeoutMs: true,
   hooks: true,
@@ -187,6 +193,9 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     replicas,
     minReplicas: integer("minReplicas", options.minReplicas ?? Math.min(2, replicas), 1, replicas),
     evictAfterMs,
+    maxDataBytes: options.maxDataBytes === undefined
+      ? undefined
+      : integer("maxDataBytes", options.maxDataBytes, 65_536, Number.MAX_SAFE_INTEGER),
     rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
     maxProtocol: integer("maxProtocol", options.maxProtocol ?? MAX_PROTOCOL, 1, MAX_PROTOCOL),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),

@@ -37,6 +37,7 @@ export interface ResolvedOptions {
   readonly minReplicas: number;
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs: number;
+  readonly maxDataBytes: number | undefined;
   readonly maxProtocol: number;
   readonly drainTimeoutMs: number;
   readonly hooks: MemberHooks;

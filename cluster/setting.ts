@@ -65,8 +65,8 @@ export function settingOf<V>(
       return current();
     },
     async set(value: V | undefined, { signal }: CallOptions = {}) {
-      const text = textFor(name, value);
       const member = runtime(ACTION);
+      const text = textFor(name, value, member);
       await waiting(
         enqueue(member, signal, (id) => write(member, { type: "set", name, text, id }, signal)),
       );
@@ -79,7 +79,11 @@ export function settingOf<V>(
           const on = record()?.number ?? 0;
           const value = change(current());
           if (
-            await write(member, { type: "set", name, text: textFor(name, value), on, id }, signal)
+            await write(
+              member,
+              { type: "set", name, text: textFor(name, value, member), on, id },
+              signal,
+            )
           ) {
             return value;
           }
@@ -153,9 +157,9 @@ async function write(
   return outcome.done;
 }
 
-function textFor(name: string, value: unknown): string | null {
+function textFor(name: string, value: unknown, member: MemberContext): string | null {
   if (value === undefined) return null;
-  const text = encodeValue(value);
+  const text = encodeValue(value, member, 2 * MAX_BYTES);
   if (new TextEncoder().encode(text).length > MAX_BYTES) throw tooLarge(name);
   return text;
 }

@@ -6,7 +6,7 @@
 import type { Calls } from "../kit/calls.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { Watchers } from "../kit/watch.ts";
-import type { Topics } from "../transport/rpc/topics.ts";
+import type { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { Coordination } from "./coordination.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { State } from "./core/state.ts";
@@ -33,7 +33,7 @@ export interface MemberContext extends Environment {
   readonly watchers: Pick<Watchers, "subscribe">;
   readonly leaderships: Pick<Leaderships, "of" | "tokenOf" | "countOf" | "add" | "isEnding">;
   /** Named requests between members. */
-  readonly rpc: Topics;
+  readonly rpc: MemberRpc;
   /** Authenticated streams between members, by protocol name. */
   readonly protocols: Strategy["protocols"];
   /** Calls that are aborted when the member closes. */

@@ -18,7 +18,8 @@ import type { Declaration, Plan } from "./core/declarations.ts";
 import type { AnyGrant, Reply } from "./core/grant.ts";
 import { LockClient } from "./lock_client.ts";
 import { Grants, type HeldGrant } from "./grants.ts";
-import { SessionRpc, TOPIC } from "./session_rpc.ts";
+import { JOBS } from "./method.ts";
+import { SessionRpc } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
 import { backoffMs, type JobsRequest, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
 import { Runner, type Work } from "./runner.ts";
@@ -77,7 +78,7 @@ export class JobService {
       stopSingletons: (partition) => this.#runner.stopSingletons(partition),
       finish: () => this.#finish(),
     });
-    context.rpc.serve(TOPIC, (message) => this.handle(message));
+    context.rpc.respond(JOBS, (message) => this.handle(message));
     context.watchers.subscribe(() => this.#update(), () => {});
     context.drains.add(() => this.#finish());
     // Calls are aborted before the session is released; watchers are notified only afterwards.

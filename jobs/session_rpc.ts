@@ -1,8 +1,6 @@
 import type { MemberContext } from "../coordination/member_context.ts";
 import type { JobsRequest, SendRequest } from "./messages.ts";
-
-/** The member runtime also knows this topic, and loads the job service on its first request. */
-export const TOPIC = "jobs";
+import { JOBS } from "./method.ts";
 
 /**
  * RPC addressed by session. A request fails as soon as its session ends, without waiting for a
@@ -37,7 +35,7 @@ export class SessionRpc {
       };
       const pending = session === local.session
         ? this.#handle(message)
-        : rpc.request(addr, TOPIC, message);
+        : rpc.request(addr, JOBS, message);
       pending.then(settle, () => settle(null));
     });
 

@@ -36,7 +36,7 @@ export class StateStore {
 
   /** Whether only deleting works. */
   get isFull(): boolean {
-    return this.#data?.isFull === true;
+    return this.#data?.isFull(GROUP) === true;
   }
 
   /**

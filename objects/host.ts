@@ -1,12 +1,15 @@
+import { StreamLink } from "../compat/objects/stream_link.ts";
+import { levelOf } from "../coordination/protocol.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { detached } from "../kit/context.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";
-import { SOCKET_QUERY_TOPIC } from "./owner/socket_query.ts";
+import { SOCKET_QUERY } from "./owner/socket_query.ts";
 import { Owner } from "./owner/owner.ts";
-import { LocalLink, StreamLink } from "./wire/link.ts";
+import { LocalLink } from "./wire/link.ts";
+import { serveLinks } from "./wire/rpc_link.ts";
 
 const DRAIN_POLL_MS = 5;
 
@@ -23,7 +26,9 @@ export class Host {
     const transport = context.protocols.transport("objects");
     this.#context = context;
     this.owner = new Owner(context);
+    const connect = serveLinks(context, (link) => this.owner.accept(link));
     this.gateway = new Gateway(context, (addr) => {
+      if (addr !== undefined && levelOf(context.state) >= 2) return connect(addr);
       if (addr !== undefined) return new StreamLink(context, transport.dial(addr));
       const link = new LocalLink(context);
       this.owner.accept(link.other);
@@ -33,9 +38,9 @@ export class Host {
       packet: () => {},
       connection: (conn) => this.owner.accept(new StreamLink(context, Promise.resolve(conn))),
     });
-    rpc.serve(
-      SOCKET_QUERY_TOPIC,
-      (partitions) => this.gateway.partitionsWithSockets(partitions as number[]),
+    rpc.respond(
+      SOCKET_QUERY,
+      (partitions) => this.gateway.partitionsWithSockets(partitions),
     );
     drains.add((signal) => this.#drain(signal));
     detached(() => this.#tick());

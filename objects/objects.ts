@@ -99,7 +99,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
         if (this.#part.host?.gateway.isDraining) throw new StoppedError("call an object");
         throw failureOf(labelOf({ kind: this.#kind.name, key }), "notRunning", false);
       }
-      const call = new PendingCall(target, method, args);
+      const call = new PendingCall(target, method, args, this.#gateway.readers);
       this.#gateway.route(target.partition).submit(call);
       return this.#waiting(call.promise);
     } catch (error) {

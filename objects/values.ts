@@ -5,13 +5,13 @@
  */
 import { Buffer } from "node:buffer";
 import { ClusterError } from "../coordination/errors.ts";
-import { decodeValue, encodeValue } from "../store/values.ts";
+import { decodeValue, encodeValue, type Readers } from "../store/values.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { MAX_NAME_LENGTH } from "./limits.ts";
+import { MAX_MESSAGE_BYTES, MAX_NAME_LENGTH } from "./limits.ts";
 
 /** Encodes plain data or `undefined`. @throws {TypeError} When it is neither. */
-export function encodeOptional(value: unknown): string {
-  return value === undefined ? "" : encodeValue(value);
+export function encodeOptional(value: unknown, readers: Readers): string {
+  return value === undefined ? "" : encodeValue(value, readers, MAX_MESSAGE_BYTES);
 }
 
 /** Reads what {@link encodeOptional} wrote. */
@@ -19,14 +19,15 @@ export function decodeOptional(text: string): unknown {
   return text === "" ? undefined : decodeValue(text);
 }
 
-const BYTES_PREFIX = '{"$bytes":"';
+const BYTES_PREFIX = /^\{"\$bytes":(\{"Buffer":)?"/;
 
 /**
  * The size of an encoded value for limits: the length of a `Uint8Array`, or else that of its JSON.
  */
 export function sizeOf(text: string): number {
-  return text.startsWith(BYTES_PREFIX)
-    ? Buffer.byteLength(text.slice(BYTES_PREFIX.length, -2), "base64")
+  const prefix = BYTES_PREFIX.exec(text)?.[0];
+  return prefix !== undefined
+    ? Buffer.byteLength(text.slice(prefix.length, text.lastIndexOf('"')), "base64")
     : Buffer.byteLength(text);
 }
 

@@ -13,7 +13,7 @@ const store = (member: Cluster) => member.store<number>("numbers");
 const nearest = (member: Cluster) => store(member).get("key", { from: "nearest" });
 const entries = (member: Cluster, led = false) => Array.fromAsync(store(member).entries({ led }));
 const nowMs = (member: Cluster) => runtimeOf(member).clock.now();
-const replicaOn = (member: Cluster) => runtimeOf(member).persistence.copies.get(0)?.copy;
+const replicaOn = (member: Cluster) => runtimeOf(member).persistence.replicas.get(0)?.replica;
 const inSync = (member: Cluster) => member.replicas("key").map(({ name }) => name).toSorted();
 
 /** Makes a member of weight 0 a replica, and lets no time pass. */
@@ -67,7 +67,7 @@ describe("store reads", () => {
     const c = await join("c", { weight: 0 });
     giveShare(c);
     for (let step = 0; step < 100_000 && !replicaOn(c); step++) await world.advance(0.2);
-    assertEquals(replicaOn(c)?.whole, false);
+    assertEquals(replicaOn(c)?.isComplete, false);
     assertEquals(await Promise.all([entries(c), nearest(c)]), [[], 1]);
   });
 
@@ -95,7 +95,7 @@ describe("store writes", () => {
       const { world, a, [slow]: follower } = await clusterOf("abc");
       world.pause(slow, 500);
       await store(a).set("key", 2);
-      assertEquals(replicaOn(follower)!.last, replicaOn(a)!.last);
+      assertEquals(replicaOn(follower)!.log.lastIndex, replicaOn(a)!.log.lastIndex);
     });
   }
 
@@ -122,7 +122,7 @@ describe("store writes", () => {
     const { world, a, c } = await clusterOf("abc", { minReplicas: 3 });
     world.pause("c", 8_000);
     await store(a).set("key", 2);
-    assertEquals(replicaOn(c)!.last, replicaOn(a)!.last);
+    assertEquals(replicaOn(c)!.log.lastIndex, replicaOn(a)!.log.lastIndex);
   });
 
   it("fail as not-done after 30 s without a leader, and never take effect", async () => {
@@ -145,9 +145,9 @@ describe("store writes", () => {
 
   it("with one id happen once: concurrently, on a new replica, and minutes later", async () => {
     const { world, join, a, b } = await clusterOf("ab");
-    const { last } = replicaOn(a)!;
-    await Promise.all([a, a].map((member) => store(member).set("key", 2, { id: "once" })));
-    assertEquals(replicaOn(a)!.last, last + 1);
+    const last = replicaOn(a)!.log.lastIndex;
+    await Promise.all([a, b].map((member) => store(member).update("key", () => 2, { id: "once" })));
+    assertEquals(replicaOn(a)!.log.lastIndex, last + 1);
     const c = await join("c");
     await a.close();
     await b.close();
@@ -235,8 +235,10 @@ describe("a snapshot transfer from a busy member", () => {
       await Promise.all(
         Array.from({ length: 80 }, (_, i) => a.store("large").set(`${i}`, "x".repeat(4_000))),
       );
-      // As if other partitions were written to.
-      Object.defineProperty(runtimeOf(a).persistence.copies, "progress", { get: () => nowMs(a) });
+      const write =
+        () => (void store(a).set("key", 1).catch(() => {}),
+          runtimeOf(a).clock.setTimer(200, write));
+      write();
       await world.advance(3_000);
       if (event === "crash") world.crash("b");
       if (event === "leave") {
@@ -245,8 +247,10 @@ describe("a snapshot transfer from a busy member", () => {
       }
       await world.advance(5_000);
       giveShare(c);
-      const receivedBytes = () => replicaOn(c)?.entries.bytes ?? 0;
-      for (let step = 0; step < 100_000 && receivedBytes() === 0; step++) await world.advance(0.2);
+      const receivedBytes = () => replicaOn(c)?.pinnedBytes ?? 0;
+      for (let step = 0; step < 100_000 && receivedBytes() < 10_000; step++) {
+        await world.advance(0.2);
+      }
       assert(receivedBytes() > 0);
       assertEquals(receivedBytes() < 100_000, event === "none");
     });

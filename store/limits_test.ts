@@ -4,10 +4,11 @@ import { Cluster, ClusterError, memory } from "../cluster/mod.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 import { groupOf } from "./partition_data.ts";
 
-async function pair() {
+async function pair(followerOptions = {}) {
   const coordination = memory();
-  const join = (name: string) => Cluster.join({ name, coordination, partitions: 1 });
-  const [a, b] = [await join("a"), await join("b")];
+  const join = (name: string, options = {}) =>
+    Cluster.join({ name, coordination, partitions: 1, ...options });
+  const [a, b] = [await join("a"), await join("b", followerOptions)];
   await coordination.advance(3_000);
   const led = runtimeOf(a).data.lead(0, a.leadership("")!.token);
   await coordination.advance(100);
@@ -15,17 +16,16 @@ async function pair() {
 }
 
 describe("stores at their limits", () => {
-  it("a full holder makes the leader refuse what adds, and still delete", async () => {
-    const { coordination, b, led } = await pair();
+  it("a full follower makes the leader refuse what adds, and still delete", async () => {
+    const { coordination, led } = await pair({ maxDataBytes: 2 ** 20 });
     const [group, other] = [groupOf("one"), groupOf("one", "\0")];
     const append = async (key: string, text: string | null) => {
       const outcome = led.append([[key, text]]);
       await coordination.advance(2_000);
       return await outcome;
     };
-    runtimeOf(b).data.mostBytes = 1_000;
-    await append(`${group}large`, "x".repeat(1_000));
-    await append(`${other}small`, "y"); // its answer tells
+    await append(`${other}small`, "y");
+    await append(`${group}large`, "x".repeat(2 ** 20));
     assertEquals(await append(`${group}more`, "z"), "full");
     assertEquals(await append(`${group}large`, null), true);
     assertEquals(await append(`${group}more`, "z"), true);
@@ -33,18 +33,22 @@ describe("stores at their limits", () => {
     assertEquals(led.append([[group, "x".repeat(25 << 20)]]), "tooLarge");
   });
 
-  it("what cannot be confirmed is unknown, and beyond 32 MiB it is refused at once", async () => {
+  it("a write that cannot commit is unknown, and beyond 32 MiB none is appended", async () => {
     const { coordination, a, led } = await pair();
     coordination.crash("b");
     const store = a.store("things");
     const first = await assertRejects(() => store.set("key", 1), ClusterError);
     const text = "x".repeat(1 << 20);
-    for (let i = 0; i < 32; i++) led.append([[groupOf(), text]]);
+    for (let i = 0; i < 32; i++) led.append([[groupOf("one"), text]]);
     const next = await assertRejects(() => store.set("key", 2), ClusterError);
-    assertEquals([first.outcome, next.outcome, next.reason], ["unknown", "not-done", "overloaded"]);
+    assertEquals([first.outcome, next.outcome, led.append([[groupOf("one"), "1"]])], [
+      "unknown",
+      "not-done",
+      "overloaded",
+    ]);
   });
 
-  it("a copy in many pieces is exact, whatever is written meanwhile", async () => {
+  it("a snapshot in many chunks is exact, whatever is written meanwhile", async () => {
     const { coordination, join, a } = await pair();
     const store = a.store<string>("things");
     await Promise.all(Array.from({ length: 100 }, (_, i) => store.set(`${i}`, "x".repeat(8_000))));

@@ -1,43 +1,44 @@
 /**
- * The data of a partition as its leader has it: what objects, jobs and locks stand on.
+ * A partition's data on its leader: the write path of objects, jobs and locks.
  *
  * @module
  */
 import type { MemberContext } from "../coordination/member_context.ts";
-import type { Change } from "./core/change.ts";
+import type { Write } from "./core/change.ts";
 
-export { groupOf } from "./core/entries.ts";
+export { groupOf } from "./core/keys.ts";
 
-/** Why a change was given no position. Nothing of it happens. */
+/** Why a change was not appended. */
 export type Refusal =
-  /** This member leads no more. */
+  /** This member no longer leads. */
   | "elsewhere"
-  /** 32 MiB of the partition wait to be confirmed. */
+  /** 32 MiB of the partition, or 128 MiB of the member, are uncommitted. */
   | "overloaded"
-  /** The change has more than 24 MiB as text. */
+  /** The encoded change exceeds 24 MiB. */
   | "tooLarge"
-  /** A holder has 1 GiB, and the change would add to that; or the own disk takes no writes. */
+  /** The change adds data while a replica's member is full, or the leader's disk accepts no writes. */
   | "full";
 
-/** One reign over one partition, from `runtime.data.lead()`. A key is `groupOf(…) + name`. Reads show only what is confirmed. */
+/** One leader epoch of one partition. A key is `groupOf(…) + name`. Reads show committed data only. */
 export interface PartitionData {
+  /** The leader epoch. */
   readonly token: number;
-  /** Whether it leads at this moment. Looks at the clock. */
+  /** Whether this member leads at this moment, by its clock. */
   readonly ready: boolean;
-  /** Whether a holder has 1 GiB: changes that add to it are refused. */
-  readonly isFull: boolean;
-  /** The text under a key. */
+  /** Whether changes that add data to a group are refused. */
+  isFull(group: string): boolean;
+  /** The encoded value of a key. */
   get(key: string): string | undefined;
-  /** The entries of one group, without the group in their names, in no order. */
+  /** The entries of one group by name, in no order. */
   entries(group: string): readonly (readonly [name: string, text: string])[];
   /**
-   * Adds a change behind all before, at once: all of it happens, or nothing. `null` deletes.
+   * Appends an atomic change.
    *
-   * @returns Why it is refused; else `true` once all holders have it, or `false` when the reign is over before and nobody knows yet. These
-   * resolve in the order of the changes, never reject, and have no time limit.
+   * @returns A refusal, or a promise: `true` once it is committed, `false` if the leadership ends first and the outcome is unknown. The
+   * promises resolve in log order, never reject, and have no timeout.
    */
-  append(sets: Change["sets"]): Promise<boolean> | Refusal;
-  /** As {@link append} resolves, for all that was appended so far. */
+  append(writes: readonly Write[]): Promise<boolean> | Refusal;
+  /** Resolves as {@link append} does, for everything that was appended so far. */
   settled(): Promise<boolean>;
 }
 

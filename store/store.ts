@@ -1,160 +1,280 @@
 /**
- * Entries that the replicas of their partitions keep.
+ * The handle of a store. It checks arguments, encodes values and turns methods into operations.
+ *
+ * A write then goes through `client/client.ts` to the partition's leader, whose
+ * `server/partition_leader.ts` drives `core/leader.ts`; followers apply it in `core/replica.ts`.
  *
  * @module
  */
-import type { CallOptions } from "../kit/calls.ts";
-import type { MemberContext } from "../coordination/member_context.ts";
-import type { Data } from "./data.ts";
-import { ClusterError } from "../coordination/errors.ts";
+import { upgradePending } from "../coordination/protocol.ts";
+import { captureContext } from "../kit/context.ts";
+import { assertKnown } from "../kit/pure/options.ts";
+import {
+  checkedTtlMs,
+  checkKey,
+  checkName,
+  invalid,
+  warnOfUnknown,
+  warnOnce,
+} from "./client/arguments.ts";
+import type { ResultHandler, Served } from "./client/call.ts";
+import { SingleFlight } from "./client/get_or_set.ts";
+import type { StoreContext, StoreHost } from "./client/member.ts";
+import { declarePolicy } from "./client/policy.ts";
+import { clearEntries, listEntries, localEntries } from "./client/scans.ts";
+import { namedRequest } from "./core/deduplication.ts";
+import { storeNamespace } from "./core/keys.ts";
+import { ABSENT, type Done, type Operation, operation, type Value } from "./core/operation.ts";
+import type { ReadOptions, Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
 import { decodeValue, encodeValue } from "./values.ts";
-import type { Requests, Write } from "./requests.ts";
 
-/** Options of what writes to a {@link Store}. */
-export interface WriteOptions extends CallOptions {
-  /** Names the write for 5 minutes, so that a repetition does nothing. 1 to 200 characters. @default {undefined} only the library repeats it */
-  readonly id?: string;
-  /** `leader`: resolves before the write is replicated and visible to reads; it may be lost if the leader fails. @default {"all"} */
-  readonly confirm?: "all" | "leader";
-}
+const MAX_VALUE_LENGTH = 1024 * 1024;
+/** How long an update's turn lasts. It doubles whenever that was too short. */
+const RESERVATION_MS = 200;
+const NO_OPTIONS = Object.freeze({});
+const READ_OPTIONS = ["from", "signal"];
+const WRITE_OPTIONS = ["ttlMs", "id", "confirm", "signal"];
+const PREFIX_OPTIONS = ["prefix", "signal"];
 
-/** Options of {@link Store.get}. */
-export interface ReadOptions extends CallOptions {
-  /** `nearest`: from this member, if it has a copy; may lag behind. @default {"leader"} */
-  readonly from?: "leader" | "nearest";
-}
+const ignore = (): void => {};
+const isTrue = (result: Served): boolean => (result as Done).result === "true";
+const decode = <V>(text: string | null | undefined) =>
+  typeof text === "string" ? decodeValue(text) as V : undefined;
 
-/** Options of {@link Store.entries}. */
-export interface EntriesOptions extends CallOptions {
-  /** Only entries whose key this member leads at the moment they are yielded. @default {false} */
-  readonly led?: boolean;
-}
-
-/**
- * Entries that the replicas of their partitions keep. What resolved is on all of them, and every later read sees it: through joins, leaves,
- * crashes and returns, as long as one replica lives. Values are plain data: what JSON has, and `Uint8Array`, 1 MiB at most. Every method works
- * on every member.
- *
- * A call waits up to 30 s while the leader of a key changes. Then it throws a `ClusterError` whose `outcome` says whether it may have happened.
- */
-export interface Store<V> {
-  /** The value of a key; `undefined`: there is none. Frozen. */
-  get(key: string, options?: ReadOptions): Promise<V | undefined>;
-  /** Sets a value. @throws {ClusterError} `tooLarge` */
-  set(key: string, value: V, options?: WriteOptions): Promise<void>;
-  /** Deletes a key. */
-  delete(key: string, options?: WriteOptions): Promise<void>;
-  /** Replaces a value by what `change` makes of it; `undefined` deletes. When another write comes between, `change` is called again. @returns The new value. */
-  update(
-    key: string,
-    change: (old: V | undefined) => V | undefined,
-    options?: WriteOptions,
-  ): Promise<V | undefined>;
-  /** What this member holds, in no order. What changes meanwhile may be seen or not. */
-  entries(options?: EntriesOptions): AsyncIterableIterator<[key: string, value: V]>;
-}
-
-/** What a store needs of its member. */
-export interface StoreOptions {
-  readonly runtime: (
-    action: string,
-  ) => MemberContext & { readonly data: Data; readonly requests: Requests };
-  readonly partition: (key: string) => number;
-  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
-}
-
-const MOST_NAME = 200;
-const MOST_KEY = 4_096;
-const MOST_VALUE = 1024 * 1024;
-
-/** A store of a running cluster. */
-export function storeOf<V>(name: string, { runtime, partition, waiting }: StoreOptions): Store<V> {
-  if (typeof name !== "string" || name === "" || name.length > MOST_NAME || name.includes("\0")) {
-    fail(`its name must have 1 to ${MOST_NAME} characters`, name);
-  }
-  const prefix = `${name}\0`;
-  const read = (text: string | null) => text === null ? undefined : decodeValue(text) as V;
-  const keyOf = (key: string) => {
-    if (typeof key !== "string" || key.length > MOST_KEY) {
-      fail(`a key must be a text of at most ${MOST_KEY} characters`, key);
-    }
-    return prefix + key;
-  };
-  const writeOf = (key: string, { id, confirm = "all", signal }: WriteOptions): Write => {
-    if (id !== undefined && (typeof id !== "string" || id === "" || id.length > MOST_NAME)) {
-      fail(`'id' must have 1 to ${MOST_NAME} characters`, id);
-    }
-    if (confirm !== "all" && confirm !== "leader") fail("'confirm' must be all or leader", confirm);
-    return { key: keyOf(key), partition: partition(key), id, hurry: confirm === "leader", signal };
-  };
-  const ledCopy = async (at: number, signal: AbortSignal | undefined) => {
-    const { data, leaderships, requests } = runtime("read");
-    if (leaderships.of(at) !== undefined && data.leading(at) === undefined) {
-      // A read waits until the new leader knows what its predecessors committed.
-      await waiting(requests.get(at, prefix, signal));
-    }
-    return data.leading(at)?.copy;
-  };
+function entryOf<V>(value: V, expiresAtMs: number = Infinity): StoreEntry<V> {
   return Object.freeze({
-    get: async (key: string, { from = "leader", signal }: ReadOptions = {}) => {
-      if (from !== "leader" && from !== "nearest") fail("'from' must be leader or nearest", from);
-      signal?.throwIfAborted();
-      const { data, requests } = runtime("read");
-      const whole = keyOf(key);
-      const at = partition(key);
-      const copy = from === "nearest" ? data.copy(at) : undefined;
-      if (copy !== undefined) return read(copy.entries.get(whole)?.text ?? null);
-      return read(await waiting(requests.get(at, whole, signal)));
-    },
-    set: async (key: string, value: V, options: WriteOptions = {}) => {
-      if (value === undefined) fail("a value must be plain data: delete() takes it away", value);
-      await waiting(runtime("write").requests.set(writeOf(key, options), checkedText(key, value)));
-    },
-    delete: async (key: string, options: WriteOptions = {}) => {
-      await waiting(runtime("write").requests.set(writeOf(key, options), null));
-    },
-    update: async (
-      key: string,
-      change: (old: V | undefined) => V | undefined,
-      options: WriteOptions = {},
-    ): Promise<V | undefined> => {
-      const changeText = (old: string | null) => checkedText(key, change(read(old)));
-      return read(
-        await waiting(runtime("write").requests.update(writeOf(key, options), changeText)),
-      );
-    },
-    async *entries({ led = false, signal }: EntriesOptions = {}): AsyncIterableIterator<
-      [string, V]
-    > {
-      const { length } = runtime("read").state.partitions;
-      for (let at = 0; at < length; at++) {
-        const { data } = runtime("read");
-        const copy = led ? await ledCopy(at, signal) : data.copy(at);
-        for (const key of copy?.keys() ?? []) {
-          signal?.throwIfAborted();
-          if (!key.startsWith(prefix)) continue;
-          // The leadership may have moved while the caller worked on the previous entry.
-          if (led && (data.leading(at)?.copy ?? await ledCopy(at, signal)) !== copy) break;
-          const entry = copy!.entries.get(key);
-          if (entry !== undefined) yield [key.slice(prefix.length), read(entry.text) as V];
-        }
-      }
-    },
+    value,
+    expiresAt: expiresAtMs === Infinity ? undefined : new Date(expiresAtMs),
   });
 }
 
-function checkedText(key: string, value: unknown): string | null {
-  if (value === undefined) return null;
-  const text = encodeValue(value);
-  if (text.length <= MOST_VALUE) return text;
-  throw new ClusterError(
-    "tooLarge",
-    `Cannot store ${key} as a value has at most 1 MiB as JSON: current value is ${text.length} characters`,
-  );
+/** Creates the handle of a store. @throws {TypeError | RangeError} When its name or an option is invalid. */
+export function storeOf<V>(
+  name: string,
+  options: StoreOptions | undefined,
+  host: StoreHost,
+): Store<V> {
+  checkName("its name", name);
+  if (name.includes("\0")) invalid("its name must not contain NUL", name);
+  const namespace = storeNamespace(name);
+  const defaultTtlMs = checkedTtlMs(options?.ttlMs ?? Infinity);
+  if (options !== undefined && options !== null) configure(name, options, host);
+
+  /** @param method Given for a method that needs protocol 2. */
+  function enter(options: unknown, known: readonly string[], method?: string): StoreContext {
+    const context = host.running(known === WRITE_OPTIONS ? "write" : "read");
+    if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
+    if (method !== undefined && context.data.level < 2) {
+      throw upgradePending(context.state, `call ${method}()`);
+    }
+    return context;
+  }
+
+  function ttlOf(context: StoreContext, ttlMs: number | undefined): number {
+    if (context.data.level >= 2) return ttlMs === undefined ? defaultTtlMs : checkedTtlMs(ttlMs);
+    if (ttlMs !== undefined || defaultTtlMs > 0) {
+      warnOnce(
+        context,
+        `ttlMs is ignored. ${upgradePending(context.state, "expire entries").message}`,
+      );
+    }
+    return 0;
+  }
+
+  function encode(context: StoreContext, value: unknown): string | null {
+    return value === undefined ? null : encodeValue(value, context, MAX_VALUE_LENGTH);
+  }
+
+  function read(
+    context: StoreContext,
+    key: string,
+    { from = "leader", signal }: ReadOptions,
+  ): Value | Promise<Value> {
+    if (from !== "leader" && from !== "nearest") invalid("'from' must be leader or nearest", from);
+    checkKey(key);
+    const { requests, data } = context;
+    const [partition, fullKey] = [host.partition(key), namespace + key];
+    const replica = from === "nearest" ? requests.ownWrites.readable(partition) : undefined;
+    if (replica === undefined) {
+      return host.waiting(
+        requests.run(partition, operation("get", fullKey), { signal }, (result) => result as Value),
+      );
+    }
+    signal?.throwIfAborted();
+    const value = replica.entries.get(fullKey);
+    if (value !== ABSENT && data.replicas.usage.isEvictable(namespace)) {
+      data.evictor.noteRead(partition, fullKey);
+    }
+    return value.expiresAtMs < Infinity && value.expiresAtMs <= context.wallMs() ? ABSENT : value;
+  }
+
+  /** Not `async`: a write has one promise. */
+  function write<T>(
+    type: Operation["type"],
+    key: string,
+    value: unknown,
+    options: WriteOptions,
+    handle: ResultHandler<T>,
+    argument = 0,
+  ): Promise<T> {
+    try {
+      const isReleased = type === "set" || type === "reserve";
+      const context = enter(options, WRITE_OPTIONS, isReleased ? undefined : type);
+      const { id, confirm = "all", ttlMs, signal } = options;
+      if (id !== undefined) checkName("'id'", id);
+      if (confirm !== "all" && confirm !== "leader") {
+        invalid("'confirm' must be all or leader", confirm);
+      }
+      checkKey(key);
+      const fullKey = namespace + key;
+      const request = id === undefined
+        ? undefined
+        : namedRequest(fullKey, id, ...isReleased ? [] : [type]);
+      const first = operation(
+        type,
+        fullKey,
+        encode(context, value),
+        argument,
+        ttlOf(context, ttlMs),
+        confirm === "leader",
+      );
+      return host.waiting(
+        context.requests.run(host.partition(key), first, { signal, request }, handle),
+      );
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  const rejectUndefined = () =>
+    new Promise<never>(() => invalid("a value must not be undefined: use delete()", undefined));
+
+  return Object.freeze<Store<V>>({
+    async get(key, options = NO_OPTIONS) {
+      return decode<V>((await read(enter(options, READ_OPTIONS), key, options)).text);
+    },
+    async entry(key, options = NO_OPTIONS) {
+      const { text, expiresAtMs } = await read(enter(options, READ_OPTIONS), key, options);
+      return text === null ? undefined : entryOf(decode<V>(text)!, expiresAtMs);
+    },
+    set: (key, value, options = NO_OPTIONS) =>
+      value === undefined ? rejectUndefined() : write("set", key, value, options, ignore),
+    add: (key, value, options = NO_OPTIONS) =>
+      value === undefined ? rejectUndefined() : write("add", key, value, options, isTrue),
+    delete: (key, options = NO_OPTIONS) => write("set", key, undefined, options, ignore),
+    take: (key, options = NO_OPTIONS) =>
+      write("take", key, undefined, options, (result) => decode<V>((result as Done).result)),
+    touch: (key, options = NO_OPTIONS) => write("touch", key, undefined, options, isTrue),
+    async increment(key, amount = 1, options = NO_OPTIONS) {
+      if (!Number.isFinite(amount)) invalid("'amount' must be a finite number", amount);
+      const result = await write(
+        "increment",
+        key,
+        undefined,
+        options,
+        (served) => (served as Done).result,
+        amount,
+      );
+      if (typeof result === "string") return entryOf(...JSON.parse(result) as [number, number?]);
+      throw new TypeError(
+        `Cannot increment ${
+          JSON.stringify(key)
+        } as its value is not a number, or the sum is beyond ±${Number.MAX_SAFE_INTEGER}`,
+      );
+    },
+    async update(key, change, options = NO_OPTIONS) {
+      if (typeof change !== "function") invalid("'change' must be a function", change);
+      const context = host.running("write");
+      const inCallerContext = captureContext();
+      let reservationMs = context.data.level < 2 ? 0 : RESERVATION_MS;
+      return await write("reserve", key, undefined, options, (result, call) => {
+        const sent = call.operation;
+        if (result.type === "done") {
+          return decode<V>(result.result === undefined ? sent.text : result.result);
+        }
+        if (sent.type === "swap" && reservationMs > 0) {
+          reservationMs = Math.min(2 * reservationMs, context.local.leaseMs);
+          return void (call.operation = {
+            ...sent,
+            type: "reserve",
+            text: null,
+            argument: reservationMs,
+          });
+        }
+        const { text: old, position } = result as Value;
+        const text = inCallerContext(() => encode(context, change(decode<V>(old))));
+        call.operation = { ...sent, type: "swap", text, argument: position };
+      }, reservationMs);
+    },
+    async getOrSet(key, compute, options = NO_OPTIONS) {
+      if (typeof compute !== "function") invalid("'compute' must be a function", compute);
+      const context = enter(options, ["ttlMs", ...READ_OPTIONS], "getOrSet");
+      const ttlMs = ttlOf(context, options.ttlMs);
+      const { text } = await read(context, key, options);
+      if (text !== null) return decode<V>(text)!;
+      const loading = context.service(
+        "store flights",
+        () => new SingleFlight(context, context.requests, host.waiting),
+      ).load({
+        partition: host.partition(key),
+        key: namespace + key,
+        ttlMs,
+        signal: options.signal,
+        compute: async () => encode(context, await compute()),
+      });
+      return decode<V>(await loading)!;
+    },
+    async *list(options = NO_OPTIONS) {
+      const prefix = prefixOf(options, "list");
+      for await (const entries of listEntries(host, prefix, options.signal)) {
+        for (const [key, text] of entries) {
+          options.signal?.throwIfAborted();
+          yield [key.slice(namespace.length), decode<V>(text)!];
+        }
+      }
+    },
+    async clear(options = NO_OPTIONS) {
+      return await clearEntries(host, prefixOf(options, "clear"), options.signal);
+    },
+    async *entries(options = NO_OPTIONS) {
+      enter(options, ["led", "signal"]);
+      for await (
+        const [key, text] of localEntries(host, namespace, Boolean(options.led), options.signal)
+      ) {
+        yield [key.slice(namespace.length), decode<V>(text)!];
+      }
+    },
+  });
+
+  /** Strict, unlike other options: a misspelt prefix would clear the whole store. */
+  function prefixOf(options: { readonly prefix?: string }, method: string): string {
+    if (typeof options !== "object" || options === null) {
+      invalid(`${method}() takes options, as in { prefix }`, options);
+    }
+    assertKnown(`${method} a store`, options, PREFIX_OPTIONS);
+    enter(NO_OPTIONS, PREFIX_OPTIONS, method);
+    const { prefix = "" } = options;
+    checkKey(prefix);
+    return namespace + prefix;
+  }
 }
 
-function fail(rule: string, value: unknown): never {
-  throw new TypeError(
-    `Cannot use a store as ${rule}: current value is ${String(value).slice(0, 80)}`,
-  );
+function configure(name: string, options: StoreOptions, host: StoreHost): void {
+  const { evict, maxBytes } = options;
+  if (evict !== undefined && evict !== "lru" && evict !== "none") {
+    invalid("'evict' must be lru or none", evict);
+  }
+  if (maxBytes !== undefined && !(typeof maxBytes === "number" && maxBytes >= 1)) {
+    invalid("'maxBytes' must be a number of at least 1", maxBytes, RangeError);
+  }
+  host.onStart((context) => {
+    warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes"]);
+    if (evict === undefined && maxBytes === undefined) return;
+    const isLimited = maxBytes !== undefined && maxBytes <= Number.MAX_SAFE_INTEGER;
+    declarePolicy(context, {
+      name,
+      evict: evict === "lru",
+      ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
+    });
+  });
 }

@@ -106,9 +106,9 @@ describe("Store", () => {
     const { members: [a] } = await cluster(["a"]);
     const store = a!.store("things");
     assertThrows(() => a!.store(""), TypeError, "its name must have 1 to 200 characters");
-    await assertRejects(() => store.set("date", { at: new Date(0) }), TypeError, "a Date");
+    await assertRejects(() => store.set("pattern", { at: /x/ }), TypeError, "a RegExp");
     await assertRejects(() => store.set("k".repeat(5_000), 1), TypeError, "at most 4096");
-    await assertRejects(() => store.set("text", "x".repeat(1_100_000)), Error, "at most 1 MiB");
+    await assertRejects(() => store.set("text", "x".repeat(1_100_000)), Error, "at most 1048576");
     assertEquals(await store.get("text"), undefined);
   });
 });

@@ -33,7 +33,7 @@ export const functions = {
       }
     }));
   },
-  heldBytes: () => engine().persistence.copies.bytes,
+  heldBytes: () => engine().persistence.replicas.bytes,
   isController: () => engine().strategy.controller?.self === true,
 };
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import { decodeBase64, encodeBase64 } from "../../kit/pure/base64.ts";
 import { crc32 } from "../../kit/pure/crc32.ts";
 import { shown } from "../../kit/pure/words.ts";
@@ -85,3 +86,6 @@ export function checksumOf(entries: readonly WireEntry[], before: number): numbe
 export function entryOf([key, text, isBytes]: WireEntry): DataEntry {
   return [key, isBytes === 1 ? decodeBase64(text) : text];
 }
+
+/** Fetches a page of a provider's partition. */
+export const PAGE: Method<PageRequest, PageResponse> = jsonMethod("provide.page", "bulk");

@@ -4,7 +4,7 @@ import { memberOf } from "../../coordination/core/state.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import type { AssignmentCall } from "./assignments.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
-import type { PageResponse } from "./entries.ts";
+import { PAGE } from "./entries.ts";
 import { PartitionSender } from "./sender.ts";
 import type { DataProvider } from "./provider.ts";
 import { receivePartition, type Source } from "./receiver.ts";
@@ -57,7 +57,7 @@ export async function applyProviderAssignment(
   }
   if (type === "unassigned" || from.length === 0) return;
   let attempts = 0;
-  const { clock, strategy } = runtime;
+  const { clock, rpc } = runtime;
   const find = (id: string): Source | undefined => {
     const { state } = runtime;
     const member = memberOf(state, id);
@@ -75,7 +75,7 @@ export async function applyProviderAssignment(
     attempt: () => `${writer} ${clock.now()} ${++attempts}`,
     clock,
     find,
-    send: async (addr, request) => await strategy.request(addr, request) as PageResponse,
+    send: (addr, request) => rpc.request(addr, PAGE, request),
     signal,
   });
 }

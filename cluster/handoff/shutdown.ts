@@ -3,7 +3,7 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
-import { awaitOtherReplicas } from "../../store/leaving.ts";
+import { awaitOtherReplicas } from "../../store/server/leaving.ts";
 
 /** Options of {@link handOff}. */
 export interface HandoffOptions {

@@ -31,13 +31,15 @@ export interface HealthInput {
   readonly waiting: readonly string[];
   /** The cause of an outage, if it is not a lost majority. */
   readonly outage?: string | undefined;
+  /** Memory pressure, clock skew and failing calls. */
+  readonly dataProblems?: readonly string[];
   /** Whether commits are stalled while sessions stay valid. */
   readonly stalled?: boolean | undefined;
 }
 
 /** The health of a cluster in one state. */
 export function healthOf(
-  { state, member, operational, waiting, outage, stalled }: HealthInput,
+  { state, member, operational, waiting, outage, stalled, dataProblems = [] }: HealthInput,
 ): ClusterHealth {
   const { members, partitions } = state;
   const down = members.filter((one) =>
@@ -63,6 +65,7 @@ export function healthOf(
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
   ];
   const degraded = [
+    ...dataProblems,
     ...members.filter(({ disk }) => disk === "fails")
       .map(({ name }) => `the disk of ${name} takes no writes: make room on it, or replace it`),
     ...down.length === 0 ? [] : [`unreachable: ${listed(down.map(({ name }) => name), ", ")}`],

@@ -12,7 +12,7 @@ import { nameOf, NO_STATE, type State } from "../../coordination/core/state.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import { confirmedController } from "../observe/confirmed.ts";
 import { internalsOf } from "../internals.ts";
-import { type Reporter, type StatusRequest, TOPIC } from "./reporter.ts";
+import { type Reporter, STATUS, type StatusRequest } from "./reporter.ts";
 import { type Addressed, tablesOf } from "./tables.ts";
 
 /** Creates a member's dashboard, which also works before startup. */
@@ -88,7 +88,7 @@ class Gatherer {
     const round = await this.#survey.round(
       own,
       this.#known(reporter).filter(({ name }) => name !== own.name),
-      async ({ addr }) => await runtime.rpc.request(addr, TOPIC, request),
+      async ({ addr }) => await runtime.rpc.request(addr, STATUS, request),
     );
     if (wantsHistory && round.reports.length > 1) {
       this.#history = round.reports.map(({ events }) => events)

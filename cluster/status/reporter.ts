@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { Outline, Report } from "../../dashboard/core/report.ts";
 import { software } from "../../dashboard/software.ts";
 import { stringKey } from "../../shard/key.ts";
@@ -12,7 +13,7 @@ import type { ClusterView } from "../../coordination/view.ts";
 import { Journal } from "./journal.ts";
 
 /** The RPC topic. */
-export const TOPIC = "status";
+export const STATUS: Method<StatusRequest, unknown> = jsonMethod("status", "control");
 
 /** A status request. `viewHash` identifies the view that the requester already has. */
 export interface StatusRequest {
@@ -40,7 +41,7 @@ export class Reporter {
     this.#name = name;
     this.#changedMs = runtime.clock.now();
     runtime.watchers.subscribe(() => this.#trackVersion(), () => {});
-    runtime.rpc.serve(TOPIC, (request) => this.report(request ?? {}));
+    runtime.rpc.respond(STATUS, (request) => this.report(request ?? {}));
   }
 
   /** Adds an event to the journal. */

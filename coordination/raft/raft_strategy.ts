@@ -6,7 +6,8 @@
 import { abortable } from "../../kit/abortable.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
-import { NoResponseError, Rpc } from "../../transport/rpc/rpc.ts";
+import { NoResponseError } from "../../transport/rpc/method.ts";
+import { Rpc } from "../../transport/rpc/rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";

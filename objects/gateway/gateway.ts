@@ -72,6 +72,10 @@ export class Gateway implements ConnectionHost, RouteHost {
       this.#owners.values().some(({ pending, bodies }) => pending.size + bodies.size > 0);
   }
 
+  get readers(): Pick<MemberContext, "state"> {
+    return this.#context;
+  }
+
   get hasPartitionTable(): boolean {
     return this.#context.state.partitions.length > 0;
   }

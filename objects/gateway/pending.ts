@@ -1,3 +1,4 @@
+import type { Readers } from "../../store/values.ts";
 import { chains } from "../chain.ts";
 import { type Failure, failureOf, labelOf } from "../failures.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
@@ -61,10 +62,10 @@ export class PendingCall extends Pending {
   readonly #args: readonly string[];
 
   /** @throws {TypeError | ClusterError} When the arguments cannot be encoded, or are too large. */
-  constructor(target: Target, method: string, args: readonly unknown[]) {
+  constructor(target: Target, method: string, args: readonly unknown[], readers: Readers) {
     super(target);
     this.#method = method;
-    this.#args = args.map(encodeOptional);
+    this.#args = args.map((arg) => encodeOptional(arg, readers));
     this.bytes = this.#args.reduce((sum, { length }) => sum + length, method.length);
     assertFits("call a method", "its arguments", this.bytes, MAX_MESSAGE_BYTES);
   }

@@ -46,7 +46,7 @@ describe("coordinator()", () => {
     members.crash(leader);
     assertEquals(await claim(other), false);
     await members.world.advance(35_000);
-    assertEquals(internalsOf(other, "test").running("test").data.copy(0)!.keys(), []);
+    assertEquals(internalsOf(other, "test").running("test").data.replica(0)!.entries.keys(), []);
     assertEquals(await claim(other), true);
     await assertRejects(() => claim(other, NaN), RangeError, "'ttlMs'");
   });

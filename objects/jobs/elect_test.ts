@@ -71,7 +71,7 @@ describe("elect()", () => {
     await members.until(() => tasks.on(next));
     await members.world.advance(500);
     assertEquals(tasks.violations, []);
-    const keys = internalsOf(next, "test").running("test").data.copy(0)!.keys();
+    const keys = internalsOf(next, "test").running("test").data.replica(0)!.entries.keys();
     assertEquals(keys.filter((key) => key.endsWith("duty x")), []);
   });
 

@@ -116,7 +116,10 @@ describe("exclusive()", () => {
       ["thrown", "given up", "x", "__proto__", "\0"],
     );
     await members.world.advance(500);
-    assertEquals(internalsOf(leader, "test").running("test").data.copy(0)!.keys().length, 1);
+    assertEquals(
+      internalsOf(leader, "test").running("test").data.replica(0)!.entries.keys().length,
+      1,
+    );
   });
 
   it("a steady stream of locks costs one write each", SLOW, async () => {

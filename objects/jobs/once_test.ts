@@ -171,11 +171,14 @@ describe("once()", () => {
         once(cluster, "x", "30 * * * * *", () => (begun(), elapse(cluster, 8_000)))
       ),
     );
-    const copy = internalsOf(cluster, "test").running("test").data.copy(0)!;
+    const copy = internalsOf(cluster, "test").running("test").data.replica(0)!;
     await members.finish(cluster.close());
-    assertEquals(copy.keys().map((key) => JSON.parse(copy.entries.get(key)!.text).counts.done), [
-      1,
-    ]);
+    assertEquals(
+      copy.entries.keys().map((key) => JSON.parse(copy.entries.get(key)!.text).counts.done),
+      [
+        1,
+      ],
+    );
   });
 
   it("a job that throws is logged and goes on, until it is disposed of", SLOW, async () => {

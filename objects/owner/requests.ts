@@ -90,7 +90,7 @@ class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
   }
 
   returned(value: unknown): string {
-    const text = encodeOptional(value);
+    const text = encodeOptional(value, this.services.readers);
     assertFits("return a result", "it", text.length, MAX_MESSAGE_BYTES);
     return text;
   }

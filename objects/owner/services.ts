@@ -1,3 +1,4 @@
+import type { Readers } from "../../store/values.ts";
 import { Buffer } from "node:buffer";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Clock } from "../../kit/clock.ts";
@@ -10,6 +11,7 @@ const BLOCKED_MS = 1_000;
 
 /** Time, logging and counters, shared by all objects on a member. */
 export class OwnerServices {
+  readonly readers: Readers;
   readonly clock: Clock;
   readonly wallMs: MemberContext["wallMs"];
   readonly defer: MemberContext["defer"];
@@ -21,7 +23,8 @@ export class OwnerServices {
   #lastCopy: Uint8Array | undefined;
   #tickedMs: number;
 
-  constructor(context: Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger">) {
+  constructor(context: Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger" | "state">) {
+    this.readers = context;
     this.clock = context.clock;
     this.wallMs = context.wallMs;
     this.defer = context.defer;

@@ -6,8 +6,9 @@
 import { Buffer } from "node:buffer";
 import { misuse } from "../../kit/pure/options.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
+import { decodeMutable } from "../../store/values.ts";
 import type { ObjectSocket } from "../types.ts";
-import { assertFits, decodeOptional, encodeOptional, sizeOf } from "../values.ts";
+import { assertFits, encodeOptional, sizeOf } from "../values.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Link } from "../wire/link.ts";
 import type { ActiveObject, ObjectEvent } from "./event.ts";
@@ -62,9 +63,7 @@ export class OwnedSocket {
     this.id = announced.socket;
     this.resends = announced.resends;
     this.#syncedData = announced.data;
-    this.#data = announced.data === ""
-      ? undefined
-      : structuredClone(decodeOptional(announced.data)); // not frozen
+    this.#data = announced.data === "" ? undefined : decodeMutable(announced.data);
     gateway.sockets.set(this.id, this);
     (slot.sockets ??= new Set()).add(this);
     slot.activation?.socketHandles?.add(this.handleFor(slot.activation));
@@ -88,7 +87,7 @@ export class OwnedSocket {
    * plain data, or too large.
    */
   setData(data: unknown): void {
-    const text = encodeOptional(data);
+    const text = encodeOptional(data, this.#services.readers);
     const isNew = text !== this.#syncedData;
     if (isNew) assertFits("set a socket's data", "it", sizeOf(text), MAX_DATA_BYTES);
     this.#data = data;

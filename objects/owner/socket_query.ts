@@ -3,10 +3,14 @@
  *
  * @module
  */
+import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 
 /** The request lists partitions; the response lists those for which the gateway has sockets. */
-export const SOCKET_QUERY_TOPIC = "objects-census";
+export const SOCKET_QUERY: Method<readonly number[], readonly number[]> = jsonMethod(
+  "objects-census",
+  "control",
+);
 
 interface Query {
   readonly partition: number;
@@ -39,8 +43,8 @@ export class SocketQuery {
     for (const { name, addr, self } of view.members) {
       if (!queries.some(({ awaited }) => awaited.has(name))) continue;
       const request = self
-        ? rpc.handle({ topic: SOCKET_QUERY_TOPIC, question })
-        : rpc.request(addr, SOCKET_QUERY_TOPIC, question);
+        ? rpc.handle(SOCKET_QUERY.name, question)
+        : rpc.request(addr, SOCKET_QUERY, question);
       // A member without objects does not serve the topic.
       void request.catch(() => []).then((response) => {
         const withSockets = new Set(Array.isArray(response) ? response : []);

@@ -21,7 +21,7 @@ export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
 /** The data of one activation: the stored entries, overlaid with its own writes. */
 export class Storage implements ObjectStorage {
   readonly #activation: StorageHost;
-  readonly #counts: OwnerServices["counts"];
+  readonly #services: OwnerServices;
   readonly #data: PartitionData;
   readonly #group: string;
   readonly #encoded = new Map<string, string>();
@@ -29,7 +29,7 @@ export class Storage implements ObjectStorage {
   #lastAppended = 0;
 
   constructor({ kind, key, services }: ObjectScope, activation: StorageHost, data: PartitionData) {
-    this.#counts = services.counts;
+    this.#services = services;
     this.#activation = activation;
     this.#data = data;
     this.#group = groupOf("object", kind, key);
@@ -60,13 +60,13 @@ export class Storage implements ObjectStorage {
     const action = "store a value";
     this.#activation.assertActive(action);
     assertName(action, "name", name);
-    const text = encodeValue(value);
+    const text = encodeValue(value, this.#services.readers, 2 * MAX_VALUE_BYTES);
     const bytes = sizeOf(text);
     const addedBytes = name.length + bytes - this.#bytesOf(name);
     assertFits(action, "it", bytes, MAX_VALUE_BYTES);
     assertFits(action, "its object", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
-    if (addedBytes > 0 && this.#data.isFull) {
-      this.#counts.failedWrites++;
+    if (addedBytes > 0 && this.#data.isFull(this.#group)) {
+      this.#services.counts.failedWrites++;
       const message =
         `Cannot ${action} as a member with a replica of it is full: delete data, or add members`;
       throw new ClusterError("full", message);

@@ -148,8 +148,8 @@ describe("objects: routing", () => {
       assertEquals(await thing.echo(undefined, value), ["none", value]);
       assertEquals((await assertRejects(() => thing.fail("Mine"), Error, "no ☃")).name, "Mine");
       await assertRejects(() => thing.fail("RangeError"), RangeError);
-      await assertRejects(() => thing.date(), TypeError, "Date");
-      for (const bad of [new Map(), () => {}, NaN, 1n]) {
+      await assertRejects(() => thing.weak(), TypeError, "WeakMap");
+      for (const bad of [new WeakMap(), () => {}, NaN, 1n]) {
         await assertRejects(() => thing.echo({ bad }), TypeError, ".bad");
       }
       await assertFails(thing.echo("x".repeat(17 << 20)), "tooLarge", "not-done");

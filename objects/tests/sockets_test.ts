@@ -35,7 +35,7 @@ async function room(count: number, options: ObjectsOptions = {}) {
       misuse() {
         const socket = [...sockets][0]!;
         assertThrows(() => socket.data = "x".repeat(20_000), Error, "16384 bytes");
-        assertThrows(() => socket.data = new Map(), TypeError);
+        assertThrows(() => socket.data = new WeakMap(), TypeError);
         assertThrows(() => socket.send({} as never), TypeError);
         assertThrows(() => socket.close(1006), RangeError);
         assertThrows(() => socket.close(1000, "☃".repeat(42)), RangeError);

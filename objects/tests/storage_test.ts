@@ -191,7 +191,7 @@ describe("objects: storage", () => {
       ClusterError,
       "16777216 bytes: current value is 170",
     );
-    env.owner.runtime.data.mostBytes = 1_000_000;
+    env.owner.runtime.data.replicas.maxBytes = 1_000_000;
     await env.advance(1_000);
     await assertRejects(() => k.set("b", 1), ClusterError, "is full");
     await k.clear();

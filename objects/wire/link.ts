@@ -1,19 +1,18 @@
 /**
- * Messages in order between one gate and one owner: on a stream, or within a member that is both.
+ * Messages in order between one gateway and one owner: on a stream, or within a member that is both.
  *
  * @module
  */
 import type { Environment } from "../../coordination/strategy.ts";
 import { detached } from "../../kit/context.ts";
-import type { Conn } from "../../transport/transport.ts";
-import { MIB, REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
+import { REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
 import { Decoder, Encoder } from "./codec.ts";
 import type { Message } from "./messages.ts";
 
-/** Who is at one end of a link. */
+/** The handler at one end of a link. */
 export interface Receiver {
   receive(message: Message): void;
-  /** Nothing comes or goes any more. Called once. */
+  /** The link has ended. Called once. */
   ended(cause: unknown): void;
 }
 
@@ -23,7 +22,7 @@ export abstract class Link {
   /** Set in the turn in which the link is made. */
   receiver!: Receiver;
   isOver: boolean = false;
-  /** Whether the other end has stopped answering, or taking what is sent. */
+  /** Whether the other end has stopped responding or reading. */
   abstract readonly isStalled: boolean;
 
   send(message: Message): void {
@@ -46,7 +45,7 @@ export abstract class Link {
     this.receiver.ended(cause);
   }
 
-  /** Called each {@link TICK_MS}. `isInUse`: whether somebody would suffer from silence at the other end. */
+  /** Called each {@link TICK_MS}. `isInUse`: whether any request or socket depends on the other end. */
   tick(_isInUse: boolean): void {}
 
   protected take(): readonly Message[] {
@@ -62,22 +61,22 @@ export abstract class Link {
 /** A loop of local calls needs no I/O. It is interrupted this often, or the member would miss the renewal of its lease. */
 const YIELD_AFTER_MS = 10;
 
-/** Between the gate and the owner of one member: nothing is encoded. */
+/** Between the gateway and the owner of one member: nothing is encoded. */
 export class LocalLink extends Link {
   readonly isStalled: boolean = false;
   /** The other end. */
   readonly other: LocalLink;
-  readonly #surroundings: Environment;
+  readonly #environment: Environment;
   #busySinceMs: number | undefined;
 
-  constructor(surroundings: Environment, other?: LocalLink) {
+  constructor(environment: Environment, other?: LocalLink) {
     super();
-    this.#surroundings = surroundings;
-    this.other = other ?? new LocalLink(surroundings, this);
+    this.#environment = environment;
+    this.other = other ?? new LocalLink(environment, this);
   }
 
   protected flushSoon(): void {
-    const { clock, defer } = this.#surroundings;
+    const { clock, defer } = this.#environment;
     const nowMs = clock.now();
     if (this.#busySinceMs === undefined) defer(() => this.#busySinceMs = undefined);
     if (nowMs - (this.#busySinceMs ??= nowMs) > YIELD_AFTER_MS) defer(this.#flush);
@@ -93,77 +92,49 @@ export class LocalLink extends Link {
   }
 }
 
-/** With so much unwritten a gate holds requests back. */
-const STALLED_BYTES = 32 * MIB;
-/** With so much the other end is given up. */
-const MOST_UNWRITTEN_BYTES = 512 * MIB;
-
-/** To another member. */
-export class StreamLink extends Link {
-  readonly #surroundings: Environment;
+/** A link to another member. */
+export abstract class RemoteLink extends Link {
+  readonly #environment: Environment;
   readonly #encoder = new Encoder();
-  #conn: Conn | undefined;
-  #written: Promise<unknown>;
-  #unwrittenBytes = 0;
-  /** Counted in ticks, so that the own pause is held against nobody. */
-  #silentTicks = 0;
+  readonly #decoder = new Decoder();
+  /** Counted in ticks, so that a pause of this process is held against no peer. */
+  #quietTicks = 0;
 
-  constructor(surroundings: Environment, conn: Promise<Conn>) {
+  constructor(environment: Environment) {
     super();
-    this.#surroundings = surroundings;
-    this.#written = detached(() =>
-      conn.then((conn) => void this.#read(conn), (error) => this.end(error))
-    );
+    this.#environment = environment;
   }
 
   get isStalled(): boolean {
-    return this.#silentTicks > 3 || this.#unwrittenBytes > STALLED_BYTES;
+    return this.#quietTicks > 3 || this.isBacklogged;
   }
 
   override tick(isInUse: boolean): void {
-    if (!isInUse && this.#silentTicks < 2) return;
-    if (++this.#silentTicks === 2) this.send({ type: "ping" });
-    if (this.#silentTicks * TICK_MS > REQUEST_TIMEOUT_MS) {
-      this.end(new Error("The member is silent"));
+    if (!isInUse && this.#quietTicks < 2) return;
+    if (++this.#quietTicks === 2) this.send({ type: "ping" });
+    if (this.#quietTicks * TICK_MS > REQUEST_TIMEOUT_MS) {
+      this.end(new Error("The member does not respond"));
     }
   }
+
+  /** Handles the next bytes. @throws {RangeError} When they are no messages. */
+  receive(bytes: Uint8Array): void {
+    this.#quietTicks = 0;
+    for (const message of this.#decoder.decode(bytes)) {
+      if (this.isOver) return;
+      if (message.type === "ping") this.send({ type: "pong" });
+      else this.receiver.receive(message);
+    }
+  }
+
+  protected abstract get isBacklogged(): boolean;
+  protected abstract write(bytes: Uint8Array): void;
 
   protected flushSoon(): void {
-    this.#surroundings.defer(this.#flush);
+    this.#environment.defer(this.#flush);
   }
 
-  readonly #flush = () => {
-    if (this.isOver) return;
-    const bytes = this.#encoder.encode(this.take());
-    const { length } = bytes;
-    if ((this.#unwrittenBytes += length) > MOST_UNWRITTEN_BYTES) {
-      return this.end(new Error("The member takes nothing"));
-    }
-    this.#written = this.#written.then(() => this.#conn?.write(bytes))
-      .then(() => this.#unwrittenBytes -= length, (error) => this.end(error));
+  readonly #flush = (): void => {
+    if (!this.isOver) this.write(this.#encoder.encode(this.take()));
   };
-
-  protected release(): void {
-    this.#conn?.abort();
-    this.#conn = undefined;
-  }
-
-  async #read(conn: Conn): Promise<void> {
-    if (this.isOver) return conn.abort();
-    this.#conn = conn;
-    try {
-      const decoder = new Decoder();
-      for (let chunk = await conn.read(); chunk !== undefined; chunk = await conn.read()) {
-        this.#silentTicks = 0;
-        for (const message of decoder.decode(chunk)) {
-          if (this.isOver) return;
-          if (message.type === "ping") this.send({ type: "pong" });
-          else this.receiver.receive(message);
-        }
-      }
-      this.end();
-    } catch (error) {
-      this.end(error);
-    }
-  }
 }

@@ -1,5 +1,5 @@
 import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
-import { copyId } from "../../store/tables.ts";
+import { replicaId } from "../../store/server/assignments.ts";
 import { type Process, replicaOf } from "./process.ts";
 
 /**
@@ -48,7 +48,9 @@ export class Losses {
     if (chosen === before.chosen) return false;
     return !before.synced.some((place) =>
       memberOf(state, place.member) !== undefined &&
-      this.#living.values().some((process) => replicaOf(process, partition)?.id === copyId(place))
+      this.#living.values().some((process) =>
+        replicaOf(process, partition)?.id === replicaId(place)
+      )
     );
   }
 }

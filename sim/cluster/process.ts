@@ -2,7 +2,7 @@ import type { State } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../../cluster/member_runtime.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
-import type { HeldCopy } from "../../store/copies.ts";
+import type { LocalReplica } from "../../store/server/replicas.ts";
 import type { Strategy } from "../../coordination/strategy.ts";
 import type { SimProcess } from "../../coordination/memory/process.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
@@ -71,7 +71,7 @@ export function engineOf({ cluster }: Process): MemberRuntime | undefined {
 }
 
 /** The replica of a partition in a process, unless its snapshot transfer is unfinished. */
-export function replicaOf(process: Process, partition: number): HeldCopy | undefined {
-  const held = engineOf(process)?.persistence.copies.get(partition);
-  return held?.copy.whole === true ? held : undefined;
+export function replicaOf(process: Process, partition: number): LocalReplica | undefined {
+  const held = engineOf(process)?.persistence.replicas.get(partition);
+  return held?.replica.isComplete === true ? held : undefined;
 }

@@ -63,22 +63,24 @@ export class StateChecker {
 
   #noteCopies(process: Process, { cluster, partitions }: State): void {
     partitions.forEach(({ doubt, stored }, partition) => {
-      if (doubt === undefined || replicaOf(process, partition)?.stored !== stored) return;
+      if (doubt === undefined || replicaOf(process, partition)?.storedSince !== stored) return;
       this.#copies.add(`${cluster} ${partition} ${stored} ${process.strategy?.member}`);
     });
   }
 
   /** The replica chosen after a re-bootstrap has all that the other replicas know to be committed. */
   #checkChoice(partition: number, before: PartitionRecord, chosen: string): string | undefined {
-    const markOf = (member: string, end: "last" | "done") => {
+    const markOf = (member: string, end: "lastIndex" | "commitIndex") => {
       const process = this.#living().find(({ strategy }) => strategy?.member === member);
       const held = process && replicaOf(process, partition);
-      return held?.stored === before.stored ? held?.copy.markAt(held.copy[end]) : undefined;
+      return held?.storedSince === before.stored
+        ? held?.replica.log.markAt(held.replica.log[end])
+        : undefined;
     };
-    const last = markOf(chosen, "last");
+    const last = markOf(chosen, "lastIndex");
     const newer = last && [...before.synced, ...before.behind].find(({ member }) => {
-      const done = markOf(member, "done");
-      return done !== undefined && (done.reign - last.reign || done.position - last.position) > 0;
+      const done = markOf(member, "commitIndex");
+      return done !== undefined && (done.epoch - last.epoch || done.position - last.position) > 0;
     });
     return newer && `${chosen} is chosen though ${newer.member} has newer committed writes`;
   }

@@ -191,7 +191,7 @@ export class User implements LedgerHost {
     await this.sleep(0.01);
     const leading = engineOf(process)!.data.leading(partitionOf(audit.key));
     process.sim.setWall(TIMES.leaseMs);
-    leading?.replication.beat();
+    leading?.step({ type: "heartbeat" });
   }
 
   /**

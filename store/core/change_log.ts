@@ -1,78 +1,106 @@
-import type { Change, Mark } from "./change.ts";
+import { assert } from "@std/assert";
+import { bytesOfChange, type Change, type Mark } from "./change.ts";
 import { Queue } from "./queue.ts";
+import type { Usage } from "./usage.ts";
 
-/** Bytes of a change, nearly: texts are mostly ASCII. */
-export function bytesOf(sets: Change["sets"]): number {
-  let bytes = 64;
-  for (const set of sets) bytes += set[0].length + (set[1]?.length ?? 0);
-  return bytes;
-}
-
-/** The latest changes of a partition, without a gap. */
+/** The most recent changes of a partition, without a gap. */
 export class ChangeLog {
+  readonly #usage: Usage;
   readonly #changes = new Queue<Change>();
-  /** Of each change: by the time that it is forgotten, its texts have left the processor's cache. */
+  /** Kept apart: by the time a change is trimmed, its strings have left the processor's cache. */
   readonly #sizes = new Queue<number>();
-  #forgotten: number;
-  #forgottenReign: number;
+  #trimmedIndex = 0;
+  #trimmedEpoch = 0;
   #bytes = 0;
+  commitIndex: number = 0;
+  uncommittedBytes: number = 0;
 
-  /** @param from The change before its first one. */
-  constructor(from: Mark) {
-    this.#forgotten = from.position;
-    this.#forgottenReign = from.reign;
+  constructor(usage: Usage) {
+    this.#usage = usage;
   }
 
-  get last(): number {
-    return this.#forgotten + this.#changes.size;
+  get lastIndex(): number {
+    return this.#trimmedIndex + this.#changes.size;
   }
 
   at(position: number): Change | undefined {
-    return this.#changes.at(position - this.#forgotten - 1);
+    return this.#changes.at(position - this.#trimmedIndex - 1);
   }
 
-  /** The reign in which a change was made, if that is known. */
-  reignAt(position: number): number | undefined {
-    return position === this.#forgotten ? this.#forgottenReign : this.at(position)?.reign;
+  epochAt(position: number): number | undefined {
+    return position === this.#trimmedIndex ? this.#trimmedEpoch : this.at(position)?.epoch;
   }
 
-  /** Changes behind a position; `undefined` when the first of them is no longer kept. */
-  after(position: number, mostBytes: number): readonly Change[] | undefined {
-    if (position < this.#forgotten) return undefined;
-    const changes: Change[] = [];
-    for (let at = position + 1, bytes = 0; at <= this.last && bytes < mostBytes; at++) {
-      changes.push(this.at(at)!);
-      bytes += this.#sizes.at(at - this.#forgotten - 1)!;
+  markAt(position: number): Mark {
+    return { position, epoch: this.epochAt(position) ?? 0 };
+  }
+
+  /** Whether all changes after a position are retained. */
+  reaches(position: number): boolean {
+    return position >= this.#trimmedIndex;
+  }
+
+  /** The changes after a position, until they exceed `maxBytes`. */
+  after(position: number, maxBytes: number): readonly Change[] {
+    assert(this.reaches(position), "the requested changes are retained");
+    const start = position - this.#trimmedIndex;
+    let end = start;
+    for (let bytes = 0; end < this.#sizes.size && bytes < maxBytes;) {
+      bytes += this.#sizes.at(end++)!;
     }
-    return changes;
+    return this.#changes.slice(start, end);
   }
 
-  /** Adds a change. What lay at its position, and behind, was another leader's and never confirmed. */
+  /** Appends a change, after truncating what an earlier leader left at its position and beyond. */
   put(change: Change): void {
-    while (this.last >= change.position) {
-      this.#changes.pop();
-      this.#bytes -= this.#sizes.pop();
-    }
-    const bytes = bytesOf(change.sets);
+    assert(change.position > this.commitIndex, "committed changes are never replaced");
+    assert(change.position <= this.lastIndex + 1, "the log has no gap");
+    this.#truncate(change.position - 1);
+    const bytes = bytesOfChange(change);
     this.#changes.push(change);
     this.#sizes.push(bytes);
-    this.#bytes += bytes;
+    this.#count(bytes, bytes);
   }
 
-  /** Forgets the oldest until the rest fits; never those behind `upTo`. */
-  forget({ bytes, changes }: Budget, upTo: number): void {
-    let last: Change | undefined;
-    while (this.#forgotten < upTo && (this.#bytes > bytes || upTo - this.#forgotten > changes)) {
-      last = this.#changes.shift();
-      this.#bytes -= this.#sizes.shift();
-      this.#forgotten++;
+  /** Commits the next change, and returns it. */
+  commitNext(): Change {
+    const index = this.commitIndex++ - this.#trimmedIndex;
+    this.#count(0, -this.#sizes.at(index)!);
+    return this.#changes.at(index)!;
+  }
+
+  /** Drops the oldest committed changes beyond either limit, but none after `keepAfter`. */
+  trim(maxBytes: number, maxChanges: number, keepAfter: number): void {
+    const end = Math.min(this.commitIndex, keepAfter);
+    while (
+      this.#trimmedIndex < end && (this.#bytes > maxBytes || end - this.#trimmedIndex > maxChanges)
+    ) {
+      this.#trimmedEpoch = this.#changes.shift().epoch;
+      this.#count(-this.#sizes.shift(), 0);
+      this.#trimmedIndex++;
     }
-    if (last !== undefined) this.#forgottenReign = last.reign;
   }
-}
 
-/** How much of the confirmed changes of a partition is kept, for copies that come back. */
-export interface Budget {
-  readonly bytes: number;
-  readonly changes: number;
+  /** Empties the log. It continues after `from`. */
+  reset(from: Mark): void {
+    this.#truncate(this.commitIndex);
+    this.trim(0, 0, Infinity);
+    this.commitIndex = this.#trimmedIndex = from.position;
+    this.#trimmedEpoch = from.epoch;
+  }
+
+  #truncate(lastIndex: number): void {
+    while (this.lastIndex > lastIndex) {
+      this.#changes.pop();
+      const bytes = this.#sizes.pop();
+      this.#count(-bytes, -bytes);
+    }
+  }
+
+  #count(bytes: number, uncommittedBytes: number): void {
+    this.#bytes += bytes;
+    this.#usage.logBytes += bytes;
+    this.uncommittedBytes += uncommittedBytes;
+    this.#usage.uncommittedBytes += uncommittedBytes;
+  }
 }

@@ -1,66 +1,143 @@
-/** A value, and the change that made it. */
-export interface Entry {
-  readonly text: string;
-  readonly position: number;
-}
+import type { KeyHash } from "../table/hash.ts";
+import { Table } from "../table/table.ts";
+import { KEEP_VALUE, type Write } from "./change.ts";
+import { isGrouped, namespaceOf } from "./keys.ts";
+import { ABSENT, type Value } from "./operation.ts";
+import type { Usage } from "./usage.ts";
 
-/** How the keys of one group begin. No store has such keys, and no other group. */
-export function groupOf(...parts: readonly string[]): string {
-  return `\0${JSON.stringify(parts)}\0`;
-}
+/** The objects and the first buffers of a table. */
+export const TABLE_OVERHEAD_BYTES = 2_048;
+const GROUP_OVERHEAD_BYTES = 256;
+const GROUP_KEY_OVERHEAD_BYTES = 64;
 
-/** Bytes that an entry counts for, nearly: texts are mostly ASCII. */
-export function bytesOfEntry(key: string, text: string | null | undefined): number {
-  return typeof text === "string" ? key.length + text.length + 16 : 0;
-}
-
-/** The confirmed values of one partition. */
+/** The committed entries of one partition: a table for each namespace. */
 export class Entries {
-  readonly #all = new Map<string, { text: string; position: number }>();
+  readonly tables: Map<string, Table> = new Map();
   readonly #groups = new Map<string, Set<string>>();
-  #bytes = 0;
+  readonly #usage: Usage;
+  readonly #hash: KeyHash;
+  #lastTable: Table | undefined;
+  /** The memory of tables and groups themselves. It counts for the member, and for no store. */
+  #indexBytes = 0;
+
+  constructor(usage: Usage, hash: KeyHash) {
+    this.#usage = usage;
+    this.#hash = hash;
+  }
 
   get size(): number {
-    return this.#all.size;
+    return this.tables.values().reduce((sum, { size }) => sum + size, 0);
   }
 
-  get bytes(): number {
-    return this.#bytes;
+  /** The bytes that eviction cannot free. */
+  get pinnedBytes(): number {
+    return this.tables.values().filter(({ prefix }) => !this.#usage.isEvictable(prefix))
+      .reduce((sum, { bytes }) => sum + bytes, this.#indexBytes);
   }
 
-  /** To be read at once: the next write changes it. */
-  get(key: string): Entry | undefined {
-    return this.#all.get(key);
-  }
-
-  /** The keys of now: all, or those of a group. */
-  keys(group?: string): readonly string[] {
-    return [...group === undefined ? this.#all.keys() : this.#groups.get(group) ?? []];
-  }
-
-  /** `null` deletes. */
-  set(key: string, text: string | null, position: number): void {
-    const before = this.#all.get(key);
-    this.#bytes += bytesOfEntry(key, text) - bytesOfEntry(key, before?.text);
-    if (before !== undefined && text !== null) {
-      before.text = text;
-      before.position = position;
-      return;
+  /** No entry expires before this wall time. */
+  get earliestExpiryMs(): number {
+    let earliestMs = Infinity;
+    for (const { expiry } of this.tables.values()) {
+      earliestMs = Math.min(earliestMs, expiry.earliestMs);
     }
-    if (text === null) this.#all.delete(key);
-    else this.#all.set(key, { text, position });
-    if (key.charCodeAt(0) !== 0) return;
-    const group = key.slice(0, key.indexOf("\0", 1) + 1);
-    const keys = this.#groups.get(group) ?? new Set();
-    if (text === null) keys.delete(key);
-    else keys.add(key);
-    if (keys.size === 0) this.#groups.delete(group);
-    else this.#groups.set(group, keys);
+    return earliestMs;
+  }
+
+  tableOf(key: string): Table | undefined {
+    const last = this.#lastTable;
+    if (last !== undefined && key.startsWith(last.prefix)) return last;
+    return this.#lastTable = this.tables.get(namespaceOf(key));
+  }
+
+  /** Reads a key, expired or not. It counts as a use. */
+  get(key: string): Value {
+    const slot = this.markUsed(key);
+    return slot < 0 ? ABSENT : valueAt(this.#lastTable!, slot);
+  }
+
+  /** Reads a key without counting a use, so that a scan leaves the LRU order alone. */
+  peek(key: string): Value {
+    const table = this.tableOf(key);
+    const slot = table?.find(key) ?? -1;
+    return slot < 0 ? ABSENT : valueAt(table!, slot);
+  }
+
+  /** Protects a key from eviction for a while. Returns its slot, or -1. */
+  markUsed(key: string): number {
+    const table = this.tableOf(key);
+    const slot = table?.find(key) ?? -1;
+    if (slot >= 0) table!.markUsed(slot, ++this.#usage.tick);
+    return slot;
+  }
+
+  /** All keys at once, for checks. */
+  keys(): string[] {
+    return [...this.tables.values()].flatMap((table) =>
+      Array.from({ length: table.size }, (_, slot) => table.keyAt(slot))
+    );
+  }
+
+  /** The keys of a group. */
+  keysOf(group: string): readonly string[] {
+    return [...this.#groups.get(group) ?? []];
+  }
+
+  apply(key: string, text: Write[1], position: number, expiresAtMs: number = Infinity): void {
+    const table = this.tableOf(key) ?? (typeof text === "string" ? this.#addTable(key) : undefined);
+    if (table === undefined) return;
+    const { bytes, size } = table;
+    if (typeof text === "string") {
+      table.markUsed(table.set(key, text, position, expiresAtMs), ++this.#usage.tick);
+    } else {
+      const slot = table.find(key);
+      if (slot < 0) return;
+      if (text === KEEP_VALUE) return table.expiry.set(slot, expiresAtMs);
+      table.deleteAt(slot);
+    }
+    this.#usage.add(table.prefix, table.bytes - bytes);
+    if (table.size !== size && isGrouped(key)) this.#index(key, table.size - size);
+    if (table.size > 0) return;
+    this.tables.delete(table.prefix);
+    this.#lastTable = undefined;
+    this.#addIndexBytes(-TABLE_OVERHEAD_BYTES);
   }
 
   clear(): void {
-    this.#all.clear();
+    for (const { prefix, bytes } of this.tables.values()) this.#usage.add(prefix, -bytes);
+    this.#addIndexBytes(-this.#indexBytes);
+    this.tables.clear();
     this.#groups.clear();
-    this.#bytes = 0;
+    this.#lastTable = undefined;
   }
+
+  #addTable(key: string): Table {
+    const table = new Table(namespaceOf(key), this.#hash);
+    this.tables.set(table.prefix, table);
+    this.#addIndexBytes(TABLE_OVERHEAD_BYTES);
+    return table;
+  }
+
+  /** @param sign 1 for a new key, -1 for a deleted one. */
+  #index(key: string, sign: number): void {
+    const group = key.slice(0, key.indexOf("\0", 1) + 1);
+    const keys = this.#groups.get(group) ?? new Set();
+    const { size } = this.#groups;
+    if (sign > 0) this.#groups.set(group, keys.add(key));
+    else if (keys.delete(key) && keys.size === 0) this.#groups.delete(group);
+    this.#addIndexBytes(
+      sign * (GROUP_KEY_OVERHEAD_BYTES + key.length) +
+        (this.#groups.size - size) * GROUP_OVERHEAD_BYTES,
+    );
+  }
+
+  #addIndexBytes(bytes: number): void {
+    this.#indexBytes += bytes;
+    this.#usage.entryBytes += bytes;
+  }
+}
+
+function valueAt(table: Table, slot: number): Value {
+  const expiresAtMs = table.expiry.get(slot);
+  return { type: "value", text: table.textAt(slot), position: table.positionAt(slot), expiresAtMs };
 }

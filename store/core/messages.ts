@@ -1,88 +1,106 @@
 /**
- * What members say about data, as it travels. What is said with every write goes without the names of its fields.
+ * The replication protocol between a partition's leader and its followers.
  *
  * @module
  */
-import type { Answer, Append, Attempt, Change, CopyId, Fill, Piece, RequestId } from "./change.ts";
-import type { Operation, Result } from "./operation.ts";
-import { packChange, type PackedChange, unpackChange } from "./steps.ts";
+import type { Change, Mark } from "./change.ts";
 
-/** To a copy, or to a leader. */
-export type Message = Append | Fill | Piece | Operation;
-/** From a copy, or from a leader. */
-export type Reply = Answer | Result;
+/** `member#added`. A replica that is removed and assigned again has a new id, and starts empty. */
+export type ReplicaId = string;
 
-/** A {@link Message} on its way. */
-export type PackedMessage =
-  | readonly ["w", sets: Change["sets"], by: RequestId, on: number | null, hurry: boolean]
-  | readonly [
-    "a",
-    to: CopyId,
-    synced: boolean,
-    reign: number,
-    beforePosition: number,
-    beforeReign: number,
-    changes: readonly PackedChange[],
-    confirmed: number,
-  ]
-  | readonly ["-", Message];
-
-/** A {@link Reply} on its way. */
-export type PackedReply =
-  | 0
-  | readonly [match: number, have: number, attempt: Attempt]
-  | Reply;
-
-/** The answer to nearly every write. */
-export const WRITTEN: Result = Object.freeze({ type: "written" });
-
-export function packMessage(message: Message): PackedMessage {
-  if (message.type === "write") {
-    return ["w", message.sets, message.by, message.on ?? null, message.hurry];
-  }
-  if (message.type !== "append") return ["-", message];
-  const { to, synced, reign, before, changes, confirmed } = message;
-  return [
-    "a",
-    to,
-    synced,
-    reign,
-    before.position,
-    before.reign,
-    changes.map(packChange),
-    confirmed,
-  ];
+/** The committed assignment of a partition. */
+export interface Assignment {
+  /** The number of the last command that changed it. */
+  readonly version: number;
+  readonly leader: ReplicaId;
+  readonly epoch: number;
+  readonly inSync: readonly ReplicaId[];
+  readonly lagging: readonly ReplicaId[];
+  /** Replicas of either list whose member has no session. */
+  readonly down: readonly ReplicaId[];
+  /** Nothing is committed with fewer in-sync replicas. */
+  readonly minInSync: number;
 }
 
-export function unpackMessage(packed: PackedMessage): Message {
-  if (packed[0] === "-") return packed[1];
-  if (packed[0] === "w") {
-    const [, sets, by, on, hurry] = packed;
-    return { type: "write", sets, by, on: on ?? undefined, hurry };
-  }
-  const [, to, synced, reign, position, beforeReign, changes, confirmed] = packed;
-  const before = { position, reign: beforeReign };
-  return {
-    type: "append",
-    to,
-    synced,
-    reign,
-    before,
-    changes: changes.map(unpackChange),
-    confirmed,
-  };
+/** Carries changes. Without any, it is a heartbeat that announces the commit index. */
+export interface Append {
+  readonly type: "append";
+  readonly to: ReplicaId;
+  /** Whether the leader counts the receiver as in sync. */
+  readonly inSync: boolean;
+  readonly epoch: number;
+  readonly previous: Mark;
+  readonly changes: readonly Change[];
+  readonly commitIndex: number;
 }
 
-export function packReply(reply: Reply): PackedReply {
-  if (reply.type === "written") return 0;
-  if (reply.type !== "has" || reply.match === undefined) return reply;
-  return reply.whole && reply.carried === undefined && !reply.full
-    ? [reply.match, reply.have, reply.attempt]
-    : reply;
+/** Identifies a snapshot transfer; later ones are larger. */
+export type SnapshotId = readonly [epoch: number, attempt: number];
+
+/** Negative when `a` began before `b`. */
+export function compareSnapshots(a: SnapshotId, b: SnapshotId): number {
+  return a[0] - b[0] || a[1] - b[1];
 }
 
-export function unpackReply(packed: PackedReply): Reply {
-  if (packed === 0) return WRITTEN;
-  if ("type" in packed) return packed;
-  return { type: "has", match: packed[0], have: packed[1], whole: true, attempt: packed[2] };
+/** Empties a replica and starts a snapshot transfer to it. */
+export interface SnapshotStart {
+  readonly type: "snapshot";
+  readonly to: ReplicaId;
+  readonly epoch: number;
+  readonly snapshot: SnapshotId;
+  readonly from: Mark;
+  readonly timeMs: number;
+  /** The size of the data that cannot be evicted, for the receiver's memory budget. */
+  readonly bytes: number;
 }
+
+/** An entry in a snapshot. */
+export type SnapshotEntry = readonly [
+  key: string,
+  text: string,
+  position: number,
+  expiresAtMs?: number,
+];
+
+/** The deduplication records of one client. Field names are part of the file format. */
+export interface ClientRecord {
+  readonly oldest: number;
+  readonly timeMs: number;
+  readonly done: readonly (readonly [sequence: number, result: string | null])[];
+}
+
+/** A part of a snapshot. */
+export interface SnapshotChunk {
+  readonly type: "chunk";
+  readonly to: ReplicaId;
+  readonly snapshot: SnapshotId;
+  readonly index: number;
+  readonly isLast: boolean;
+  /** The leader's commit index when it read the chunk. */
+  readonly commitIndex: number;
+  readonly entries: readonly SnapshotEntry[];
+  readonly clients: readonly (readonly [client: string, record: ClientRecord])[];
+}
+
+/** What a leader sends to a follower. */
+export type ReplicaRequest = Append | SnapshotStart | SnapshotChunk;
+
+/** A follower's state after a request. */
+export interface Ack {
+  readonly type: "ack";
+  /** Up to where its log equals the leader's; `undefined`: it lacks the previous change. */
+  readonly matchIndex: number | undefined;
+  readonly commitIndex: number;
+  readonly isComplete: boolean;
+  readonly snapshot: SnapshotId;
+  /** Of a lagging replica: the assignment version for which hooks have fetched the application's own data, or 0. */
+  readonly handoffVersion: number | undefined;
+}
+
+/** What a follower responds. */
+export type ReplicaResponse =
+  | Ack
+  /** The member has no such replica, as of that assignment version. */
+  | { readonly type: "missing"; readonly version: number }
+  /** The follower has seen a later epoch. */
+  | { readonly type: "fenced"; readonly epoch: number };

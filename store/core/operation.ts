@@ -1,32 +1,121 @@
-import type { Change, RequestId } from "./change.ts";
+/**
+ * The requests that clients send to a partition's leader, and their results.
+ *
+ * @module
+ */
+import type { Mark, RequestId } from "./change.ts";
 
-/** What is asked of the leader of a partition. */
-export type Operation =
-  /** The value of a key. */
-  | { readonly type: "get"; readonly key: string }
-  /** The same, to write on condition that nothing came between. A repeated request hears what became of it. */
-  | { readonly type: "look"; readonly key: string; readonly by: RequestId }
-  | {
-    readonly type: "write";
-    readonly sets: Change["sets"];
-    readonly by: RequestId;
-    /** Only if this change is still the last one of the first key. */
-    readonly on: number | undefined;
-    /** Whether to answer before all have it. */
-    readonly hurry: boolean;
-  };
+/** The index is the code on the wire: add new operations at the end. */
+export const OPERATIONS = [
+  "get",
+  /** `text: null` deletes. */
+  "set",
+  /** Reads for an update, and reserves the key for `argument` ms. */
+  "reserve",
+  /** Writes if `argument` is still the position of the value, and ends the reservation. */
+  "swap",
+  /** Ends the reservation without a write. */
+  "unreserve",
+  "add",
+  "take",
+  "touch",
+  /** Adds `argument`. */
+  "increment",
+  /** Reads a page of the keys that begin with `key`, from the cursor `argument` on. */
+  "scan",
+  /** Deletes such a page. */
+  "clear",
+  /** Reads a key or, if it is absent, lets the owner `text` compute it for `ttlMs`. */
+  "claim",
+  /** Adds a computed value, and ends the claim. */
+  "fill",
+  /** Ends the claim of the owner `text`. */
+  "unclaim",
+  /** Changes nothing but the client's `oldest`, which frees its stored results. */
+  "acknowledge",
+] as const;
 
-/** What the leader answers. */
-export type Result =
-  /** The value, and the change that made it; 0: there is none. Of a write: something had come between. */
-  | { readonly type: "value"; readonly text: string | null; readonly position: number }
-  /** It is confirmed: the first key was set to this, by an earlier try. */
-  | { readonly type: "done"; readonly text: string | null }
-  /** It is confirmed as it was asked for. */
-  | { readonly type: "written" }
-  /** The leader's disk takes no writes. */
-  | { readonly type: "diskFailed" }
-  /** Another member leads by now, or will. `heard`: the request may be carried out all the same. */
-  | { readonly type: "elsewhere"; readonly heard?: true }
-  /** Too much waits to be confirmed. */
-  | { readonly type: "overloaded" };
+/** One shape serves all operations, which keeps the hot path monomorphic. */
+export interface Operation {
+  readonly type: typeof OPERATIONS[number];
+  readonly key: string;
+  readonly text: string | null;
+  readonly argument: number;
+  /** 0: no expiry. */
+  readonly ttlMs: number;
+  /** Whether to acknowledge before the followers have the change. */
+  readonly leaderOnly: boolean;
+  /** The client sets it before the first attempt of a write. */
+  request: RequestId | undefined;
+}
+
+/** Creates an operation. */
+export function operation(
+  type: Operation["type"],
+  key: string,
+  text: string | null = null,
+  argument: number = 0,
+  ttlMs: number = 0,
+  leaderOnly: boolean = false,
+): Operation {
+  return { type, key, text, argument, ttlMs, leaderOnly, request: undefined };
+}
+
+/** The state of a key. In response to `swap`: another write came first. */
+export interface Value {
+  readonly type: "value";
+  readonly text: string | null;
+  /** Of the change that wrote it; 0 when it is absent. */
+  readonly position: number;
+  readonly expiresAtMs: number;
+}
+
+/** The write is committed, at or before this mark. The mark is zero if it is not known. */
+export interface Done extends Mark {
+  readonly type: "done";
+  /** `undefined`: the value of the operation was written. */
+  readonly result: string | null | undefined;
+}
+
+/** The result of `scan`. */
+export interface Page {
+  readonly type: "page";
+  readonly entries: readonly (readonly [key: string, text: string])[];
+  readonly cursor: number;
+}
+
+/** The index is the code on the wire. */
+export const REFUSALS = [
+  "notLeader",
+  /** The leader or the connection was lost. Only after this refusal may the write still happen. */
+  "interrupted",
+  /** Back-pressure: the client retries. */
+  "busy",
+  "full",
+  /** A follower's last report says that it is full. */
+  "followerFull",
+  "diskFailed",
+  "unsupported",
+] as const;
+
+/** The request was not served. */
+export interface Refused {
+  readonly type: "refused";
+  readonly reason: typeof REFUSALS[number];
+}
+
+/** What a leader responds. */
+export type Result = Value | Done | Page | Refused;
+
+/** The refusal for each reason. */
+export const REFUSED = Object.fromEntries(
+  REFUSALS.map((reason) => [reason, { type: "refused", reason }]),
+) as Readonly<Record<Refused["reason"], Refused>>;
+
+/** The state of an absent key. */
+export const ABSENT: Value = { type: "value", text: null, position: 0, expiresAtMs: Infinity };
+
+/** Creates a {@link Done}. */
+export function done(result: Done["result"], position: number = 0, epoch: number = 0): Done {
+  return { type: "done", result, position, epoch };
+}

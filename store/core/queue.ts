@@ -12,6 +12,10 @@ export class Queue<T> {
     return index >= 0 && index < this.size ? this.#items[this.#head + index] : undefined;
   }
 
+  slice(start: number, end: number): T[] {
+    return this.#items.slice(this.#head + start, this.#head + end) as T[];
+  }
+
   push(item: T): void {
     this.#items.push(item);
   }

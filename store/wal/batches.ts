@@ -14,8 +14,8 @@ import { Buffer } from "node:buffer";
 import { crc32 } from "../../kit/machine_crc32.ts";
 import type { OpenFile } from "../../kit/files/file_system.ts";
 
-/** Said by the first batch of every file. */
-export const FORMAT = 1;
+/** Files stay in format 1 while the cluster is at protocol level 1. */
+export const LATEST_FORMAT = 2;
 
 /** The first batch of every file; the others are lists of records. A snapshot ends with another one of these. */
 export interface FileHead {
@@ -40,8 +40,8 @@ export function batchOf(text: string, offset: number): Uint8Array {
 }
 
 /** The text of a {@link FileHead}. */
-export function headOf(logBytes: number): string {
-  return JSON.stringify({ format: FORMAT, logBytes } satisfies FileHead);
+export function headOf(format: number, logBytes: number): string {
+  return JSON.stringify({ format, logBytes } satisfies FileHead);
 }
 
 function checksumOf(batch: Uint8Array, offset: number): number {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { FileSystem } from "../../kit/files/file_system.ts";
-import { BatchReader, type FileHead, FORMAT } from "./batches.ts";
+import { BatchReader, type FileHead, LATEST_FORMAT } from "./batches.ts";
 
 /** Where a journal lies. */
 export interface Folder {
@@ -18,6 +18,7 @@ export interface Recovered {
   readonly number: number;
   /** Where that ends. */
   readonly offset: number;
+  readonly format: number;
   /** Of all files that were read. */
   readonly bytes: number;
 }
@@ -37,6 +38,7 @@ export async function recover(folder: Folder, apply: (record: never) => void): P
   if (snapshot && !snapshot.end) throw damaged(folder, `snapshot-${first}`, "ends too early");
   let bytes = snapshot?.offset ?? 0;
   let offset = 0;
+  let format = 1;
   for (let number = Math.max(1, first); number <= last; number++) {
     const name = `log-${number}`;
     if (!names.includes(name)) throw damaged(folder, name, "is missing");
@@ -48,11 +50,12 @@ export async function recover(folder: Folder, apply: (record: never) => void): P
       throw damaged(folder, `log-${number - 1}`, "ends too early");
     }
     offset = log.offset;
+    format = log.head.format;
     bytes += offset;
   }
   await files.syncDirectory(directory);
   await clearBelow(folder, first);
-  return { number: last, offset, bytes };
+  return { number: last, offset, format, bytes };
 }
 
 /** Removes what a snapshot has replaced, and what was never finished. With `prefix` it is renamed instead, and never read again. */
@@ -80,9 +83,9 @@ async function replay(
     const reader = new BatchReader(file, await file.sizeBytes());
     const head = await reader.next() as FileHead | undefined;
     if (head === undefined) throw damaged(folder, name, "is damaged at its beginning");
-    if (head.format !== FORMAT) {
+    if (!(head.format <= LATEST_FORMAT)) {
       throw new Error(
-        `Cannot read ${path} as its format must be ${FORMAT}: current value is ${head.format}, of a later version`,
+        `Cannot read ${path} as its format must be at most ${LATEST_FORMAT}: current value is ${head.format}, of a later version`,
       );
     }
     let batch = await reader.next();

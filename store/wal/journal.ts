@@ -5,6 +5,7 @@
  */
 import { abortable } from "../../kit/abortable.ts";
 import type { Logger } from "../../kit/logger.ts";
+import { LATEST_FORMAT } from "./batches.ts";
 import { clearBelow, recover, type Recovered } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
 import { writeSnapshot } from "./snapshot.ts";
@@ -14,7 +15,7 @@ export interface JournalContent<R> {
   /** Takes a record from the disk. */
   apply(record: R): void;
   /** Records that can stand for all until now. They are read while it changes. */
-  image(): Iterable<R>;
+  snapshot(): Iterable<R>;
   /** How large an image would be, nearly. */
   readonly bytes: number;
 }
@@ -24,7 +25,7 @@ export interface JournalOptions<R> extends LogFileOptions {
   readonly content: JournalContent<R>;
   readonly logger: Logger;
   readonly defer: (act: () => void) => void;
-  /** {@link Journal.fails} has changed. */
+  /** {@link Journal.hasFailed} has changed. */
   readonly changed: () => void;
   /** The files are compacted when they have this much more than twice the content. @default {33554432} */
   readonly slackBytes?: number;
@@ -34,9 +35,11 @@ interface Batch {
   text: string;
   /** Whether it is the first of a new log. */
   rolls: boolean;
+  /** Of the log that it was written to. */
+  logNumber: number;
+  readonly listeners: (() => void)[];
   /** Whether somebody may wait for it. */
   isUrgent: boolean;
-  readonly synced: PromiseWithResolvers<void>;
 }
 
 const BATCH_LENGTH = 4 * 1024 * 1024;
@@ -52,7 +55,7 @@ export class Journal<R> {
   readonly #batches: Batch[] = [];
   /** The last of them, while it takes more. */
   #open: Batch | undefined;
-  #synced: Promise<void> = Promise.resolve();
+  #lastUrgent: Batch | undefined;
   #writing: Promise<void> | undefined;
   #compacting: Promise<void> | undefined;
   /** Whether nobody relies on the last batch. Damage there could not be told from a crash. */
@@ -61,10 +64,10 @@ export class Journal<R> {
   /** What the last snapshot had beyond the estimate. */
   #extraBytes = 0;
   #compactsFromMs = 0;
-  #asidePrefix: string | undefined;
+  #archivePrefix: string | undefined;
   #cancelTick: (() => void) | undefined;
   /** Whether the disk takes no writes. Nothing is dropped: it is tried again twice a second. */
-  fails: boolean = false;
+  hasFailed: boolean = false;
 
   private constructor(options: JournalOptions<R>, recovered: Recovered) {
     this.#options = options;
@@ -88,19 +91,33 @@ export class Journal<R> {
 
   /** Resolves once all urgent records so far are on the disk; never, if it is closed before. */
   synced(): Promise<void> {
-    return this.#synced;
+    return new Promise((resolve) => this.afterSync(resolve));
+  }
+
+  /** Calls back when {@link synced} would resolve, possibly at once. */
+  afterSync(listener: () => void): void {
+    if (this.#lastUrgent === undefined) listener();
+    else this.#lastUrgent.listeners.push(listener);
+  }
+
+  /** Writes later records to files of the latest format, which earlier releases refuse to read. */
+  upgrade(): void {
+    if (this.#log.format === LATEST_FORMAT) return;
+    this.#log.format = LATEST_FORMAT;
+    // Otherwise no file has been started in the old format.
+    if (this.#log.number > 0 || this.#writing !== undefined) this.#roll();
   }
 
   /** Begins new files with the content of now, and keeps the old ones under other names. */
-  setAside(prefix: string): void {
-    this.#asidePrefix = prefix;
+  archive(prefix: string): void {
+    this.#archivePrefix = prefix;
     this.#compacting ??= this.#compact().finally(() => this.#compacting = undefined);
   }
 
   /** Writes what is left, if the disk takes it. */
   async close(): Promise<void> {
     // Else the next process would take the old files for its own, and delete them one day.
-    if (this.#asidePrefix !== undefined) {
+    if (this.#archivePrefix !== undefined) {
       await Promise.race([this.#compacting, this.#failed.promise]);
     }
     this.#closing.abort();
@@ -109,26 +126,37 @@ export class Journal<R> {
     await this.#write();
     if (!this.#isSealed) this.#batch();
     await this.#write();
-    this.fails = true;
+    this.hasFailed = true;
     await this.#log.close();
   }
 
   #batch(): Batch {
     if (this.#open !== undefined) return this.#open;
-    this.#open = { text: "", rolls: false, isUrgent: false, synced: Promise.withResolvers() };
+    this.#open = { text: "", rolls: false, logNumber: 0, listeners: [], isUrgent: false };
     this.#batches.push(this.#open);
     return this.#open;
+  }
+
+  #roll(): Batch {
+    this.#open = undefined;
+    return Object.assign(this.#batch(), { rolls: true });
+  }
+
+  /** In a microtask, so that a listener's error is not taken for the disk's. */
+  #acknowledge(batch: Batch): void {
+    if (this.#lastUrgent === batch) this.#lastUrgent = undefined;
+    void Promise.resolve().then(() => batch.listeners.forEach((listener) => listener()));
   }
 
   #urge(batch: Batch): void {
     if (batch.isUrgent) return;
     batch.isUrgent = true;
-    this.#synced = batch.synced.promise;
+    this.#lastUrgent = batch;
     this.#options.defer(() => this.#writeUrgent());
   }
 
   #writeUrgent(): void {
-    if (!this.fails && this.#batches.some(({ isUrgent }) => isUrgent)) void this.#write();
+    if (!this.hasFailed && this.#batches.some(({ isUrgent }) => isUrgent)) void this.#write();
   }
 
   #write(): Promise<void> {
@@ -141,7 +169,7 @@ export class Journal<R> {
   /** Writes those that are there now. */
   async #writeBatches(): Promise<void> {
     const { logger, directory, changed } = this.#options;
-    const hadFailed = this.fails;
+    const hadFailed = this.hasFailed;
     this.#open = undefined;
     try {
       for (const batch of [...this.#batches]) {
@@ -152,12 +180,13 @@ export class Journal<R> {
         this.#bytes += bytes;
         this.#isSealed = !batch.isUrgent;
         this.#batches.shift();
-        batch.synced.resolve();
+        batch.logNumber = this.#log.number;
+        this.#acknowledge(batch);
       }
-      this.fails = false;
+      this.hasFailed = false;
       if (hadFailed) logger.info("the disk takes writes again", { directory });
     } catch (error) {
-      this.fails = true;
+      this.hasFailed = true;
       this.#failed.resolve();
       if (!hadFailed) {
         logger.error(
@@ -167,7 +196,7 @@ export class Journal<R> {
       }
     }
     this.#tickSoon();
-    if (this.fails !== hadFailed) changed();
+    if (this.hasFailed !== hadFailed) changed();
   }
 
   #tickSoon(): void {
@@ -178,9 +207,9 @@ export class Journal<R> {
   #tick(): void {
     const { clock, content, slackBytes = 32 * 1024 * 1024 } = this.#options;
     this.#cancelTick = undefined;
-    if (!this.#isSealed && !this.fails) this.#batch();
+    if (!this.#isSealed && !this.hasFailed) this.#batch();
     if (this.#batches.length > 0) void this.#write();
-    if (this.fails || clock.now() < this.#compactsFromMs) return;
+    if (this.hasFailed || clock.now() < this.#compactsFromMs) return;
     if (this.#bytes < 2 * (content.bytes + this.#extraBytes) + slackBytes) return;
     this.#compacting ??= this.#compact().finally(() => this.#compacting = undefined);
   }
@@ -190,20 +219,26 @@ export class Journal<R> {
     const { signal } = this.#closing;
     const syncLog = async () => {
       this.#urge(this.#batch());
-      await abortable(this.#synced, signal);
-      return this.#log.offset;
+      await abortable(this.synced(), signal);
+      // If an upgrade has started another log, that one's head records where this one ends.
+      return this.#log.number === first.logNumber ? this.#log.offset : 0;
     };
-    this.#open = undefined;
-    this.#batch().rolls = true;
-    const records = content.image();
+    const first = this.#roll();
+    const records = content.snapshot();
     try {
       await syncLog();
-      const { number } = this.#log;
-      const bytes = await writeSnapshot(this.#options, { number, records, syncLog, signal });
+      const [number, format] = [first.logNumber, this.#log.format];
+      const bytes = await writeSnapshot(this.#options, {
+        number,
+        format,
+        records,
+        syncLog,
+        signal,
+      });
       this.#bytes = bytes + this.#log.offset;
       this.#extraBytes = Math.max(0, bytes - content.bytes);
-      await clearBelow(this.#options, number, this.#asidePrefix);
-      this.#asidePrefix = undefined;
+      await clearBelow(this.#options, number, this.#archivePrefix);
+      this.#archivePrefix = undefined;
     } catch (error) {
       if (signal.aborted) return;
       this.#compactsFromMs = clock.now() + COMPACTION_RETRY_MS;

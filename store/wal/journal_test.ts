@@ -5,24 +5,24 @@ import { filesOn } from "../../raft/wal/_harness_files.ts";
 import { drawnCrash, SimDisk } from "../../sim/disk.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
-import { Copies } from "../copies.ts";
+import { Replicas } from "../server/replicas.ts";
 import { batchOf } from "./batches.ts";
 import { Journal } from "./journal.ts";
 
 const randomOf = (seed: number) => new Streams(seed).named("disk");
 const setOf = (position: number) =>
-  [`key-${position % 7}`, position % 5 === 0 ? null : `ü\ud800 ${position} `.repeat(9)] as const;
+  [`s\0\ud800${position % 7}`, position % 5 === 0 ? null : `ü語 ${position} `.repeat(9)] as const;
 
 /** One process with one partition. */
 async function open(disk: SimDisk) {
   const time = new VirtualTime();
-  const copies = new Copies();
+  const replicas = new Replicas();
   const errors: string[] = [];
   const silent = () => {};
   const journal = await Journal.open({
     files: filesOn(disk),
     directory: "data",
-    content: copies,
+    content: replicas,
     clock: new SimProcess(time).clock,
     defer: (act) => queueMicrotask(act),
     logger: { debug: silent, info: silent, warn: silent, error: (text) => errors.push(text) },
@@ -30,34 +30,34 @@ async function open(disk: SimDisk) {
     slackBytes: 2_000,
     aheadBytes: 64,
   });
-  copies.attach(journal);
-  if (copies.size === 0) copies.apply(["make", 0, "a#1", 1, true]);
-  const { copy } = copies.get(0)!;
+  replicas.attach(journal);
+  if (replicas.all.size === 0) replicas.apply(["make", 0, "a#1", 1, true]);
+  const { replica } = replicas.get(0)!;
   const write = async () => {
-    const position = copy.last + 1;
-    copy.put({
+    const position = replica.log.lastIndex + 1;
+    replica.put({
       position,
-      reign: 1,
+      epoch: 1,
       timeMs: 0,
-      sets: [setOf(position)],
-      by: [`${position % 2}`, position, position],
+      writes: [setOf(position)],
+      request: [`${position % 2}`, position, position],
     });
     await journal.synced();
-    copy.confirm(position);
+    replica.commit(position);
   };
-  return { time, journal, copy, errors, write };
+  return { time, journal, replica, errors, write };
 }
 
-async function assertHas(disk: SimDisk, confirmed: number, what: string): Promise<void> {
-  const { copy, write } = await open(disk);
-  assert(copy.last >= confirmed, `${what}: ${copy.last} of ${confirmed}`);
+async function assertHas(disk: SimDisk, committed: number, what: string): Promise<void> {
+  const { replica, write } = await open(disk);
+  assert(replica.log.lastIndex >= committed, `${what}: ${replica.log.lastIndex} of ${committed}`);
   await write();
-  const again = (await open(disk)).copy;
-  again.confirm(Infinity);
-  const all = new Map(Array.from({ length: copy.last }, (_, i) => setOf(i + 1)));
+  const again = (await open(disk)).replica;
+  again.commit(Infinity);
+  const all = new Map(Array.from({ length: replica.log.lastIndex }, (_, i) => setOf(i + 1)));
   for (const [key, text] of all) assertEquals(again.entries.get(key)?.text ?? null, text, what);
-  const before = copy.last - 1;
-  assert(before === 0 || again.writers.answerOf([`${before % 2}`, before, before]), what);
+  const before = replica.log.lastIndex - 1;
+  assert(before === 0 || again.deduplication.lookup([`${before % 2}`, before, before], 0), what);
 }
 
 async function closed(writes: number): Promise<SimDisk> {
@@ -69,20 +69,20 @@ async function closed(writes: number): Promise<SimDisk> {
 }
 
 describe("Journal", () => {
-  it("keeps what was confirmed, before whichever step of the disk the power fails", async () => {
+  it("keeps what was committed, before whichever step of the disk the power fails", async () => {
     const disk = new SimDisk(randomOf(1));
-    const { time, copy, write } = await open(disk);
+    const { time, replica, write } = await open(disk);
     const moments: [SimDisk, number][] = [];
     disk.fault = (step) => {
-      moments.push([disk.fork(), copy.done]);
+      moments.push([disk.fork(), replica.log.commitIndex]);
       if (step.type === "write" && step.file.includes("snapshot")) queueMicrotask(write);
       return undefined;
     };
     for (let i = 0; i < 40; i++) await Promise.all([write(), time.advance(200)]);
     assert(disk.names.some((name) => /snapshot-[3-9]/.test(name)), `${disk.names}`);
-    for (const [seed, [moment, confirmed]] of moments.entries()) {
+    for (const [seed, [moment, committed]] of moments.entries()) {
       moment.crash(drawnCrash(randomOf(seed)));
-      await assertHas(moment, confirmed, `step ${seed}`);
+      await assertHas(moment, committed, `step ${seed}`);
     }
   });
 
@@ -105,15 +105,15 @@ describe("Journal", () => {
   for (const [type, code] of [["write", "ENOSPC"], ["sync", "EIO"]]) {
     it(`confirms nothing during ${code}, says so once, and goes on by itself`, async () => {
       const disk = new SimDisk(randomOf(2));
-      const { time, journal, copy, errors, write } = await open(disk);
+      const { time, journal, replica, errors, write } = await open(disk);
       await write();
       disk.fault = (step) => step.type === type ? code : undefined;
       void write();
       await time.advance(5_000);
-      assertEquals([copy.done, journal.fails, errors.length], [1, true, 1]);
+      assertEquals([replica.log.commitIndex, journal.hasFailed, errors.length], [1, true, 1]);
       disk.fault = () => undefined;
       await time.advance(1_000);
-      assertEquals([copy.done, journal.fails], [2, false]);
+      assertEquals([replica.log.commitIndex, journal.hasFailed], [2, false]);
       disk.crash(drawnCrash(randomOf(3)));
       await assertHas(disk, 2, code!);
     });
@@ -142,8 +142,26 @@ describe("Journal", () => {
       disk.lose(name);
       await assertRejects(() => open(disk), Error, "is missing");
     }
-    whole.plant(whole.names[0]!, batchOf('{"format":2}', 0));
-    await assertRejects(() => open(whole), Error, "its format must be 1: current value is 2");
+    whole.plant(whole.names[0]!, batchOf('{"format":3}', 0));
+    await assertRejects(
+      () => open(whole),
+      Error,
+      "its format must be at most 2: current value is 3",
+    );
+  });
+
+  it("changes its format only on an upgrade, whichever step of a compaction that meets", async () => {
+    const formats = (disk) => [...disk.files().values()].map((bytes) => bytes[22] - 48);
+    assertEquals(Math.max(...formats(await closed(30))), 1);
+    for (let moment = 0; moment < 70; moment++) {
+      const disk = new SimDisk(randomOf(1));
+      const { time, journal, write } = await open(disk);
+      let steps = 0;
+      disk.fault = () => void (steps++ === moment && queueMicrotask(() => journal.upgrade()));
+      for (let i = 0; i < 50; i++) await Promise.all([write(), time.advance(200)]);
+      assertEquals(Math.max(...formats(disk)), 2);
+      await assertHas(disk, 50, `step ${moment}`);
+    }
   });
 
   it("reads format 1", async () => {
@@ -151,6 +169,11 @@ describe("Journal", () => {
     const log =
       "/2NrZAAAABlKCVLPeyJmb3JtYXQiOjEsImxvZ0J5dGVzIjowff9ja2QAAABQYN21zltbIm1ha2UiLDAsImEjMSIsMSx0cnVlXSxbMCxbImNoYW5nZSIsWzEsMSwwLFtbImsiLCJ2Il1dLG51bGxdXV0sWzAsWyJkb25lIiwxXV1d";
     disk.plant("data/log-1", Uint8Array.from(atob(log), (one) => one.charCodeAt(0)));
-    assertEquals((await open(disk)).copy.entries.get("k"), { text: "v", position: 1 });
+    assertEquals((await open(disk)).replica.entries.get("k"), {
+      type: "value",
+      text: "v",
+      position: 1,
+      expiresAtMs: Infinity,
+    });
   });
 });

@@ -18,19 +18,22 @@ export class LogFile {
   #file: OpenFile | undefined;
   #sizeBytes = 0;
   number: number;
+  /** Of the files that are started from now on. */
+  format: number;
   /** Up to where it is synced. */
   offset: number;
 
-  constructor(options: LogFileOptions, { number, offset }: Recovered) {
+  constructor(options: LogFileOptions, { number, offset, format }: Recovered) {
     this.#options = options;
     this.number = number;
+    this.format = format;
     this.offset = offset;
   }
 
   /** Goes on in the next file. */
   async roll(): Promise<void> {
     const { files, directory } = this.#options;
-    const bytes = batchOf(headOf(this.offset), 0);
+    const bytes = batchOf(headOf(this.format, this.offset), 0);
     await this.close();
     await writeAtomically(files, directory, { name: `log-${this.number + 1}`, bytes });
     this.number++;

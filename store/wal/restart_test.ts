@@ -41,10 +41,10 @@ describe("stores on disks", () => {
       const { world, a, b, c } = await three({ partitions: 1 });
       const member = [a, b, c].find((one) => one.isLeader("") === (role === "leader"))!;
       await world.advance(1_000);
-      const { persistence: keeping, clock } = runtimeOf(member);
+      const { persistence, clock } = runtimeOf(member);
       let isSynced = false;
-      keeping.copies.journal!.synced = () =>
-        new Promise((resolve) => clock.setTimer(500, () => (isSynced = true, resolve())));
+      persistence.replicas.journal!.afterSync = (listener) =>
+        clock.setTimer(500, () => (isSynced = true, listener()));
       await write(a, 2);
       assert(isSynced);
     });
@@ -77,10 +77,10 @@ describe("stores on disks", () => {
     const { world, join, a, b } = await three({ partitions: 1 });
     world.crash("c");
     await write(a, 2);
-    for (const one of [a, b]) runtimeOf(one).data.copy(0)!.forget({ bytes: 0, changes: 0 });
+    for (const one of [a, b]) runtimeOf(one).data.replica(0)!.log.trim(0, 0, Infinity);
     const c = await join("c");
     await world.advance(5_000);
-    assertEquals([await read(c, "nearest"), runtimeOf(c).data.copy(0)?.attempt[1]], [[2], 1]);
+    assertEquals([await read(c, "nearest"), runtimeOf(c).data.replica(0)?.snapshot[1]], [[2], 1]);
   });
 
   it("who comes back gets only what it lacks", async () => {
@@ -89,7 +89,7 @@ describe("stores on disks", () => {
     for (const value of [2, 3]) await write(a, value);
     const c = await join("c");
     await world.advance(5_000);
-    const fillings = c.partitions.map(({ id }) => runtimeOf(c).data.copy(id)?.attempt[1]);
+    const fillings = c.partitions.map(({ id }) => runtimeOf(c).data.replica(id)?.snapshot[1]);
     assertEquals([await read(c, "nearest"), fillings, said], [[3], [0, 0, 0, 0, 0, 0], []]);
   });
 

@@ -5,6 +5,7 @@ import type { Folder } from "./folder.ts";
 export interface SnapshotOptions {
   /** Of the log that began when `records` did. */
   readonly number: number;
+  readonly format: number;
   readonly records: Iterable<unknown>;
   /** Syncs that log, and tells its length. Records that were read late are right only together with it. */
   readonly syncLog: () => Promise<number>;
@@ -18,7 +19,7 @@ const SYNC_BYTES = 4 * 1024 * 1024;
 /** Writes a snapshot, whole or not at all, while other work goes on. @returns Its bytes. */
 export async function writeSnapshot(
   { files, directory }: Folder,
-  { number, records, syncLog, signal }: SnapshotOptions,
+  { number, format, records, syncLog, signal }: SnapshotOptions,
 ): Promise<number> {
   const path = `${directory}/snapshot-${number}`;
   const file = await files.open(`${path}.tmp`, "create");
@@ -34,7 +35,7 @@ export async function writeSnapshot(
     synced = offset;
   };
   try {
-    await write(headOf(0));
+    await write(headOf(format, 0));
     let text = "";
     for (const record of records) {
       text += (text === "" ? "" : ",") + JSON.stringify(record);
@@ -43,7 +44,7 @@ export async function writeSnapshot(
       text = "";
     }
     await write(`[${text}]`);
-    await write(headOf(await syncLog()));
+    await write(headOf(format, await syncLog()));
     await file.sync();
     await file.close();
     await files.rename(`${path}.tmp`, path);

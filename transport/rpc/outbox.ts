@@ -1,21 +1,32 @@
 import { joined } from "../../transport/_joined.ts";
 import type { Conn } from "../../transport/transport.ts";
 
-/** Writes frames to a stream: what comes while one write is under way goes together with the next. */
+const BACKLOG_BYTES = 32 * 1024 * 1024;
+const MAX_UNWRITTEN_BYTES = 512 * 1024 * 1024;
+
+/** Writes to a stream. Bytes that arrive during one write leave together in the next. */
 export class Outbox {
   readonly #conn: Promise<Conn>;
   readonly #failed: (error: unknown) => void;
   #frames: Uint8Array[] = [];
   #isWriting = false;
+  #unwrittenBytes = 0;
 
-  /** @param failed Told of the first write that failed. */
+  /** @param failed Called when a write fails, or the peer has stopped reading. */
   constructor(conn: Promise<Conn>, failed: (error: unknown) => void) {
     this.#conn = conn;
     this.#failed = failed;
   }
 
-  /** Adds a frame. */
+  /** Whether the peer reads too slowly: senders should hold back. */
+  get isBacklogged(): boolean {
+    return this.#unwrittenBytes > BACKLOG_BYTES;
+  }
+
   push(frame: Uint8Array): void {
+    if ((this.#unwrittenBytes += frame.length) > MAX_UNWRITTEN_BYTES) {
+      return queueMicrotask(() => this.#failed(new Error("The peer has stopped reading")));
+    }
     this.#frames.push(frame);
     if (!this.#isWriting) void this.#write();
   }
@@ -27,7 +38,10 @@ export class Outbox {
       while (this.#frames.length > 0) {
         const frames = this.#frames;
         this.#frames = [];
-        await conn.write(frames.length === 1 ? frames[0]! : joined(frames));
+        const bytes = frames.length === 1 ? frames[0]! : joined(frames);
+        const { length } = bytes;
+        await conn.write(bytes);
+        if (this.#unwrittenBytes <= MAX_UNWRITTEN_BYTES) this.#unwrittenBytes -= length;
       }
     } catch (error) {
       this.#failed(error);

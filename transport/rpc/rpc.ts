@@ -6,6 +6,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import { type Conn, ConnResetError, type Transport } from "../../transport/transport.ts";
 import { Bundles, readBundles } from "./bundles.ts";
+import { NoResponseError } from "./method.ts";
 import { Outbox } from "./outbox.ts";
 
 /** Options of {@link Rpc}. */
@@ -23,12 +24,6 @@ export interface RpcOptions {
 export interface AskOptions {
   /** How long an answer may take, dialling included. */
   readonly timeoutMs: number;
-}
-
-/** No answer came, or not in time. The question may have been heard. */
-export class NoResponseError extends Error {
-  /** For `switch` across realms. */
-  override readonly name = "NoResponseError";
 }
 
 /** A stream that nobody used for so long is closed. */

@@ -4,7 +4,8 @@ import { describe, it } from "node:test";
 import { systemClock } from "../../kit/clock.ts";
 import { memoryNetwork } from "../../transport/memory.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
-import { NoResponseError, Rpc } from "./rpc.ts";
+import { NoResponseError } from "./method.ts";
+import { Rpc } from "./rpc.ts";
 import { frameOf, Frames } from "./frames.ts";
 import { SecretError, secured } from "./secret.ts";
 

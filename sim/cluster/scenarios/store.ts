@@ -13,7 +13,10 @@ export const scenario: Scenario = {
   workloads(world) {
     const withHooks = world.chance(0.15);
     const faults = new DiskFaults(world, withHooks);
+    // Some clusters stay at protocol level 1, and some are upgraded by their restarts.
+    const upgradeMs = world.chance(0.7) ? -1 : world.chance(0.5) ? 2_000 : Infinity;
     return [
+      { options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? 1 : 2 }) },
       ...withHooks ? [new Application(world)] : [],
       faults,
       bursts(world),

@@ -1,157 +1,143 @@
 import type { ClusterBug } from "../../planted/cluster.ts";
 
-/** The bugs of stores that the simulator must find. */
+function bug(
+  name: string,
+  what: string,
+  file: string,
+  search: string,
+  replace: string,
+): ClusterBug {
+  return { name, what, patches: [{ file: `store/${file}.ts`, search, replace }] };
+}
+
+/** The bugs of replication and persistence that the simulator must find. */
 export const storeBugs: readonly ClusterBug[] = Object.freeze([
-  {
-    name: "replica-answers-unsynced",
-    what: "A replica answers before its disk has the change.",
-    patches: [{
-      file: "store/data.ts",
-      search: "journal === undefined ? answer : journal.synced().then(() => answer)",
-      replace: "answer",
-    }],
-  },
-  {
-    name: "leader-confirms-unsynced",
-    what: "A leader confirms before its own disk has the change.",
-    patches: [{
-      file: "store/core/reign.ts",
-      search: "Math.min(this.copy.last, this.saved)",
-      replace: "this.copy.last",
-    }],
-  },
-  {
-    name: "log-never-synced",
-    what: "The log is written, and not synced.",
-    patches: [{ file: "store/wal/log_file.ts", search: "await file.sync();", replace: "" }],
-  },
-  {
-    name: "snapshot-without-tail",
-    what: "A snapshot leaves out changes that are not known to be confirmed.",
-    patches: [{
-      file: "store/core/image.ts",
-      search: "copy.log.after(copy.done, Infinity)",
-      replace: "copy.log.after(copy.last, Infinity)",
-    }],
-  },
-  {
-    name: "failed-batch-dropped",
-    what: "What a full disk did not take counts as written.",
-    patches: [{
-      file: "store/wal/journal.ts",
-      search: "if (!hadFailed) {",
-      replace: "this.#batches.shift()?.synced.resolve();\n      if (!hadFailed) {",
-    }],
-  },
-  {
-    name: "emptied-disk-trusted",
-    what: "A member whose data was deleted says that it has everything.",
-    patches: [{
-      file: "store/persistence.ts",
-      search: '!forgets && root !== ""',
-      replace: "!forgets",
-    }],
-  },
-  {
-    name: "last-replica-ignored",
-    what: "A change is confirmed without the last replica.",
-    patches: [{
-      file: "store/core/reign.ts",
-      search: "for (const copy of synced) {",
-      replace: "for (const copy of synced.slice(0, 2)) {",
-    }],
-  },
-  {
-    name: "promoted-unawaited",
-    what: "A copy is not waited for while it is being committed as synced.",
-    patches: [{
-      file: "store/core/reign.ts",
-      search: "if (counted) all = Math.min(all, match);",
-      replace: "",
-    }],
-  },
-  {
-    name: "old-tail-kept",
-    what: "A replica keeps what an earlier leader had left unconfirmed.",
-    patches: [{
-      file: "store/core/copy.ts",
-      search: "this.log.reignAt(position) !== change.reign",
-      replace: "position > this.last",
-    }],
-  },
-  {
-    name: "read-before-ready",
-    what: "A new leader answers before its first change is confirmed.",
-    patches: [{
-      file: "store/core/reign.ts",
-      search: "return this.copy.done >= this.#from;",
-      replace: "return true;",
-    }],
-  },
-  {
-    name: "repetition-applied",
-    what: "A write that is sent again is carried out again.",
-    patches: [{
-      file: "store/leading.ts",
-      search: 'if (known !== undefined) return { type: "done", ...known };',
-      replace: "",
-    }],
-  },
-  {
-    name: "condition-ignores-unconfirmed",
-    what: "An update overlooks a write that is not confirmed yet.",
-    patches: [{ file: "store/leading.ts", search: "this.#unconfirmed.get(key) ?? ", replace: "" }],
-  },
-  {
-    name: "whole-before-pieces",
-    what: "A new copy counts as whole before its entries came.",
-    patches: [{
-      file: "store/core/copy.ts",
-      search: "this.#pieces.size < this.#pieceCount || ",
-      replace: "",
-    }],
-  },
-  {
-    name: "deposed-leader-reads",
-    what: "A leader serves reads after its lease has expired.",
-    patches: [{ file: "store/leading.ts", search: " && this.#options.holds()", replace: "" }],
-  },
-  {
-    name: "nearest-reads-unfinished",
-    what: "A member reads its own replica before that is in sync.",
-    patches: [{
-      file: "store/data.ts",
-      search: "held?.isSynced === true ? held.copy : undefined",
-      replace: "held?.copy",
-    }],
-  },
-  {
-    name: "id-ignored",
-    what: "A write that is repeated with its `id` is applied again.",
-    patches: [{
-      file: "store/requests.ts",
-      search: "if (id === undefined) return",
-      replace: "if (id !== null) return",
-    }],
-  },
-  {
-    name: "leader-only-write-dropped",
-    what: 'A write with `confirm: "leader"` is acknowledged and dropped.',
-    patches: [{
-      file: "store/leading.ts",
-      search: "this.#requests.add(request);",
-      replace: "if (hurry) return WRITTEN;\n    this.#requests.add(request);",
-    }],
-  },
-  {
-    name: "led-entries-outlive-leadership",
-    what: "`entries({ led: true })` goes on after the leadership has moved.",
-    patches: [{
-      file: "store/store.ts",
-      search: "!== copy) break;",
-      replace: "!== copy) void key;",
-    }],
-  },
+  bug(
+    "replica-answers-unsynced",
+    "A follower acknowledges before its disk has the change.",
+    "server/data_plane",
+    "journal.afterSync(() => reply.resolve(response))",
+    "reply.resolve(response)",
+  ),
+  bug(
+    "leader-confirms-unsynced",
+    "A leader commits before its own disk has the change.",
+    "core/replicator",
+    "lastIndex, this.syncedIndex)",
+    "lastIndex)",
+  ),
+  bug(
+    "log-never-synced",
+    "The log is written, and not synced.",
+    "wal/log_file",
+    "await file.sync();",
+    "",
+  ),
+  bug(
+    "snapshot-without-tail",
+    "A snapshot omits changes that are not known to be committed.",
+    "core/snapshot",
+    "log.after(position,",
+    "log.after(log.lastIndex,",
+  ),
+  bug(
+    "failed-batch-dropped",
+    "What a full disk refused counts as written.",
+    "wal/journal",
+    "if (!hadFailed) {",
+    "this.#acknowledge(this.#batches.shift()!);\n      if (!hadFailed) {",
+  ),
+  bug(
+    "emptied-disk-trusted",
+    "A member whose data was deleted claims to have it.",
+    "server/persistence",
+    ' && lineage !== ""',
+    "",
+  ),
+  bug(
+    "last-replica-ignored",
+    "A change is committed without the last replica.",
+    "core/replicator",
+    "matchIndex } of this.#followers.all)",
+    "matchIndex } of this.#followers.all.slice(0, 1))",
+  ),
+  bug(
+    "promoted-unawaited",
+    "Commits do not wait for a replica whose promotion is in flight.",
+    "core/replicator",
+    "if (isInSync || isPromoting)",
+    "if (isInSync)",
+  ),
+  bug(
+    "old-tail-kept",
+    "A follower keeps an earlier leader's uncommitted changes.",
+    "core/replica",
+    "log.epochAt(position) !== change.epoch",
+    "position > log.lastIndex",
+  ),
+  bug(
+    "read-before-ready",
+    "A new leader reads a key that has a change in its log's tail.",
+    "core/executor",
+    "this.isReady || tail.pendingIndex(key) === 0",
+    "true",
+  ),
+  bug(
+    "repetition-applied",
+    "A retried write is executed again.",
+    "core/executor",
+    "deduplication.lookup(request, timeMs)",
+    "undefined",
+  ),
+  bug(
+    "condition-ignores-unconfirmed",
+    "An update overlooks an uncommitted write.",
+    "core/log_tail",
+    "this.#keys.get(key)?.value ?? ",
+    "",
+  ),
+  bug(
+    "whole-before-pieces",
+    "A new replica counts as complete before its chunks have arrived.",
+    "core/replica",
+    " || this.#chunks.size < this.#chunkCount",
+    "",
+  ),
+  bug(
+    "deposed-leader-reads",
+    "A leader serves reads after its lease has expired.",
+    "core/leader",
+    "this.isClosed || !now.holdsLease",
+    "this.isClosed",
+  ),
+  bug(
+    "nearest-reads-unfinished",
+    "A member reads its own replica before that is in sync.",
+    "server/data_plane",
+    "local?.isInSync === true ? local.replica : undefined",
+    "local?.replica",
+  ),
+  bug(
+    "id-ignored",
+    "A write that is repeated with its `id` is applied again.",
+    "client/call",
+    "settings.request;",
+    "undefined;",
+  ),
+  bug(
+    "leader-only-write-dropped",
+    'A write with `confirm: "leader"` is acknowledged and dropped.',
+    "core/executor",
+    "const outcome = evaluate(",
+    "if (operation.leaderOnly) return this.#respond(caller, done(null), 0);\n    const outcome = evaluate(",
+  ),
+  bug(
+    "led-entries-outlive-leadership",
+    "`entries({ led: true })` goes on after the leadership has moved.",
+    "client/scans",
+    "(settled() ?? await",
+    "(data.replica(partition) ?? await",
+  ),
   {
     name: "survivors-ignored",
     what: "After a re-bootstrap partitions start empty, though replicas are left.",
@@ -172,4 +158,127 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
       replace: "...others] = copies.reverse();",
     }],
   },
+]);
+
+/** The bugs of the operations of protocol 2. */
+export const operationBugs: readonly ClusterBug[] = Object.freeze([
+  bug(
+    "expiry-not-logged",
+    "An expired entry is reported absent without a deletion.",
+    "core/evaluate",
+    "tail.append([[key, null]], now.monotonicMs);",
+    "",
+  ),
+  bug(
+    "expiry-needs-a-read",
+    "Expired entries are not swept.",
+    "server/sweeper",
+    'leader.step({ type: "discard", keys });',
+    "",
+  ),
+  bug(
+    "skew-ignored",
+    "A leader trusts its clock against most members'.",
+    "server/expiry_clock",
+    "skewMs === 0 && ",
+    "",
+  ),
+  bug(
+    "touch-not-applied",
+    "Replicas ignore a new TTL.",
+    "core/entries",
+    "return table.expiry.set(slot, expiresAtMs)",
+    "return",
+  ),
+  bug(
+    "increment-ignores-tail",
+    "An operation overlooks an uncommitted write.",
+    "core/evaluate",
+    "const old = current(tail, key, now);",
+    "const old = tail.replica.entries.get(key);",
+  ),
+  bug(
+    "result-not-stored",
+    "A retry does not get the first result.",
+    "core/replica",
+    "resultOf(change), change.timeMs",
+    '"[0]", change.timeMs',
+  ),
+  bug(
+    "add-overwrites",
+    "`add` always reports success.",
+    "core/evaluate",
+    "String(!exists)",
+    '"true"',
+  ),
+  bug(
+    "take-keeps-entry",
+    "`take` does not delete.",
+    "core/evaluate",
+    "exists ? [[key, null]] : []",
+    "[]",
+  ),
+  bug(
+    "list-before-ready",
+    "A new leader lists without the keys in its log's tail.",
+    "core/executor",
+    "!this.isReady && this.#tail.hasPendingKeys",
+    "false",
+  ),
+  bug(
+    "clear-ignores-prefix",
+    "A page includes keys of other prefixes.",
+    "core/evaluate",
+    "key.startsWith(prefix)",
+    "true",
+  ),
+  bug(
+    "claim-not-exclusive",
+    "Every caller of `getOrSet` gets the claim.",
+    "core/executor",
+    "claim.expiresAtMs > now.wallMs",
+    "false",
+  ),
+  bug(
+    "own-write-unseen",
+    "A follower does not apply its member's acknowledged write.",
+    "client/own_writes",
+    "replica?.learnCommit(committed);",
+    "",
+  ),
+  bug(
+    "update-without-turns",
+    "Updates do not reserve their key.",
+    "core/executor",
+    "if (argument > 0)",
+    "if (false)",
+  ),
+  bug(
+    "limit-ignored",
+    "A full store accepts more.",
+    "core/executor",
+    "full !== undefined && ",
+    "false && ",
+  ),
+  bug(
+    "eviction-skipped",
+    "Leaders evict nothing.",
+    "memory/evictor",
+    "if (excessBytes <= 0)",
+    "if (true)",
+  ),
+  bug(
+    "eviction-of-any-store",
+    "A store without an eviction policy is evicted.",
+    "memory/budget",
+    "evict ? storeNamespace",
+    "true ? storeNamespace",
+  ),
+  bug(
+    "bigint-as-number",
+    "A bigint is decoded as a number.",
+    "values",
+    "BigInt(content)",
+    "Number(content)",
+  ),
 ]);

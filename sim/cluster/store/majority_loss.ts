@@ -12,8 +12,12 @@ export function majorityLoss(world: ClusterWorld): Workload {
     committed({ partitions }) {
       for (const [partition, { leader, behind }] of isArmed ? partitions.entries() : []) {
         const spared = [named(leader?.member), named(behind[0]?.member)];
-        const [current, lagging] = spared.map((one) => one && replicaOf(one, partition)?.copy);
-        if (current === undefined || lagging === undefined || lagging.last >= current.done) {
+        const [current, lagging] = spared.map((one) =>
+          one && replicaOf(one, partition)?.replica.log
+        );
+        if (
+          current === undefined || lagging === undefined || lagging.lastIndex >= current.commitIndex
+        ) {
           continue;
         }
         isArmed = false;

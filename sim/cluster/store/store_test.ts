@@ -4,8 +4,9 @@ import { describe, it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
 import { patched } from "../../planted/patch.ts";
 import { playCluster } from "../play.ts";
+import { scenario as operations } from "../scenarios/operations.ts";
 import { scenario } from "../scenarios/store.ts";
-import { storeBugs } from "./bugs.ts";
+import { operationBugs, storeBugs } from "./bugs.ts";
 
 describe("simulated stores", () => {
   it("keep what was confirmed", { timeout: 300_000 }, async () => {
@@ -14,8 +15,14 @@ describe("simulated stores", () => {
     assert(counts["checked"]! > 0);
   });
 
+  it("expire, evict and count as their models do", { timeout: 300_000 }, async () => {
+    const { violation, counts } = await playCluster(2, { scenario: operations });
+    assertEquals(violation, undefined, "deno task sim:cluster --scenario operations --seed 2");
+    assert(counts["checked"]! > 0);
+  });
+
   it("have planted bugs that fit the sources", needs("read"), async () => {
-    for (const patch of storeBugs.flatMap(({ patches }) => patches)) {
+    for (const patch of [...storeBugs, ...operationBugs].flatMap(({ patches }) => patches)) {
       const source = await readFile(
         new URL(`../../../${patch.file}`, import.meta.url),
         "utf8",

@@ -1,0 +1,154 @@
+/**
+ * A model for each operation of protocol 2: what one client does, and what it must then see while
+ * other clients do the same under faults.
+ *
+ * @module
+ */
+import type { Cluster } from "../../../cluster/mod.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+
+/** The `maxBytes` of the cache and of the limited store. */
+export const LIMIT_BYTES = 1_000;
+
+/** One turn of a client. */
+export interface Turn {
+  readonly cluster: Cluster;
+  readonly random: Prng;
+  /** Differs for each turn. */
+  readonly serial: number;
+  expect(holds: boolean, violation: string): void;
+  sleep(ms: number): Promise<void>;
+}
+
+/** Creates a model. `keyOf` makes keys of one partition that begin with `prefix`, which no other model uses. */
+export type Model = (
+  keyOf: (name: number) => string,
+  prefix: string,
+) => (turn: Turn) => Promise<void>;
+
+const increments: Model = (keyOf) => {
+  const results = new Set<number>();
+  let started = 0;
+  return async ({ cluster, expect, random, serial }) => {
+    const [store, before] = [cluster.store("counts"), Math.max(0, ...results)];
+    const options = random() < 0.3 ? { id: `${serial}` } : {};
+    started++;
+    const { value } = await store.increment(keyOf(0), 1, options);
+    expect(
+      value > before && value <= started && !results.has(value),
+      `increment ${started} returned ${value} after ${before}`,
+    );
+    results.add(value);
+    expect(
+      Number(await store.get(keyOf(0), { from: "nearest" })) >= value,
+      "nearest misses an own write",
+    );
+    if ("id" in options) {
+      expect(
+        (await store.increment(keyOf(0), 1, options)).value === value,
+        "a retry has another result",
+      );
+    }
+  };
+};
+
+/** `add` and `take` pass tokens through one key. */
+const tokens: Model = (keyOf) => {
+  const absent = new Set<unknown>();
+  let [added, mayBeTaken] = [0, 0];
+  return async ({ cluster, expect, random, serial }) => {
+    const store = cluster.store<Map<string, bigint>>("tokens");
+    if (random() < 0.5) {
+      if (await store.add(keyOf(0), new Map([["id", BigInt(serial)]]))) added++;
+      else absent.add(BigInt(serial));
+    } else {
+      mayBeTaken++;
+      const token = (await store.take(keyOf(0)))?.get("id");
+      if (token === undefined) mayBeTaken--;
+      else {expect(
+          typeof token === "bigint" && !absent.has(token),
+          `token ${token} was taken twice, refused or changed`,
+        );}
+      absent.add(token);
+    }
+    expect(added <= mayBeTaken + 1, "add replaced a token");
+  };
+};
+
+/** An entry that was reported absent stays absent, whatever the next leader's clock says. */
+const expiry: Model = (keyOf) => {
+  const expired: string[] = [];
+  return async ({ cluster, expect, random, serial, sleep }) => {
+    const [store, key] = [cluster.store("codes"), keyOf(serial)];
+    await store.set(key, 1, { ttlMs: 100 });
+    if (random() < 0.3 && await store.touch(key, { ttlMs: Infinity })) {
+      await sleep(110);
+      return expect(
+        await store.take(key) === 1,
+        "an entry expired after touch had removed its TTL",
+      );
+    }
+    await sleep(110);
+    if (await store.get(key) === undefined) expired.push(key);
+    await sleep(20);
+    for (const key of expired.slice(-2)) {
+      expect(await store.get(key) === undefined, "an expired entry is back");
+    }
+  };
+};
+
+const listing: Model = (keyOf, prefix) => {
+  const written: string[] = [];
+  return async ({ cluster, expect, random, serial }) => {
+    const [store, key] = [cluster.store("listed"), keyOf(serial)];
+    await store.set(key, 1);
+    if (random() < 0.7) written.push(key);
+    else expect(await store.clear({ prefix: key }) === 1, "clear missed or miscounted a key");
+    const expected = [...written];
+    const keys = await Array.fromAsync(store.list({ prefix }), ([key]) => key);
+    expect(
+      new Set(keys).size === keys.length && expected.every((key) => keys.includes(key)),
+      "list missed or repeated a key",
+    );
+    expect(keys.includes(key) === written.includes(key), "list yields a cleared key");
+  };
+};
+
+const computing: Model = (keyOf) => {
+  const values = new Map<string, number>();
+  return async ({ cluster, expect, serial, sleep }) => {
+    const key = keyOf(values.size >> 1);
+    const value = await cluster.store<number>("computed").getOrSet(
+      key,
+      () => sleep(400).then(() => serial),
+    );
+    expect(value === (values.get(key) ?? value), "getOrSet returned two values");
+    values.set(values.has(key) ? `${key} again` : key, value);
+  };
+};
+
+/** A cache may lose an entry. A full store refuses it, and keeps the others. */
+const limits: Model = (keyOf) => {
+  const kept: string[] = [];
+  return async ({ cluster, expect, serial }) => {
+    const [key, store] = [keyOf(serial), cluster.store("limited", { maxBytes: LIMIT_BYTES })];
+    await cluster.store("cache", { evict: "lru", maxBytes: LIMIT_BYTES }).set(key, serial);
+    expect(
+      (await cluster.store("cache").get(key) ?? serial) === serial,
+      "the cache has a wrong value",
+    );
+    const error = await store.set(key, 1).catch((error) => error);
+    if (error === undefined) kept.push(key);
+    else if (error.outcome === "not-done") {
+      expect(await store.get(key) === undefined, "a refused write is stored");
+    }
+    if (kept.length > 0) {
+      expect(
+        await store.get(kept[serial % kept.length]!) === 1,
+        "a store without eviction lost an entry",
+      );
+    }
+  };
+};
+
+export const MODELS: readonly Model[] = [increments, tokens, expiry, listing, computing, limits];

@@ -1,0 +1,148 @@
+import type { State } from "../../../coordination/core/state.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { storeNamespace } from "../../../store/core/keys.ts";
+import { Losses } from "../losses.ts";
+import { engineOf, keyIn, type Process, sleep, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+import { LIMIT_BYTES, type Model, MODELS } from "./models.ts";
+
+/** Clocks differ by up to this much from the start, which the store tolerates. */
+const SKEW_MS = 2_000;
+/** Few partitions, so that clients meet. */
+const USED_PARTITIONS = 2;
+const HOUR_MS = 3_600_000;
+
+/** Runs the models on members with skewed clocks, and then checks what needs a healthy cluster. */
+export class Operations implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #losses: Losses;
+  /** The models of a lost partition are replaced. */
+  readonly #models = new Map<number, readonly ReturnType<Model>[]>();
+  #serial = 0;
+  #isCalm = false;
+  #isOver = false;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#losses = new Losses(world.living);
+  }
+
+  committed(state: State): void {
+    for (const partition of this.#losses.committed(state)) this.#models.delete(partition);
+  }
+
+  async run(process: Process, random: Prng): Promise<void> {
+    const { cluster, sim } = process;
+    if (sim.awake) sim.setWall(-random() * SKEW_MS);
+    for (;;) {
+      await sleep(process, random() ** 2 * 400);
+      if (process.closing || this.#isOver) return;
+      if (this.#isCalm) {
+        this.#repair(process);
+        continue;
+      }
+      // As a time service does.
+      if (random() < 0.1 && sim.awake) sim.setWall(-200);
+      const partition = Math.floor(random() * USED_PARTITIONS);
+      const models = this.#modelsOf(partition);
+      const expect = (holds: boolean, violation: string) => {
+        this.#world.count("operations");
+        if (this.#models.get(partition) !== models) return;
+        this.#world.count("checked");
+        if (!holds) this.#world.fail(`${violation} on ${process.name}`);
+      };
+      const model = models[Math.floor(random() * models.length)]!;
+      await model({
+        cluster,
+        random,
+        expect,
+        serial: ++this.#serial,
+        sleep: (ms) => sleep(process, ms),
+      }).catch((error) => {
+        if (error.name !== "ClusterError" && error.name !== "StoppedError") throw error;
+      });
+    }
+  }
+
+  calm(): void {
+    this.#isCalm = true;
+  }
+
+  async finish(): Promise<string | undefined> {
+    const processes = [...this.#world.living.values()];
+    this.#isOver = true;
+    for (const process of processes) this.#repair(process);
+    await sleep(processes[0]!, TIMES.leaseMs);
+    return await checkContention(processes) ?? await checkMemory(processes) ??
+      await checkClockJump(processes);
+  }
+
+  /** Does what health tells an operator to do: synchronizes the clock, and lifts the limit. */
+  #repair(process: Process): void {
+    const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
+      process.sim.wallMs();
+    if (behindMs > SKEW_MS) process.sim.setWall(behindMs);
+    const runtime = engineOf(process)!;
+    if (!runtime.state.stores?.some(({ name }) => name === "limited")) return;
+    runtime.propose({ type: "configureStore", name: "limited", evict: false }).catch(() => {});
+  }
+
+  #modelsOf(partition: number): readonly ReturnType<Model>[] {
+    if (!this.#models.has(partition)) {
+      const prefix = `${++this.#serial}/`;
+      this.#models.set(
+        partition,
+        MODELS.map((model) => model((name) => keyIn(partition, `${prefix}${name}/`), prefix)),
+      );
+    }
+    return this.#models.get(partition)!;
+  }
+}
+
+async function checkContention(processes: readonly Process[]): Promise<string | undefined> {
+  let [updates, computed] = [0, 0];
+  const shares = await Promise.all(processes.map(async ({ cluster }) => {
+    let own = 0;
+    for (; updates < 8 * processes.length; updates++, own++) {
+      await cluster.store<number>("last").update("hot", (n = 0) => n + 1);
+    }
+    return own;
+  }));
+  if (Math.min(...shares) < 3) return `contended updates are unfair: ${shares}`;
+  await Promise.all(
+    processes.map((one) =>
+      one.cluster.store("last").getOrSet("page", () => sleep(one, 50).then(() => ++computed))
+    ),
+  );
+  return computed === 1 ? undefined : `getOrSet computed ${computed} times`;
+}
+
+async function checkMemory(processes: readonly Process[]): Promise<string | undefined> {
+  const first = processes[0]!;
+  const limited = first.cluster.store("last limited", { maxBytes: LIMIT_BYTES });
+  const cache = first.cluster.store("last cache", { evict: "lru", maxBytes: LIMIT_BYTES });
+  for (const store of [limited, cache]) await store.set("key", "x".repeat(LIMIT_BYTES));
+  await first.cluster.store("unread").set("key", 1, { ttlMs: 1 });
+  await sleep(first, SKEW_MS + 2 * TIMES.leaseMs);
+  if (await limited.set("key", "x".repeat(2 * LIMIT_BYTES)).then(() => true, () => false)) {
+    return "a full store grows";
+  }
+  const { name } =
+    processes.find((process) =>
+      ["last cache", "unread"].some((store) =>
+        engineOf(process)!.data.replicas.usage.bytesOf(storeNamespace(store)) > 0
+      )
+    ) ?? {};
+  return name && `${name} keeps an entry that has expired or exceeds its cache`;
+}
+
+async function checkClockJump(processes: readonly Process[]): Promise<string | undefined> {
+  const leader = processes.find(({ cluster }) => cluster.isLeader("session"));
+  if (leader === undefined || processes.length < 3) return undefined;
+  const store = leader.cluster.store("last");
+  await store.set("session", 1, { ttlMs: HOUR_MS });
+  await sleep(leader, TIMES.leaseMs);
+  leader.sim.setWall(2 * HOUR_MS);
+  return await store.get("session") === 1 ? undefined : "a leader's clock jump expired an entry";
+}

@@ -1,0 +1,70 @@
+/**
+ * Checks what users pass to a store.
+ *
+ * @module
+ */
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { misuse } from "../../kit/pure/options.ts";
+
+const MAX_WARNINGS = 256;
+/** A hundred years. Expiry times must be valid dates. */
+const MAX_TTL_MS = 100 * 365 * 86_400_000;
+
+export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
+  throw new Type(misuse("use a store", rule, String(value).slice(0, 80)));
+}
+
+export function checkName(what: string, name: unknown): void {
+  if (typeof name !== "string" || name === "" || name.length > 200) {
+    invalid(`${what} must have 1 to 200 characters`, name);
+  }
+}
+
+export function checkKey(key: unknown): void {
+  if (typeof key !== "string" || key.length > 4_096) {
+    invalid("a key must be a string of at most 4096 characters", key);
+  }
+}
+
+/** Returns whole milliseconds, or 0 for no expiry. */
+export function checkedTtlMs(ttlMs: unknown): number {
+  if (typeof ttlMs !== "number") invalid("'ttlMs' must be a number", ttlMs);
+  if (!(ttlMs > 0)) {
+    invalid("'ttlMs' must be above 0, or Infinity for no expiry", ttlMs, RangeError);
+  }
+  return ttlMs > MAX_TTL_MS ? 0 : Math.ceil(ttlMs);
+}
+
+/** Logs a message once for each member. */
+export function warnOnce(context: MemberContext, message: string): void {
+  const logged = context.service("store warnings", () => new Set<string>());
+  if (logged.has(message) || logged.size >= MAX_WARNINGS) return;
+  logged.add(message);
+  context.logger.warn(message);
+}
+
+/** Unknown options are accepted, as earlier releases did. */
+export function warnOfUnknown(
+  context: MemberContext,
+  options: unknown,
+  known: readonly string[],
+): void {
+  const remedy = (isTtl: boolean) =>
+    isTtl && known.includes("ttlMs")
+      ? "use { ttlMs }, in milliseconds"
+      : `the options are ${known.join(", ")}`;
+  if (typeof options !== "object") {
+    return warnOnce(
+      context,
+      `a store ignores a ${typeof options} in place of options: ${remedy(true)}`,
+    );
+  }
+  for (const name in options) {
+    if (known.includes(name)) continue;
+    const quoted = JSON.stringify(name.slice(0, 40));
+    warnOnce(
+      context,
+      `a store ignores the option ${quoted}: ${remedy(/ttl|expir|age|^[ep]x$/i.test(name))}`,
+    );
+  }
+}

@@ -1,0 +1,106 @@
+import type { RequestId } from "../core/change.ts";
+import type { Operation, Refused, Result } from "../core/operation.ts";
+
+/** The heap of a waiting call beside its key and value. */
+const CALL_OVERHEAD_BYTES = 400;
+
+/** A result other than a refusal. */
+export type Served = Exclude<Result, Refused>;
+
+/** Turns a result into the value of a call, or sets `call.operation` to go on with another. */
+export type ResultHandler<T> = (result: Served, call: Call) => T;
+
+/** Options of a call. */
+export interface CallSettings {
+  readonly signal?: AbortSignal | undefined;
+  /** Made from the user's `id`. Other writes get a sequence number. */
+  readonly request?: RequestId | undefined;
+}
+
+/** One call to a store, over all its attempts. */
+export class Call {
+  readonly partition: number;
+  readonly handle: ResultHandler<unknown>;
+  readonly signal: AbortSignal | undefined;
+  readonly outcome: PromiseWithResolvers<unknown> = Promise.withResolvers();
+  readonly startedMs: number;
+  readonly startedWallMs: number;
+  readonly bytes: number;
+  operation: Operation;
+  request: RequestId | undefined;
+  /** Within its partition and window; 0 until it is admitted. */
+  sequence: number = 0;
+  isFinished: boolean = false;
+  attempts: number = 0;
+  /** Attempts to write that were not refused for certain. */
+  openWrites: number = 0;
+  refusal: Refused["reason"] | undefined;
+  /** Its neighbours among the unfinished calls, by age. */
+  older: Call | undefined;
+  newer: Call | undefined;
+
+  constructor(
+    partition: number,
+    operation: Operation,
+    settings: CallSettings,
+    handle: ResultHandler<unknown>,
+    nowMs: number,
+    wallMs: number,
+  ) {
+    this.partition = partition;
+    this.operation = operation;
+    this.handle = handle;
+    this.signal = settings.signal;
+    this.request = settings.request;
+    this.startedMs = nowMs;
+    this.startedWallMs = wallMs;
+    this.bytes = CALL_OVERHEAD_BYTES + operation.key.length + (operation.text?.length ?? 0);
+  }
+}
+
+/** The unfinished calls of a member, oldest first. */
+export class CallList {
+  oldest: Call | undefined;
+  size: number = 0;
+  bytes: number = 0;
+  #newest: Call | undefined;
+  /** One listener serves all calls of a signal, as an `EventTarget` takes linear time for each. */
+  readonly #bySignal = new Map<AbortSignal, Set<Call>>();
+  readonly #onAbort: (event: Event) => void;
+
+  constructor(abort: (call: Call, reason: unknown) => void) {
+    this.#onAbort = ({ target }) => {
+      for (const call of this.#bySignal.get(target as AbortSignal) ?? []) {
+        abort(call, call.signal!.reason);
+      }
+    };
+  }
+
+  add(call: Call): void {
+    this.size++;
+    this.bytes += call.bytes;
+    call.older = this.#newest;
+    if (call.older === undefined) this.oldest = call;
+    else call.older.newer = call;
+    this.#newest = call;
+    const { signal } = call;
+    if (signal === undefined || this.#bySignal.get(signal)?.add(call)) return;
+    this.#bySignal.set(signal, new Set([call]));
+    signal.addEventListener("abort", this.#onAbort);
+  }
+
+  delete(call: Call): void {
+    const { older, newer, signal } = call;
+    this.size--;
+    this.bytes -= call.bytes;
+    if (older === undefined) this.oldest = newer;
+    else older.newer = newer;
+    if (newer === undefined) this.#newest = older;
+    else newer.older = older;
+    call.older = call.newer = undefined;
+    const calls = signal && this.#bySignal.get(signal);
+    if (!calls?.delete(call) || calls.size > 0) return;
+    this.#bySignal.delete(signal!);
+    signal!.removeEventListener("abort", this.#onAbort);
+  }
+}

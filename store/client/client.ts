@@ -1,0 +1,321 @@
+/**
+ * The client side of a member's stores: it sends each operation to its partition's leader, wherever
+ * that is by now, and retries until it is served.
+ *
+ * @module
+ */
+import { NO_STATE, type State } from "../../coordination/core/state.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import type { Callback } from "../../transport/rpc/method.ts";
+import {
+  type Operation,
+  operation,
+  REFUSED,
+  type Refused,
+  type Result,
+} from "../core/operation.ts";
+import { Queue } from "../core/queue.ts";
+import { defaultMaxDataBytes } from "../memory/default_budget.ts";
+import type { DataPlane } from "../server/data_plane.ts";
+import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
+import { failureOf } from "./failures.ts";
+import { OwnWrites } from "./own_writes.ts";
+import { SendWindow } from "./window.ts";
+
+/** How long a call is retried. */
+export const TIMEOUT_MS = 30_000;
+/** Well within the five minutes for which leaders remember a write. */
+const MAX_RETRY_AGE_MS = 60_000;
+const TICK_MS = 20;
+const MAX_BACKOFF_MS = 250;
+/** Time for a follower to apply a deletion and report that it has room again. */
+const FOLLOWER_FULL_MS = 200;
+/** A larger result is acknowledged, so that replicas need not keep it for a retry. */
+const LARGE_RESULT_LENGTH = 1_024;
+/** Waiting calls may always take this much heap. */
+const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
+
+/** See the module. One timer serves all calls. */
+export class StoreClient {
+  readonly ownWrites: OwnWrites;
+  readonly #context: MemberContext;
+  readonly #data: Pick<DataPlane, "route" | "replica" | "level">;
+  readonly #id: string;
+  readonly #calls = new CallList((call, reason) => this.#fail(call, reason));
+  // Reads do not wait behind writes that cannot commit, and neither waits behind parked claims.
+  readonly #reads = new SendWindow((call) => this.#attempt(call));
+  readonly #claims = new SendWindow((call) => this.#attempt(call));
+  readonly #writes: SendWindow = new SendWindow((call) => {
+    call.request ??= [this.#id, call.sequence, this.#writes.oldest(call.partition)];
+    this.#attempt(call);
+  });
+  /** The updates of each key. Only the first is sent, so that members take turns. */
+  readonly #updates = new Map<string, Queue<Call>>();
+  /** When to retry each refused call. */
+  readonly #retries = new Map<Call, number>();
+  /** The sequence number of each partition's last large result. */
+  readonly #unacknowledged = new Map<number, number>();
+  #timeout:
+    | { readonly partition: number; readonly message: string; readonly untilMs: number }
+    | undefined;
+  #state: State = NO_STATE;
+  #names = 0;
+  #isClosed = false;
+  #cancelTick: (() => void) | undefined;
+
+  /** @param id Identifies this process in the cluster. */
+  constructor(
+    context: MemberContext,
+    data: Pick<DataPlane, "route" | "replica" | "level">,
+    id: string,
+  ) {
+    this.#context = context;
+    this.#data = data;
+    this.#id = id;
+    this.ownWrites = new OwnWrites(data);
+  }
+
+  /** The number of unfinished calls. */
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  /** The last timeout, until a write to its partition succeeds or no other follows. */
+  get healthReasons(): readonly string[] {
+    const timeout = this.#timeout;
+    return timeout !== undefined && this.#context.clock.now() < timeout.untilMs
+      ? [timeout.message]
+      : [];
+  }
+
+  /** A name that nothing else in the cluster has. */
+  uniqueName(): string {
+    return `${this.#id} ${++this.#names}`;
+  }
+
+  /** Starts a call. @throws {ClusterError} `overloaded`. The promise rejects with any other failure. */
+  run<T>(
+    partition: number,
+    first: Operation,
+    settings: CallSettings,
+    handle: ResultHandler<T>,
+  ): Promise<T> {
+    const { clock, wallMs } = this.#context;
+    settings.signal?.throwIfAborted();
+    if (this.#isClosed) throw new StoppedError("use a store");
+    if (this.#calls.bytes > MIN_QUEUE_BYTES && this.#calls.bytes > defaultMaxDataBytes()) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot use a store as ${this.size} calls are waiting: await some before you start more`,
+      );
+    }
+    const call = new Call(partition, first, settings, handle, clock.now(), wallMs());
+    this.#calls.add(call);
+    this.#cancelTick ??= clock.setTimer(TICK_MS, this.#tick);
+    if (first.type !== "reserve" || this.#queueUpdate(call)) this.#windowOf(first).add(call);
+    return call.outcome.promise as Promise<T>;
+  }
+
+  /** Applies a new state. A call whose partition has a new leader does not wait for the old one. */
+  update(state: State): void {
+    const previous = this.#state.partitions;
+    this.#state = state;
+    if (previous === state.partitions || this.size === 0) return;
+    for (let partition = 0; partition < state.partitions.length; partition++) {
+      const epoch = state.partitions[partition]!.leader?.token;
+      if (epoch === undefined || epoch === previous[partition]?.leader?.token) continue;
+      for (const window of [this.#writes, this.#reads, this.#claims]) {
+        for (const call of window.inFlight(partition)) this.#attempt(call);
+      }
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTick?.();
+    while (this.#calls.oldest !== undefined) {
+      this.#fail(this.#calls.oldest, new StoppedError("use a store"));
+    }
+  }
+
+  /** For {@link Attempt}. */
+  receive({ call, operation, number }: Attempt, result: Result): void {
+    const isDone = result.type === "done";
+    if (writes(operation) && !isDone && result !== REFUSED.interrupted) call.openWrites--;
+    if (call.isFinished || operation !== call.operation || (number !== call.attempts && !isDone)) {
+      return;
+    }
+    if (result.type === "refused") this.#refused(call, result.reason);
+    else this.#served(call, result);
+  }
+
+  #windowOf({ type }: Operation): SendWindow {
+    if (type === "get" || type === "scan") return this.#reads;
+    return type === "claim" || type === "unclaim" ? this.#claims : this.#writes;
+  }
+
+  /** Returns whether the call is the first of its key. */
+  #queueUpdate(call: Call): boolean {
+    const queue = this.#updates.get(call.operation.key) ?? new Queue();
+    this.#updates.set(call.operation.key, queue);
+    queue.push(call);
+    return queue.size === 1;
+  }
+
+  #attempt(call: Call): void {
+    if (call.isFinished || this.#isClosed || call.signal?.aborted) return;
+    const { operation } = call;
+    if (call.attempts > 0) {
+      const { clock, wallMs } = this.#context;
+      this.#retries.delete(call);
+      // The monotonic clock stands still while a machine sleeps.
+      const ageMs = Math.max(clock.now() - call.startedMs, wallMs() - call.startedWallMs);
+      if (call.openWrites > 0 && ageMs > MAX_RETRY_AGE_MS) {
+        return this.#fail(call, failureOf(call, this.#context));
+      }
+    }
+    if (writes(operation)) call.openWrites++;
+    operation.request = call.request;
+    this.#data.route(call.partition, operation, new Attempt(this, call));
+  }
+
+  #refused(call: Call, reason: Refused["reason"]): void {
+    const { clock, local } = this.#context;
+    const ageMs = clock.now() - call.startedMs;
+    call.refusal = reason;
+    // A leader whose disk fails hands off within a lease, if another replica can take over.
+    const isFinal = reason === "full" || reason === "unsupported" ||
+      (reason === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||
+      (reason === "diskFailed" && ageMs >= local.leaseMs);
+    if (isFinal) this.#fail(call, failureOf(call, this.#context));
+    else this.#retries.set(call, clock.now() + Math.min(MAX_BACKOFF_MS, ageMs / 4));
+  }
+
+  #served(call: Call, result: Served): void {
+    const { operation, partition } = call;
+    if (result.type === "done" && call.request !== undefined) {
+      if (!operation.leaderOnly) this.ownWrites.add(partition, result);
+      if (this.#timeout?.partition === partition) this.#timeout = undefined;
+      const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
+      if (length > LARGE_RESULT_LENGTH && this.#data.level >= 2) {
+        this.#unacknowledged.set(partition, call.sequence);
+      }
+    }
+    let value: unknown;
+    try {
+      value = call.handle(result, call);
+    } catch (error) {
+      return this.#fail(call, error);
+    }
+    if (call.operation !== operation) return this.#attempt(call);
+    call.outcome.resolve(value);
+    this.#finish(call);
+  }
+
+  #fail(call: Call, error: unknown): void {
+    const { partition, request, operation: { type, key } } = call;
+    if (
+      (type === "reserve" || type === "swap") && call.attempts > 0 && this.#data.level >= 2 &&
+      !this.#isClosed
+    ) {
+      this.#data.route(partition, { ...operation("unreserve", key), request }, {
+        resolve() {},
+        reject() {},
+      });
+    }
+    call.outcome.reject(error);
+    this.#finish(call);
+  }
+
+  #finish(call: Call): void {
+    if (call.isFinished) return;
+    call.isFinished = true;
+    this.#calls.delete(call);
+    if (call.refusal !== undefined) this.#retries.delete(call);
+    this.#windowOf(call.operation).release(call);
+    if (this.#updates.size > 0) this.#nextUpdate(call);
+  }
+
+  #nextUpdate(finished: Call): void {
+    const { key } = finished.operation;
+    const queue = this.#updates.get(key);
+    if (queue?.at(0) !== finished) return;
+    while (queue.at(0)?.isFinished) queue.shift();
+    const next = queue.at(0);
+    if (next === undefined) this.#updates.delete(key);
+    // Not at once: a long line of updates that fail locally would overflow the stack.
+    else void Promise.resolve().then(() => next.isFinished || this.#writes.add(next));
+  }
+
+  readonly #tick = (): void => {
+    const { clock } = this.#context;
+    const nowMs = clock.now();
+    const overdue: [Call, ClusterError][] = [];
+    for (
+      let call = this.#calls.oldest;
+      call && nowMs - call.startedMs >= TIMEOUT_MS;
+      call = call.newer
+    ) {
+      overdue.push([call, failureOf(call, this.#context)]);
+    }
+    // The newest first, so that none is sent into the room that an older one leaves.
+    for (const [call, error] of overdue.reverse()) {
+      if (error.reason === "timeout" || error.reason === "overloaded") {
+        this.#timeout = {
+          partition: call.partition,
+          message: error.message,
+          untilMs: nowMs + TIMEOUT_MS,
+        };
+      }
+      this.#fail(
+        call,
+        call.openWrites > 0 && error.outcome === "not-done"
+          ? failureOf(call, this.#context)
+          : error,
+      );
+    }
+    for (const [call, dueMs] of [...this.#retries]) if (nowMs >= dueMs) this.#attempt(call);
+    for (const [partition, sequence] of this.#unacknowledged) {
+      if (
+        this.#writes.oldest(partition) <= sequence || this.#calls.bytes > MIN_QUEUE_BYTES ||
+        this.#isClosed
+      ) continue;
+      this.#unacknowledged.delete(partition);
+      this.run(partition, operation("acknowledge", ""), {}, () => {}).catch(() => {});
+    }
+    this.#cancelTick = this.size > 0 ? clock.setTimer(TICK_MS, this.#tick) : undefined;
+  };
+}
+
+function writes({ type }: Operation): boolean {
+  return type !== "get" && type !== "reserve" && type !== "scan" && type !== "claim";
+}
+
+class Attempt implements Callback<Result> {
+  readonly call: Call;
+  readonly operation: Operation;
+  readonly number: number;
+  readonly #client: StoreClient;
+
+  constructor(client: StoreClient, call: Call) {
+    this.#client = client;
+    this.call = call;
+    this.operation = call.operation;
+    this.number = ++call.attempts;
+  }
+
+  resolve(result: Result): void {
+    this.#client.receive(this, result);
+  }
+
+  /** Only a refused connection proves that the request did not arrive. */
+  reject(error: unknown): void {
+    this.resolve(
+      (error as { refused?: boolean } | undefined)?.refused === true
+        ? REFUSED.notLeader
+        : REFUSED.interrupted,
+    );
+  }
+}

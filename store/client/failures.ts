@@ -1,0 +1,72 @@
+import { memberOf, nameOf } from "../../coordination/core/state.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Call } from "./call.ts";
+
+/** Explains why a call was refused or has timed out. */
+export function failureOf(call: Call, context: MemberContext): ClusterError {
+  const { partition, refusal, operation: { type } } = call;
+  const subject = `${
+    type === "get" || type === "scan" ? "Read from" : "Write to"
+  } partition ${partition}`;
+  const outcome = call.openWrites > 0 ? "unknown" : "not-done";
+  const fail = (reason: string, text: string) =>
+    new ClusterError(reason, `${subject} ${text}`, { outcome });
+  if (refusal === "full" || refusal === "followerFull") {
+    return fail(
+      "full",
+      `was refused: the store or a member with its replica is full (see cluster.health). Delete data, use ttlMs or evict: "lru", or raise maxBytes or maxDataBytes.`,
+    );
+  }
+  if (refusal === "diskFailed") {
+    return fail(refusal, "failed: its leader's disk accepts no writes. Free space on it.");
+  }
+  if (refusal === "unsupported") {
+    return fail("upgradePending", "was refused: its leader runs an older release. Upgrade it.");
+  }
+  const [reason, cause] = causeOfTimeout(call, context);
+  return fail(
+    reason,
+    `timed out after ${Math.round((context.clock.now() - call.startedMs) / 1_000)} s: ${cause}.`,
+  );
+}
+
+function causeOfTimeout(
+  call: Call,
+  { state, local }: MemberContext,
+): [reason: string, cause: string] {
+  if (!local.hasQuorum) {
+    return ["noMajority", "this member cannot reach a majority. See cluster.health"];
+  }
+  const { leader, synced = [], floor = 1 } = state.partitions[call.partition] ?? {};
+  const members = synced.flatMap(({ member }) => memberOf(state, member) ?? []);
+  const down = members.filter(({ session }) => session === undefined).map(({ name }) =>
+    `"${name}"`
+  );
+  const remedy = down.length > 0
+    ? `Restart or remove ${down.join(", ")}, or add a member`
+    : "Add a member";
+  if (leader === undefined) return ["noLeader", `it has no leader. ${remedy}`];
+  const live = members.length - down.length;
+  if (live < floor) {
+    return [
+      "tooFewReplicas",
+      `${live} ${
+        live === 1 ? "replica is" : "replicas are"
+      } in sync and minReplicas is ${floor}. ${remedy}`,
+    ];
+  }
+  const failed = members.find(({ disk }) => disk === "fails");
+  if (failed !== undefined) {
+    return ["diskFailed", `the disk of "${failed.name}" accepts no writes. Free space on it`];
+  }
+  if (call.refusal === "busy" || call.attempts === 0) {
+    return ["overloaded", "too many calls are waiting. Lower the rate"];
+  }
+  return [
+    "timeout",
+    `its leader "${
+      nameOf(leader.member)
+    }" did not complete it. Check that member's load and connections`,
+  ];
+}

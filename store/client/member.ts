@@ -1,0 +1,19 @@
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { DataPlane } from "../server/data_plane.ts";
+import type { StoreClient } from "./client.ts";
+
+/** A running member, with both sides of its data plane. */
+export interface StoreContext extends MemberContext {
+  readonly data: DataPlane;
+  readonly requests: StoreClient;
+}
+
+/** What a store's handle needs of its member, which may not have started yet. */
+export interface StoreHost {
+  /** @throws {Error} Before the start and after `close()`. */
+  readonly running: (action: string) => StoreContext;
+  readonly onStart: (listener: (context: StoreContext) => void) => void;
+  readonly partition: (key: string) => number;
+  /** Lets virtual time pass while a promise is pending. */
+  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+}

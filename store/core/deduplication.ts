@@ -1,0 +1,157 @@
+import type { KeyHash } from "../table/hash.ts";
+import { END_CURSOR, Table } from "../table/table.ts";
+import type { RequestId } from "./change.ts";
+import type { ClientRecord } from "./messages.ts";
+import { Queue } from "./queue.ts";
+import type { Usage } from "./usage.ts";
+
+/** How long a request is remembered, in the logical time of the log. */
+export const RETENTION_MS = 300_000;
+const RECORD_BYTES = 64;
+
+interface Client {
+  oldest: number;
+  timeMs: number;
+  /** Sorted by sequence number, in which they nearly always arrive. */
+  readonly done: Queue<ClientRecord["done"][number]>;
+}
+
+/** The id of a write that the user has named. It acts as a client with a single request. */
+export function namedRequest(...parts: readonly string[]): RequestId {
+  return [JSON.stringify(parts), 1, 1];
+}
+
+/** Whether {@link namedRequest} made this client. The id of a process ends in a letter or digit. */
+export function isNamed(client: string): boolean {
+  return client.charCodeAt(client.length - 1) === 0x5d;
+}
+
+/** The results of committed requests, so that a retry is not executed again. */
+export class DeduplicationTable {
+  readonly #clients = new Map<string, Client>();
+  readonly #usage: Usage;
+  readonly #hash: KeyHash;
+  /** There may be millions of named requests. An empty value stands for `null`. */
+  #named: Table | undefined;
+  bytes: number = 0;
+
+  constructor(usage: Usage, hash: KeyHash) {
+    this.#usage = usage;
+    this.#hash = hash;
+  }
+
+  /** No record expires before this logical time. */
+  get earliestExpiryMs(): number {
+    let earliestMs = this.#named?.expiry.earliestMs ?? Infinity;
+    for (const { timeMs } of this.#clients.values()) {
+      earliestMs = Math.min(earliestMs, timeMs + RETENTION_MS);
+    }
+    return earliestMs;
+  }
+
+  /** `undefined`: not executed. `abandoned`: the client no longer waits for it, and it must not run. */
+  lookup(
+    request: RequestId,
+    timeMs: number,
+  ): { readonly result: string | null } | "abandoned" | undefined {
+    const name = request[0], sequence = request[1];
+    if (isNamed(name)) {
+      const slot = this.#named?.find(name) ?? -1;
+      if (slot < 0 || this.#named!.expiry.get(slot) <= timeMs) return undefined;
+      return { result: this.#named!.textAt(slot) || null };
+    }
+    const client = this.#clients.get(name);
+    if (client === undefined) return undefined;
+    if (sequence < client.oldest) return "abandoned";
+    const found = client.done.at(indexOf(client.done, sequence));
+    return found?.[0] === sequence ? { result: found[1] } : undefined;
+  }
+
+  add(request: RequestId, result: string | null, timeMs: number): void {
+    const name = request[0], sequence = request[1], oldest = request[2];
+    if (isNamed(name)) {
+      const table = this.#named ??= new Table("", this.#hash);
+      const { bytes } = table;
+      table.set(name, result ?? "", 0, timeMs + RETENTION_MS);
+      return this.#count(table.bytes - bytes);
+    }
+    let client = this.#clients.get(name);
+    if (client === undefined) {
+      this.#clients.set(name, client = { oldest, timeMs, done: new Queue() });
+    }
+    client.timeMs = Math.max(client.timeMs, timeMs);
+    client.oldest = Math.max(client.oldest, oldest);
+    this.#dropBelow(client, client.oldest);
+    client.done.insert(indexOf(client.done, sequence), [sequence, result]);
+    this.#count(RECORD_BYTES + (result?.length ?? 0));
+  }
+
+  /** Frees expired records, of named requests at most `limit`. Returns how many of those. */
+  expire(timeMs: number, limit: number): number {
+    for (const [name, client] of this.#clients) {
+      if (client.timeMs + RETENTION_MS > timeMs) continue;
+      this.#dropBelow(client, Infinity);
+      this.#clients.delete(name);
+    }
+    const table = this.#named;
+    if (table === undefined) return 0;
+    const slots = table.expiry.expired(timeMs, limit);
+    for (const slot of slots) {
+      this.#count(-table.bytesAt(slot));
+      table.deleteAt(slot);
+    }
+    if (table.size === 0) this.#named = undefined;
+    return slots.length;
+  }
+
+  /** Yields one record per request. The table may change meanwhile. */
+  *records(): Generator<[string, ClientRecord]> {
+    for (const [name, { oldest, timeMs, done }] of [...this.#clients]) {
+      for (const one of Array.from({ length: done.size }, (_, at) => done.at(at)!)) {
+        yield [name, { oldest, timeMs, done: [one] }];
+      }
+    }
+    for (let cursor = 0; cursor < END_CURSOR && this.#named !== undefined;) {
+      const table = this.#named;
+      const page = table.scan(cursor, 16 * 1024);
+      cursor = page.cursor;
+      yield* page.slots.map((slot): [string, ClientRecord] => [table.keyAt(slot), {
+        oldest: 1,
+        timeMs: table.expiry.get(slot) - RETENTION_MS,
+        done: [[1, table.textAt(slot) || null]],
+      }]);
+    }
+  }
+
+  restore(name: string, { oldest, timeMs, done }: ClientRecord): void {
+    for (const [sequence, result] of done) this.add([name, sequence, oldest], result, timeMs);
+  }
+
+  clear(): void {
+    this.#clients.clear();
+    this.#named = undefined;
+    this.#count(-this.bytes);
+  }
+
+  #dropBelow({ done }: Client, sequence: number): void {
+    while (done.size > 0 && done.at(0)![0] < sequence) {
+      this.#count(-RECORD_BYTES - (done.shift()[1]?.length ?? 0));
+    }
+  }
+
+  #count(bytes: number): void {
+    this.bytes += bytes;
+    this.#usage.deduplicationBytes += bytes;
+  }
+}
+
+/** A binary search that tries the last record first. */
+function indexOf(done: Client["done"], sequence: number): number {
+  let low = 0;
+  let high = done.size;
+  for (let at = high - 1; low < high; at = (low + high) >> 1) {
+    if (done.at(at)![0] < sequence) low = at + 1;
+    else high = at;
+  }
+  return low;
+}

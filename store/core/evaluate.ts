@@ -1,0 +1,109 @@
+/**
+ * The meaning of each operation. The leader evaluates it against the end of its log, and the log
+ * carries the outcome.
+ *
+ * @module
+ */
+import { END_CURSOR } from "../table/table.ts";
+import { KEEP_VALUE, type Write, writeOf } from "./change.ts";
+import { groupOf } from "./keys.ts";
+import type { LogTail } from "./log_tail.ts";
+import { ABSENT, type Operation, type Value } from "./operation.ts";
+
+const PAGE_BYTES = 128 * 1024;
+/** `getOrSet` claims are replicated entries, so that they survive a change of leader. */
+export const CLAIMS: string = groupOf("claims");
+
+/** The clocks of a member. */
+export interface Now {
+  readonly monotonicMs: number;
+  /** Stamps expiry times. */
+  readonly wallMs: number;
+  /** Entries expire up to this wall time; `-Infinity` while expiry is suspended. */
+  readonly expiryMs: number;
+}
+
+/** The content of a change. */
+export interface Outcome {
+  readonly writes: readonly Write[];
+  /** JSON, or as in `Change`. */
+  readonly result: string | null | undefined;
+}
+
+/**
+ * A key at the end of the log. An expired entry is deleted through the log before it counts as
+ * absent, so that a successor with a slower clock cannot bring it back.
+ */
+export function current(tail: LogTail, key: string, now: Now): Value {
+  const value = tail.get(key);
+  if (value.expiresAtMs > now.expiryMs) return value;
+  tail.append([[key, null]], now.monotonicMs);
+  return ABSENT;
+}
+
+/** The committed keys of one page of `scan` or `clear`. */
+export function pageOf(
+  tail: LogTail,
+  { key: prefix, argument }: Operation,
+): { keys: string[]; cursor: number } {
+  const table = tail.replica.entries.tableOf(prefix);
+  if (table === undefined) return { keys: [], cursor: END_CURSOR };
+  const { slots, cursor } = table.scan(argument, PAGE_BYTES);
+  return {
+    keys: slots.map((slot) => table.keyAt(slot)).filter((key) => key.startsWith(prefix)),
+    cursor,
+  };
+}
+
+/** Evaluates a write whose conditions hold. */
+export function evaluate(tail: LogTail, operation: Operation, now: Now): Outcome {
+  const { type, key, text, argument, ttlMs } = operation;
+  const expiresAtMs = ttlMs === 0 ? Infinity : now.wallMs + ttlMs;
+  if (type === "set") return { writes: [writeOf(key, text, expiresAtMs)], result: null };
+  if (type === "acknowledge") return { writes: [], result: null };
+  if (type === "clear") {
+    const { keys, cursor } = pageOf(tail, operation);
+    const writes = keys.filter((key) => current(tail, key, now).text !== null).map((
+      key,
+    ): Write => [key, null]);
+    return { writes, result: JSON.stringify([writes.length, cursor]) };
+  }
+  const old = current(tail, key, now);
+  const exists = old.text !== null;
+  const keptExpiryMs = exists ? old.expiresAtMs : expiresAtMs;
+  switch (type) {
+    case "swap":
+      return { writes: [writeOf(key, text, keptExpiryMs)], result: undefined };
+    case "add":
+    case "fill": {
+      const writes = exists ? [] : [writeOf(key, text, expiresAtMs)];
+      if (type === "fill") writes.push([CLAIMS + key, null]);
+      return { writes, result: String(!exists) };
+    }
+    case "take":
+      return { writes: exists ? [[key, null]] : [], result: old.text };
+    case "touch":
+      return {
+        writes: exists ? [writeOf(key, KEEP_VALUE, expiresAtMs)] : [],
+        result: String(exists),
+      };
+    case "increment": {
+      const sum = Number(old.text ?? 0) + argument;
+      if (!(Math.abs(sum) <= Number.MAX_SAFE_INTEGER)) return { writes: [], result: null };
+      const result = keptExpiryMs === Infinity ? `[${sum}]` : `[${sum},${keptExpiryMs}]`;
+      return { writes: [writeOf(key, String(sum), keptExpiryMs)], result };
+    }
+    default:
+      throw new TypeError(`Cannot evaluate '${type}' as it is not a write`);
+  }
+}
+
+/** Whether writes add to the size of the data. */
+export function grows(tail: LogTail, writes: readonly Write[]): boolean {
+  const sizeOf = (key: string, text: string | null) => text === null ? 0 : key.length + text.length;
+  let growth = 0;
+  for (const [key, text] of writes) {
+    if (text !== KEEP_VALUE) growth += sizeOf(key, text) - sizeOf(key, tail.get(key).text);
+  }
+  return growth > 0;
+}

@@ -1,0 +1,207 @@
+import { bytesOfChange, type Change, type RequestId, resultOf } from "./change.ts";
+import { CLAIMS, current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
+import { KeyQueues } from "./key_queues.ts";
+import type { LogTail } from "./log_tail.ts";
+import {
+  ABSENT,
+  done,
+  type Operation,
+  REFUSED,
+  type Refused,
+  type Result,
+  type Value,
+} from "./operation.ts";
+
+/** A client's operation. `caller` is opaque: it comes back with the response. */
+export interface ClientRequest<Caller> {
+  readonly type: "request";
+  readonly operation: Operation;
+  readonly caller: Caller;
+  readonly receivedMs: number;
+}
+
+/** What the leader's member allows at this moment. */
+export interface Limits {
+  /** Why no change of this size is accepted. */
+  refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
+  /** Why the data of this key's namespace must not grow. */
+  refuseGrowth(key: string): Refused | undefined;
+  readonly hasDiskFailed: boolean;
+  /** False at protocol level 1, whose changes have no `result`. */
+  readonly storesResults: boolean;
+}
+
+/** Options of {@link Executor}. */
+export interface ExecutorOptions<Caller> {
+  readonly tail: LogTail;
+  readonly limits: Limits;
+  readonly leaseMs: number;
+  /** The epoch's first change. Until it is committed, earlier leaders may have committed more than is known. */
+  readonly firstIndex: number;
+  /** Responds once a position is committed. */
+  readonly respond: (caller: Caller, result: Result, afterIndex: number) => void;
+}
+
+/** Executes clients' operations on a leader that holds its lease: once each, and fairly. */
+export class Executor<Caller> {
+  readonly queues: KeyQueues<ClientRequest<Caller>> = new KeyQueues();
+  readonly #options: ExecutorOptions<Caller>;
+  readonly #tail: LogTail;
+  readonly #respond: ExecutorOptions<Caller>["respond"];
+
+  constructor(options: ExecutorOptions<Caller>) {
+    this.#options = options;
+    this.#tail = options.tail;
+    this.#respond = options.respond;
+  }
+
+  get isReady(): boolean {
+    return this.#tail.replica.log.commitIndex >= this.#options.firstIndex;
+  }
+
+  execute(input: ClientRequest<Caller>, now: Now): void {
+    const { operation: { type, key, request, argument }, caller } = input;
+    if (type === "get") return this.#get(key, caller, now);
+    if (type === "scan") return this.#scan(input, now);
+    if (type === "claim" || type === "unclaim") return this.#claim(input, now);
+    if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);
+    if (this.#respondToRetry(request, caller)) return;
+    if (this.queues.blocks(key, request)) return this.#enqueue(key, input);
+    if (type === "reserve") {
+      if (argument > 0) this.queues.reserve(key, request, argument, now.monotonicMs);
+      return this.#reveal(key, current(this.#tail, key, now), caller);
+    }
+    if (type === "unreserve") this.#respond(caller, ABSENT, 0);
+    else if (type === "swap" && current(this.#tail, key, now).position !== argument) {
+      this.#reveal(key, this.#tail.get(key), caller);
+    } else this.#write(input, now);
+    if (this.queues.size > 0) {
+      this.resume(this.queues.release(type === "fill" ? CLAIMS + key : key), now);
+    }
+  }
+
+  /** Executes requests that waited. An old one is refused, as its deduplication record may be gone. */
+  resume(requests: readonly ClientRequest<Caller>[], now: Now): void {
+    for (const input of requests) {
+      if (now.monotonicMs - input.receivedMs <= this.#options.leaseMs) this.execute(input, now);
+      else this.#respond(input.caller, REFUSED.busy, 0);
+    }
+  }
+
+  /** The one write path of stores, objects and jobs: checks the limits, and appends. */
+  append(outcome: Outcome, request: RequestId | undefined, now: Now): Change | Refused {
+    const { limits } = this.#options;
+    const { writes, result } = outcome;
+    if (limits.hasDiskFailed) return REFUSED.diskFailed;
+    const full = writes.length > 0 ? limits.refuseGrowth(writes[0]![0]) : undefined;
+    if (full !== undefined && grows(this.#tail, writes)) return full;
+    return limits.refuseChange(bytesOfChange(outcome), request) ??
+      this.#tail.append(
+        writes,
+        now.monotonicMs,
+        request,
+        limits.storesResults ? result : undefined,
+      );
+  }
+
+  /** A new leader has every committed change in its log, so it can serve the keys that the log's tail leaves alone. */
+  #get(key: string, caller: Caller, now: Now): void {
+    const tail = this.#tail;
+    const committed = tail.replica.entries.get(key);
+    const isCertain = this.isReady || tail.pendingIndex(key) === 0;
+    if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, 0);
+    else this.#reveal(key, current(tail, key, now), caller);
+  }
+
+  /** Responds with a value from the end of the log, once it is committed. */
+  #reveal(key: string, value: Value, caller: Caller): void {
+    const index = this.#tail.pendingIndex(key);
+    if (index > 0 && this.#options.limits.hasDiskFailed) {
+      this.#respond(caller, REFUSED.diskFailed, 0);
+    } else this.#respond(caller, value, index);
+  }
+
+  #scan({ operation, caller }: ClientRequest<Caller>, now: Now): void {
+    const tail = this.#tail;
+    if (this.#mayMissKeys) return this.#respond(caller, REFUSED.busy, 0);
+    const { keys, cursor } = pageOf(tail, operation);
+    const entries: [string, string][] = [];
+    let afterIndex = 0;
+    for (const key of keys) {
+      let value = tail.replica.entries.peek(key);
+      if (value.expiresAtMs <= now.expiryMs) {
+        value = current(tail, key, now);
+        afterIndex = Math.max(afterIndex, tail.pendingIndex(key));
+      }
+      if (value.text !== null) entries.push([key, value.text]);
+    }
+    this.#respond(caller, { type: "page", entries, cursor }, afterIndex);
+  }
+
+  /** Whether keys that an earlier leader has acknowledged may be in the log only. */
+  get #mayMissKeys(): boolean {
+    return !this.isReady && this.#tail.hasPendingKeys;
+  }
+
+  /** Responds with the key's value, with `done` to the owner of the claim, or as absent to a caller that should ask again. */
+  #claim(input: ClientRequest<Caller>, now: Now): void {
+    const { operation: { type, key, text: owner, ttlMs }, caller, receivedMs } = input;
+    const claimKey = CLAIMS + key;
+    const claim = this.#tail.get(claimKey);
+    if (type === "unclaim") {
+      this.#respond(caller, ABSENT, 0);
+      if (claim.text !== owner) return;
+      this.#tail.append([[claimKey, null]], now.monotonicMs);
+      return this.resume(this.queues.release(claimKey), now);
+    }
+    const value = current(this.#tail, key, now);
+    if (value.text !== null) return this.#reveal(key, value, caller);
+    if (claim.text !== null && claim.text !== owner && claim.expiresAtMs > now.wallMs) {
+      const pollMs = this.#options.leaseMs / 4;
+      if (now.monotonicMs - receivedMs >= pollMs) return this.#respond(caller, ABSENT, 0);
+      this.queues.reserve(claimKey, undefined, pollMs, now.monotonicMs);
+      return this.#enqueue(claimKey, input);
+    }
+    const change = this.append(
+      { writes: [[claimKey, owner, now.wallMs + ttlMs]], result: null },
+      undefined,
+      now,
+    );
+    if ("reason" in change) this.#respond(caller, change, 0);
+    else this.#respond(caller, done(null), change.position);
+  }
+
+  #respondToRetry(request: RequestId, caller: Caller): boolean {
+    const { deduplication, log, timeMs } = this.#tail.replica;
+    const known = deduplication.lookup(request, timeMs);
+    if (known === "abandoned") this.#respond(caller, REFUSED.notLeader, 0);
+    else if (known !== undefined) {
+      this.#respond(caller, done(known.result, log.commitIndex, log.epochAt(log.commitIndex)), 0);
+    } else {
+      const change = this.#tail.changeOf(request);
+      if (change === undefined) return false;
+      this.#respond(caller, done(resultOf(change), change.position, change.epoch), change.position);
+    }
+    return true;
+  }
+
+  #write({ operation, caller }: ClientRequest<Caller>, now: Now): void {
+    if (operation.type === "clear" && this.#mayMissKeys) {
+      return this.#respond(caller, REFUSED.busy, 0);
+    }
+    const outcome = evaluate(this.#tail, operation, now);
+    const change = this.append(outcome, operation.request, now);
+    if ("reason" in change) this.#respond(caller, change, 0);
+    else if (operation.leaderOnly) {
+      this.#respond(caller, done(outcome.result), this.#options.firstIndex);
+    } else {this.#respond(
+        caller,
+        done(outcome.result, change.position, change.epoch),
+        change.position,
+      );}
+  }
+
+  #enqueue(key: string, input: ClientRequest<Caller>): void {
+    if (!this.queues.enqueue(key, input)) this.#respond(input.caller, REFUSED.busy, 0);
+  }
+}

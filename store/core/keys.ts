@@ -1,0 +1,26 @@
+/**
+ * The key space of a partition. A store's keys are `name\0key`. Other modules use groups, whose
+ * keys are `\0["module",…]\0name`.
+ *
+ * @module
+ */
+
+/** The prefix of all keys of one group. */
+export function groupOf(...parts: readonly string[]): string {
+  return `\0${JSON.stringify(parts)}\0`;
+}
+
+/** Whether a key belongs to a group, not to a store. */
+export function isGrouped(key: string): boolean {
+  return key.charCodeAt(0) === 0;
+}
+
+/** The prefix that all keys of the same store, or of the same module's groups, share. */
+export function namespaceOf(key: string): string {
+  return key.slice(0, (isGrouped(key) ? key.indexOf('"', 3) : key.indexOf("\0")) + 1);
+}
+
+/** The namespace of a store. */
+export function storeNamespace(name: string): string {
+  return `${name}\0`;
+}

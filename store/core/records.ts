@@ -1,0 +1,46 @@
+/**
+ * The records from which a replica is rebuilt after a restart. Their tags are part of the file
+ * format. Format 2 adds trailing fields to format 1: expiry times and results.
+ *
+ * @module
+ */
+import type { Change, RequestId } from "./change.ts";
+import type { SnapshotChunk, SnapshotId } from "./messages.ts";
+
+/** A change without field names. */
+export type PackedChange = readonly [
+  position: number,
+  epoch: number,
+  timeMs: number,
+  writes: Change["writes"],
+  request: RequestId | null,
+  result?: string | null,
+];
+
+/** One transition of a replica. `reign` is the stored name of the leader epoch. */
+export type ReplicaRecord =
+  | readonly [
+    type: "begin",
+    from: { position: number; reign: number },
+    timeMs: number,
+    snapshot: SnapshotId,
+  ]
+  | readonly [type: "entries", entries: SnapshotChunk["entries"], clients: SnapshotChunk["clients"]]
+  | readonly [type: "change", change: PackedChange]
+  | readonly [type: "reign", epoch: number]
+  | readonly [type: "whole"]
+  /** Nothing waits for its sync, since the next leader announces the commit index again. */
+  | readonly [type: "done", commitIndex: number];
+
+export function packChange(
+  { position, epoch, timeMs, writes, request, result }: Change,
+): PackedChange {
+  return result === undefined
+    ? [position, epoch, timeMs, writes, request ?? null]
+    : [position, epoch, timeMs, writes, request ?? null, result];
+}
+
+export function unpackChange(packed: PackedChange): Change {
+  const { 0: position, 1: epoch, 2: timeMs, 3: writes, 4: request, 5: result } = packed;
+  return { position, epoch, timeMs, writes, request: request ?? undefined, result };
+}

@@ -1,0 +1,188 @@
+import type { KeyHash } from "../table/hash.ts";
+import { type Change, type Mark, resultOf } from "./change.ts";
+import { ChangeLog } from "./change_log.ts";
+import { DeduplicationTable } from "./deduplication.ts";
+import { Entries } from "./entries.ts";
+import {
+  type Ack,
+  type Append,
+  compareSnapshots,
+  type ReplicaRequest,
+  type ReplicaResponse,
+  type SnapshotChunk,
+  type SnapshotId,
+  type SnapshotStart,
+} from "./messages.ts";
+import type { Followers } from "./progress.ts";
+import { packChange, type ReplicaRecord, unpackChange } from "./records.ts";
+import type { Usage } from "./usage.ts";
+
+/** One member's replica of a partition, and the follower's side of replication. */
+export class Replica {
+  /** The highest leader epoch seen; requests from older epochs are rejected. */
+  epoch: number = 0;
+  /** The logical time of the last committed change. */
+  timeMs: number = 0;
+  /** False during a snapshot transfer. */
+  isComplete: boolean;
+  snapshot: SnapshotId = [0, 0];
+  readonly log: ChangeLog;
+  readonly entries: Entries;
+  readonly deduplication: DeduplicationTable;
+  /** Progress from when this replica last led. It is not persisted: the next process gets a new epoch. */
+  followers: Followers | undefined;
+  /** Receives every transition, with persistence. */
+  persist: ((record: ReplicaRecord) => void) | undefined;
+  readonly #chunks = new Set<number>();
+  #chunkCount = Infinity;
+  /** The snapshot is consistent once the changes up to here are applied over it. */
+  #consistentIndex = 0;
+
+  /** @param isComplete True for a partition that has no data yet. */
+  constructor(isComplete: boolean, usage: Usage, hash: KeyHash) {
+    this.isComplete = isComplete;
+    this.log = new ChangeLog(usage);
+    this.entries = new Entries(usage, hash);
+    this.deduplication = new DeduplicationTable(usage, hash);
+  }
+
+  /** The bytes that eviction cannot free. */
+  get pinnedBytes(): number {
+    return this.entries.pinnedBytes + this.deduplication.bytes;
+  }
+
+  /** Handles a leader's request. The response may be sent once all records are synced. */
+  step(request: ReplicaRequest): ReplicaResponse {
+    if (request.type === "chunk") return this.#addChunk(request);
+    if (request.epoch < this.epoch) return { type: "fenced", epoch: this.epoch };
+    return request.type === "append" ? this.#append(request) : this.#startSnapshot(request);
+  }
+
+  /** Rejects leaders of earlier epochs from now on. */
+  fence(epoch: number): void {
+    if (epoch > this.epoch) this.apply(["reign", epoch]);
+  }
+
+  put(change: Change): void {
+    this.log.put(change);
+    this.persist?.(["change", packChange(change)]);
+  }
+
+  /** Applies the changes up to a position, which makes them readable. */
+  commit(position: number): void {
+    const { log, entries } = this;
+    const end = Math.min(position, log.lastIndex);
+    if (end <= log.commitIndex) return;
+    while (log.commitIndex < end) {
+      const change = log.commitNext();
+      this.timeMs = change.timeMs;
+      for (const write of change.writes) {
+        entries.apply(write[0], write[1], change.position, write.length > 2 ? write[2] : Infinity);
+      }
+      if (change.request !== undefined) {
+        this.deduplication.add(change.request, resultOf(change), change.timeMs);
+      }
+    }
+    this.persist?.(["done", end]);
+  }
+
+  /** Learns from a client that a change is committed. Logs that share a change share all before it. */
+  learnCommit({ position, epoch }: Mark): void {
+    if (this.isComplete && this.log.epochAt(position) === epoch) this.commit(position);
+  }
+
+  /** Performs a transition, for the first time or in a replay. */
+  apply(record: ReplicaRecord): void {
+    switch (record[0]) {
+      case "change":
+        return this.put(unpackChange(record[1]));
+      case "done":
+        return this.commit(record[1]);
+      case "begin":
+        this.clear({ position: record[1].position, epoch: record[1].reign });
+        this.timeMs = record[2];
+        this.snapshot = record[3];
+        break;
+      case "entries":
+        for (const entry of record[1]) this.entries.apply(entry[0], entry[1], entry[2], entry[3]);
+        for (const [client, requests] of record[2]) this.deduplication.restore(client, requests);
+        break;
+      case "reign":
+        this.epoch = record[1];
+        break;
+      case "whole":
+        this.isComplete = true;
+    }
+    this.persist?.(record);
+  }
+
+  /** Frees all data. The log continues after `from`. */
+  clear(from: Mark = { position: 0, epoch: 0 }): void {
+    this.isComplete = false;
+    this.log.reset(from);
+    this.entries.clear();
+    this.deduplication.clear();
+    this.#chunks.clear();
+    this.#chunkCount = Infinity;
+    this.#consistentIndex = from.position;
+  }
+
+  /** Keeps the log a prefix of some leader's log. */
+  #append({ epoch, previous, changes, commitIndex }: Append): Ack {
+    const { log } = this;
+    this.fence(epoch);
+    if (previous.position > log.commitIndex && log.epochAt(previous.position) !== previous.epoch) {
+      return this.#ack(undefined);
+    }
+    for (const change of changes) {
+      const { position } = change;
+      if (position > log.commitIndex && log.epochAt(position) !== change.epoch) this.put(change);
+    }
+    // Changes beyond this request may be an earlier leader's.
+    const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
+    this.#completeSnapshot();
+    if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
+    return this.#ack(matchIndex);
+  }
+
+  #startSnapshot({ epoch, snapshot, from, timeMs }: SnapshotStart): Ack {
+    if (compareSnapshots(snapshot, this.snapshot) > 0) {
+      this.fence(epoch);
+      this.apply(["begin", { position: from.position, reign: from.epoch }, timeMs, snapshot]);
+    }
+    return this.#ack(undefined);
+  }
+
+  #addChunk({ snapshot, index, isLast, commitIndex, entries, clients }: SnapshotChunk): Ack {
+    if (
+      compareSnapshots(snapshot, this.snapshot) !== 0 || this.isComplete || this.#chunks.has(index)
+    ) {
+      return this.#ack(undefined);
+    }
+    this.#chunks.add(index);
+    if (isLast) this.#chunkCount = index + 1;
+    this.#consistentIndex = Math.max(this.#consistentIndex, commitIndex);
+    this.apply(["entries", entries, clients]);
+    this.#completeSnapshot();
+    return this.#ack(undefined);
+  }
+
+  #completeSnapshot(): void {
+    if (this.isComplete || this.#chunks.size < this.#chunkCount) return;
+    if (this.log.lastIndex < this.#consistentIndex) return;
+    this.commit(this.#consistentIndex);
+    this.apply(["whole"]);
+  }
+
+  #ack(matchIndex: number | undefined): Ack {
+    const { log: { commitIndex }, isComplete, snapshot } = this;
+    return {
+      type: "ack",
+      matchIndex,
+      commitIndex,
+      isComplete,
+      snapshot,
+      handoffVersion: undefined,
+    };
+  }
+}

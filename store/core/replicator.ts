@@ -1,0 +1,241 @@
+import { assert } from "@std/assert";
+import {
+  type Append,
+  type Assignment,
+  compareSnapshots,
+  type ReplicaId,
+  type ReplicaResponse,
+  type SnapshotStart,
+} from "./messages.ts";
+import { Followers, type Progress } from "./progress.ts";
+import type { Replica } from "./replica.ts";
+
+const MAX_APPEND_BYTES = 1024 * 1024;
+/** A snapshot transfer without progress for this long starts again. */
+const SNAPSHOT_TIMEOUT_MS = 10_000;
+
+/** A change of the assignment for the control plane to commit, if `version` is still current. */
+export interface Proposal {
+  /**
+   * `promote`: it has caught up. `demote`: it is unreachable. `lost`: its member lacks the data.
+   * `invalidate`: it became unreachable during its promotion, which a new version cancels.
+   */
+  readonly type: "promote" | "demote" | "lost" | "invalidate";
+  readonly replica: ReplicaId;
+  readonly version: number;
+}
+
+/** An append or a snapshot to send, or a proposal to commit. */
+export type ReplicatorEffect = Append | SnapshotStart | Proposal;
+
+/** The leader's side of replication: what each follower gets, what is committed, and who is in sync. */
+export class Replicator {
+  assignment: Assignment;
+  /** Up to where the leader's own disk has the log. */
+  syncedIndex: number;
+  readonly #replica: Replica;
+  readonly #followers: Followers;
+  readonly #ackTimeoutMs: number;
+  readonly #initialCommitIndex: number;
+  readonly #emit: (effect: ReplicatorEffect) => void;
+
+  constructor(
+    replica: Replica,
+    assignment: Assignment,
+    ackTimeoutMs: number,
+    emit: (effect: ReplicatorEffect) => void,
+  ) {
+    if (replica.followers?.epoch !== assignment.epoch) {
+      replica.followers = new Followers(assignment.epoch);
+    }
+    this.assignment = assignment;
+    this.syncedIndex = replica.persist === undefined ? Infinity : 0;
+    this.#replica = replica;
+    this.#followers = replica.followers;
+    this.#ackTimeoutMs = ackTimeoutMs;
+    this.#initialCommitIndex = replica.log.commitIndex;
+    this.#emit = emit;
+    this.update(assignment);
+    for (const follower of this.#followers.all) {
+      follower.waitingSinceMs = undefined;
+      follower.isInFlight = follower.isPaused = false;
+    }
+  }
+
+  /** The highest position that all in-sync replicas have; 0 while there are too few. */
+  get replicatedIndex(): number {
+    const { inSync, minInSync } = this.assignment;
+    if (inSync.length < minInSync) return 0;
+    let index = Math.min(this.#replica.log.lastIndex, this.syncedIndex);
+    for (const { isInSync, isPromoting, matchIndex } of this.#followers.all) {
+      if (isInSync || isPromoting) index = Math.min(index, matchIndex);
+    }
+    return index;
+  }
+
+  update(assignment: Assignment): void {
+    assert(assignment.epoch === this.#followers.epoch, "a replicator serves one epoch");
+    assert(assignment.inSync.includes(assignment.leader), "the leader is in sync");
+    this.assignment = assignment;
+    this.#followers.update(assignment);
+  }
+
+  /** Whether {@link send} would send anything. */
+  hasUnsent(announceIndex: number): boolean {
+    for (const follower of this.#followers.all) {
+      if (this.#isDue(follower, announceIndex)) return true;
+    }
+    return false;
+  }
+
+  /** Sends to followers that lack changes, or have not been told that `announceIndex` is committed. */
+  send(announceIndex: number, nowMs: number): void {
+    for (const follower of this.#followers.all) {
+      if (this.#isDue(follower, announceIndex)) this.#sendTo(follower, nowMs);
+    }
+    if (this.assignment.down.length > 0) this.#checkFollowers(nowMs);
+  }
+
+  /** Retries paused followers, polls lagging ones, and demotes unreachable ones. */
+  heartbeat(nowMs: number): void {
+    for (const follower of this.#followers.all) {
+      follower.isPaused = false;
+      const announceIndex = follower.isInSync ? this.#replica.log.commitIndex : Infinity;
+      if (this.#isDue(follower, announceIndex)) this.#sendTo(follower, nowMs);
+    }
+    this.#checkFollowers(nowMs);
+  }
+
+  /** @param response `undefined`: the request failed. */
+  receive(append: Append, response: ReplicaResponse | undefined, nowMs: number): void {
+    const follower = this.#followers.get(append.to);
+    if (follower === undefined) return;
+    const { sentIndex } = follower;
+    follower.isInFlight = false;
+    if (response !== undefined) this.#track(follower, append.inSync, response, nowMs);
+    if (response?.type !== "ack") follower.announcedIndex = -1;
+    follower.isPaused = response?.type !== "ack" ||
+      (append.changes.length > 0 && follower.sentIndex === sentIndex);
+  }
+
+  /** Extends a snapshot transfer after each chunk, or lets a failed one start again soon. */
+  transferred(
+    { to, snapshot }: SnapshotStart,
+    outcome: "chunk" | "complete" | "failed",
+    nowMs: number,
+  ): void {
+    const follower = this.#followers.get(to);
+    if (follower?.transfer?.snapshot !== snapshot) return;
+    const forMs = outcome === "failed" ? this.#ackTimeoutMs / 10 : SNAPSHOT_TIMEOUT_MS;
+    follower.transfer = { snapshot, untilMs: nowMs + forMs };
+    if (outcome !== "failed") follower.isPaused = false;
+    if (outcome === "complete") follower.announcedIndex = -1;
+  }
+
+  /** Snapshot transfers in progress need the changes after this position. */
+  neededAfter(nowMs: number): number {
+    let index = Infinity;
+    for (const { isInSync, transfer, sentIndex = Infinity } of this.#followers.all) {
+      if (!isInSync && transfer !== undefined && nowMs <= transfer.untilMs) {
+        index = Math.min(index, sentIndex);
+      }
+    }
+    return index;
+  }
+
+  #isDue(follower: Progress, announceIndex: number): boolean {
+    return !follower.isInFlight && !follower.isPaused &&
+      ((follower.sentIndex ?? -1) < this.#replica.log.lastIndex ||
+        follower.announcedIndex < announceIndex);
+  }
+
+  #sendTo(follower: Progress, nowMs: number): void {
+    const { log } = this.#replica;
+    follower.waitingSinceMs ??= nowMs;
+    if (follower.isDown && !follower.isInSync) return void (follower.isPaused = true);
+    follower.isInFlight = true;
+    follower.announcedIndex = log.commitIndex;
+    const sentIndex = follower.sentIndex ?? this.#initialCommitIndex;
+    // If the log no longer reaches back, the response tells what the follower has.
+    const from = log.reaches(sentIndex) ? sentIndex : log.commitIndex;
+    this.#emit({
+      type: "append",
+      to: follower.id,
+      inSync: follower.isInSync,
+      epoch: this.assignment.epoch,
+      previous: log.markAt(from),
+      changes: log.after(from, MAX_APPEND_BYTES),
+      commitIndex: log.commitIndex,
+    });
+  }
+
+  #track(follower: Progress, wasInSync: boolean, response: ReplicaResponse, nowMs: number): void {
+    const { log } = this.#replica;
+    const { version } = this.assignment;
+    const { isInSync, transfer } = follower;
+    if (response.type === "missing") {
+      if (!isInSync) this.#startSnapshot(follower, nowMs);
+      else if (response.version >= version) this.#propose("lost", follower);
+    }
+    if (response.type !== "ack") return;
+    follower.waitingSinceMs = undefined;
+    const { matchIndex, commitIndex, isComplete, snapshot, handoffVersion = version } = response;
+    const isTooFarBehind = matchIndex === undefined && !log.reaches(commitIndex);
+    // Its disk has lost changes that it had acknowledged.
+    if (isTooFarBehind && isInSync && wasInSync) return this.#propose("lost", follower);
+    const hasOtherSnapshot = transfer === undefined
+      ? !isComplete
+      : compareSnapshots(snapshot, transfer.snapshot) !== 0;
+    if (hasOtherSnapshot || isTooFarBehind) return this.#startSnapshot(follower, nowMs);
+    if (matchIndex === undefined) return void (follower.sentIndex = commitIndex);
+    follower.sentIndex = Math.max(matchIndex, follower.sentIndex ?? 0);
+    if (!isComplete) return this.#startSnapshot(follower, nowMs);
+    if (isInSync) follower.transfer = undefined;
+    follower.matchIndex = Math.max(matchIndex, follower.matchIndex);
+    if (isInSync || wasInSync || handoffVersion < version) return;
+    // Commits wait for it before the proposal leaves, or it could be promoted without one of them.
+    if (matchIndex >= log.commitIndex) follower.isPromoting = true;
+    if (follower.isPromoting && follower.matchIndex >= log.commitIndex) {
+      this.#propose("promote", follower);
+    }
+  }
+
+  /** Demotes followers that missed the acknowledgement deadline. */
+  #checkFollowers(nowMs: number): void {
+    const { inSync, down, minInSync } = this.assignment;
+    for (const follower of this.#followers.all) {
+      if (follower.waitingSinceMs === undefined) continue;
+      // A member that is down has been unreachable for a lease already, or has closed.
+      if (nowMs - follower.waitingSinceMs <= this.#ackTimeoutMs && !follower.isDown) continue;
+      if (follower.isInSync) {
+        const remaining = inSync.filter((id) => id !== follower.id && !down.includes(id));
+        if (remaining.length >= minInSync) this.#propose("demote", follower);
+      } else if (follower.isPromoting) this.#propose("invalidate", follower);
+    }
+  }
+
+  /** Never empties a replica that is in sync, or may be by now. */
+  #startSnapshot(follower: Progress, nowMs: number): void {
+    const isRunning = follower.transfer !== undefined && nowMs <= follower.transfer.untilMs;
+    if (follower.isInSync || follower.isPromoting || isRunning) return;
+    const { log, timeMs, pinnedBytes: bytes } = this.#replica;
+    const snapshot = this.#followers.nextSnapshotId();
+    follower.transfer = { snapshot, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS };
+    follower.sentIndex = log.commitIndex;
+    follower.matchIndex = 0;
+    const from = log.markAt(log.commitIndex);
+    this.#emit({
+      type: "snapshot",
+      to: follower.id,
+      epoch: this.assignment.epoch,
+      snapshot,
+      from,
+      timeMs,
+      bytes,
+    });
+  }
+
+  #propose(type: Proposal["type"], { id }: Progress): void {
+    this.#emit({ type, replica: id, version: this.assignment.version });
+  }
+}

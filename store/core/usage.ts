@@ -1,0 +1,62 @@
+/** The memory of one namespace, over all replicas of a member. */
+export interface NamespaceUsage {
+  bytes: number;
+  isEvictable: boolean;
+}
+
+/** Counts the memory of a member's replicas as it changes. */
+export class Usage {
+  entryBytes: number = 0;
+  /** The part of `entryBytes` in stores with an eviction policy. */
+  evictableBytes: number = 0;
+  deduplicationBytes: number = 0;
+  /** All changes in logs. */
+  logBytes: number = 0;
+  /** The part of `logBytes` that is not known to be committed. */
+  uncommittedBytes: number = 0;
+  /** A logical clock for LRU: it ticks with each read and write. */
+  tick: number = 0;
+  readonly #namespaces = new Map<string, NamespaceUsage>();
+  #evictable: ReadonlySet<string> = new Set();
+
+  /** Entries and deduplication records. */
+  get dataBytes(): number {
+    return this.entryBytes + this.deduplicationBytes;
+  }
+
+  /** Data that eviction cannot free. */
+  get pinnedBytes(): number {
+    return this.dataBytes - this.evictableBytes;
+  }
+
+  bytesOf(namespace: string): number {
+    return this.#namespaces.get(namespace)?.bytes ?? 0;
+  }
+
+  isEvictable(namespace: string): boolean {
+    return this.#evictable.has(namespace);
+  }
+
+  add(namespace: string, bytes: number): void {
+    if (bytes === 0) return;
+    let usage = this.#namespaces.get(namespace);
+    if (usage === undefined) {
+      this.#namespaces.set(
+        namespace,
+        usage = { bytes: 0, isEvictable: this.isEvictable(namespace) },
+      );
+    }
+    this.entryBytes += bytes;
+    if (usage.isEvictable) this.evictableBytes += bytes;
+    if ((usage.bytes += bytes) === 0) this.#namespaces.delete(namespace);
+  }
+
+  setEvictable(namespaces: Iterable<string>): void {
+    this.#evictable = new Set(namespaces);
+    this.evictableBytes = 0;
+    for (const [namespace, usage] of this.#namespaces) {
+      usage.isEvictable = this.isEvictable(namespace);
+      if (usage.isEvictable) this.evictableBytes += usage.bytes;
+    }
+  }
+}

@@ -1,0 +1,162 @@
+import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { storeNamespace } from "../core/keys.ts";
+import type { Replicas } from "../server/replicas.ts";
+import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
+import { defaultMaxDataBytes } from "./default_budget.ts";
+
+const MIB = 1024 * 1024;
+/** Stands for all data in a {@link Pressure}. */
+export const ALL_DATA = "";
+const WARNING_SHARE = 0.8;
+/** Writes in flight can overshoot the budget by this much, so a full member's successor must take as much. */
+const OVERSHOOT_SHARE = 1.1;
+/** Not even a repair takes a member above this. */
+const HARD_LIMIT_SHARE = 1.5;
+/** At protocol level 1 only objects and jobs have a limit by default. */
+const LEVEL_1_MAX_BYTES = 1024 * MIB;
+const NO_PRESSURE: Pressure = { full: [], throttled: [] };
+
+/** Tracks the memory pressure of this member, and what its peers report of theirs. */
+export class MemoryBudget {
+  readonly replicas: Replicas;
+  /** The stores that have a `maxBytes`, by namespace. */
+  storeLimits: ReadonlyMap<string, number> = new Map();
+  /** Only members under pressure are listed, this one included. */
+  readonly pressures: Map<MemberId, Pressure & { readonly untilMs: number }> = new Map();
+  level: number = 1;
+  readonly #context: MemberContext;
+  readonly #configuredBytes: number | undefined;
+  #policies: State["stores"];
+  #own = NO_PRESSURE;
+  /** The sizes of the snapshots that are being received. */
+  readonly #incomingBytes = new Map<number, number>();
+  #refusedUntilMs = -Infinity;
+
+  constructor(context: MemberContext, replicas: Replicas, maxDataBytes: number | undefined) {
+    this.replicas = replicas;
+    this.#context = context;
+    this.#configuredBytes = maxDataBytes;
+    replicas.maxBytes = maxDataBytes ?? Infinity;
+    context.rpc.serve(REPORT_PRESSURE, (pressure) => this.record(pressure.member, pressure));
+  }
+
+  get own(): Pressure {
+    return this.#own;
+  }
+
+  /** What an operator should know, with the remedy. */
+  get healthReasons(): readonly string[] {
+    const { usage: { pinnedBytes }, maxBytes } = this.replicas;
+    const remedy = "delete data, add members or raise maxDataBytes";
+    const reasons = [...this.pressures].flatMap(([member, { full }]) =>
+      full.map((namespace) =>
+        namespace === ALL_DATA
+          ? `the memory budget of ${
+            nameOf(member)
+          } is full, so writes that add data fail: ${remedy}`
+          : `the store ${JSON.stringify(namespace.slice(0, -1))} is full on ${
+            nameOf(member)
+          }: delete entries or raise its maxBytes`
+      )
+    );
+    if (pinnedBytes >= WARNING_SHARE * maxBytes && pinnedBytes < maxBytes) {
+      reasons.push(
+        `data takes ${Math.floor(100 * pinnedBytes / maxBytes)} % of the memory budget of ${
+          Math.round(maxBytes / MIB)
+        } MiB: ${remedy}`,
+      );
+    }
+    if (this.#context.clock.now() < this.#refusedUntilMs) {
+      reasons.push(
+        `new replicas wait, as they do not fit into this member's memory budget: ${remedy}`,
+      );
+    }
+    return reasons;
+  }
+
+  update({ stores }: State, level: number): void {
+    this.level = level;
+    if (level >= 2 && this.replicas.all.size > 0) this.#applyDefault();
+    if (stores === this.#policies) return;
+    const policies = (this.#policies = stores) ?? [];
+    this.replicas.usage.setEvictable(
+      policies.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),
+    );
+    this.storeLimits = new Map(
+      policies.flatMap(({ name, maxBytes }) => maxBytes ? [[storeNamespace(name), maxBytes]] : []),
+    );
+  }
+
+  /** Measures this member's pressure, and reports it if it has changed. */
+  measure(): void {
+    const { usage, maxBytes } = this.replicas;
+    const fullBytes = this.level < 2 ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES : maxBytes;
+    if (this.#own === NO_PRESSURE && usage.dataBytes < fullBytes && this.storeLimits.size === 0) {
+      return;
+    }
+    const full: string[] = [], throttled: string[] = [];
+    if (usage.pinnedBytes >= fullBytes) full.push(ALL_DATA);
+    else if (usage.dataBytes > maxBytes * OVERSHOOT_SHARE + MIB) throttled.push(ALL_DATA);
+    for (const [namespace, limit] of this.storeLimits) {
+      const bytes = usage.bytesOf(namespace);
+      if (bytes < limit) continue;
+      if (!usage.isEvictable(namespace)) full.push(namespace);
+      else if (bytes > limit * OVERSHOOT_SHARE + MIB) throttled.push(namespace);
+    }
+    const pressure = full.length + throttled.length === 0 ? NO_PRESSURE : { full, throttled };
+    if (pressure === this.#own || JSON.stringify(pressure) === JSON.stringify(this.#own)) return;
+    this.#own = pressure;
+    this.#report();
+  }
+
+  /** Reports last for a lease, so one that is lost corrects itself. */
+  heartbeat(): void {
+    if (this.#own !== NO_PRESSURE) this.#report();
+    for (const [member, { untilMs }] of this.pressures) {
+      if (this.#context.clock.now() > untilMs) this.pressures.delete(member);
+    }
+  }
+
+  record(member: MemberId, { full, throttled }: Pressure): void {
+    const { clock, local } = this.#context;
+    if (full.length + throttled.length === 0) this.pressures.delete(member);
+    else this.pressures.set(member, { full, throttled, untilMs: clock.now() + local.leaseMs });
+  }
+
+  /** Whether a snapshot may be received. A rolling upgrade keeps everything. */
+  admitSnapshot(partition: number, bytes: number, isUrgent: boolean): boolean {
+    if (this.level < 2) return true;
+    this.#applyDefault();
+    const { replicas } = this;
+    this.#incomingBytes.delete(partition);
+    let otherBytes = replicas.usage.pinnedBytes -
+      (replicas.get(partition)?.replica.pinnedBytes ?? 0);
+    for (const [other, incoming] of this.#incomingBytes) {
+      const replica = replicas.get(other)?.replica;
+      if (replica?.isComplete === false) otherBytes += Math.max(0, incoming - replica.pinnedBytes);
+      else this.#incomingBytes.delete(other);
+    }
+    const fits = otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
+      (isUrgent || otherBytes < replicas.maxBytes * OVERSHOOT_SHARE);
+    if (fits) this.#incomingBytes.set(partition, bytes);
+    else this.#refusedUntilMs = this.#context.clock.now() + this.#context.local.leaseMs;
+    return fits;
+  }
+
+  /** Not before there is data, as finding the default loads `node:v8`. */
+  #applyDefault(): void {
+    if (this.replicas.maxBytes === Infinity) this.replicas.maxBytes = defaultMaxDataBytes();
+  }
+
+  #report(): void {
+    const { state, rpc, local: { member } } = this.#context;
+    this.record(member, this.#own);
+    if (this.level < 2) return;
+    for (const { id, addr, session } of state.members) {
+      if (id !== member && session !== undefined) {
+        rpc.notify(addr, REPORT_PRESSURE, { ...this.#own, member });
+      }
+    }
+  }
+}

@@ -1,0 +1,108 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "node:test";
+import { Streams } from "../../kit/pure/prng.ts";
+import { exclusive } from "../../objects/mod.ts";
+import { assertRefused, clusterOf, MIB, range, usageOf } from "../_harness.ts";
+import { runtimeOf } from "../wal/_harness.ts";
+
+const PAGE = "x".repeat(20_000);
+
+/** Writes until a write is refused, and returns how many succeeded. */
+async function fill(store) {
+  for (const i of range(1_000)) {
+    const written = store.set(`${i}`, PAGE);
+    if (await written.catch(() => true)) return await assertRefused(written, "full").then(() => i);
+  }
+  throw new Error("no write was refused");
+}
+
+describe("the memory budget", () => {
+  it("evicts caches first, then refuses growth, while reads, deletes and locks go on", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc", { maxDataBytes: 2 * MIB });
+    const [cache, store] = [a.store("cache", { evict: "lru" }), b.store("s")];
+    await Promise.all(range(1_000).map((i) => cache.set(`${i}`, PAGE)));
+    await world.advance(1_000);
+    assert(usageOf(b).dataBytes > MIB && usageOf(b).dataBytes + usageOf(b).logBytes <= 2 * MIB);
+    assertEquals(a.health.status, "healthy");
+    const count = await fill(store);
+    await world.advance(1_000);
+    assert(count > 90 && count < 115, `${count}`);
+    assertEquals([usageOf(a).evictableBytes, (await Array.fromAsync(store.list())).length], [
+      0,
+      count,
+    ]);
+    assertMatch(a.health.reasons.join(), /budget of b is full/);
+    assertEquals(await exclusive(a, "lock", () => store.touch("0")), true);
+    for (const i of range(12)) await store.delete(`${i}`);
+    await store.set("new", PAGE);
+    assertMatch(`${b.health.status} ${b.health.reasons}`, /^degraded data takes [89]\d %/);
+  });
+
+  it("of the smallest follower binds the leader", async () => {
+    const { world, members: [a], join } = await clusterOf("a", { partitions: 1 });
+    const b = await join("b", { maxDataBytes: MIB });
+    await world.advance(5_000);
+    for (const i of range(200)) await b.store("cache", { evict: "lru" }).set(`${i}`, PAGE);
+    assert(a.isLeader("") && usageOf(b).dataBytes < 1.1 * MIB);
+    assert(await fill(a.store("s")) < 60);
+  });
+
+  it("of one store leaves the others alone, and stays when a handle has no options", async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    a.store("s", { maxBytes: 200_000 });
+    assert(await fill(b.store("s")) < 20);
+    await b.store("other").set("k", PAGE);
+  });
+
+  it("delays a further replica, but not a repair or a handoff", async () => {
+    const { world, members: [a], join } = await clusterOf("a", { partitions: 24, minReplicas: 1 });
+    await Promise.all(range(68).map((i) => a.store("s").set(`${i}`, PAGE)));
+    const b = await join("b", { maxDataBytes: MIB });
+    await world.advance(20_000);
+    assertMatch(b.health.reasons.join(), /new replicas wait/);
+    assert(usageOf(b).entryBytes < usageOf(a).entryBytes);
+    await a.close();
+    assertEquals((await Array.fromAsync(b.store("s").list())).length, 68);
+  });
+
+  it("keeps a value for a retry only where it is the result, and not on an idle partition", async () => {
+    const { world, members: [a, b] } = await clusterOf("ab");
+    const store = a.store("s");
+    for (const i of range(20)) await store.set("k", PAGE, { id: `${i}` });
+    await store.take("k");
+    await world.advance(1_000);
+    assert(usageOf(b).deduplicationBytes < PAGE.length);
+    await store.update("k", () => PAGE, { id: "update" });
+    await world.advance(320_000);
+    assertEquals([a, b].map((member) => usageOf(member).deduplicationBytes), [0, 0]);
+  });
+
+  it("bounds the uncommitted changes of a burst", async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    let peakBytes = 0;
+    const watch =
+      () => (peakBytes = Math.max(peakBytes, usageOf(b).uncommittedBytes),
+        runtimeOf(b).clock.setTimer(0.2, watch));
+    watch();
+    await Promise.all(range(30_000).map((i) => a.store("s").set(`${i}`, i)));
+    assert(peakBytes > 0 && peakBytes < 2 * MIB, `${peakBytes}`);
+  });
+
+  for (const from of ["leader", "nearest"]) {
+    it(`has nearly the hit rate of exact LRU with reads from ${from}, seed 1`, async () => {
+      const { members } = await clusterOf("abc");
+      const [capacity, reads, random] = [200, 8_000, new Streams(1).named("zipf")];
+      const store = members[0].store("cache", { evict: "lru", maxBytes: capacity * 80 });
+      const exact = new Set();
+      let [hits, exactHits] = [0, 0];
+      for (const _ of range(reads)) {
+        const key = `${Math.floor(5_000 ** random())}`.padStart(7);
+        if (exact.delete(key)) exactHits++;
+        if (exact.add(key).size > capacity) exact.delete(exact.values().next().value);
+        if (await store.get(key, { from })) hits++;
+        else await store.set(key, 1);
+      }
+      assert(Math.abs(hits - exactHits) < 0.015 * reads, `${hits} against ${exactHits}`);
+    });
+  }
+});

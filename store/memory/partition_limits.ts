@@ -1,0 +1,70 @@
+import type { PartitionRecord } from "../../coordination/core/state.ts";
+import type { RequestId } from "../core/change.ts";
+import { isNamed } from "../core/deduplication.ts";
+import type { Limits } from "../core/executor.ts";
+import { groupOf, isGrouped, namespaceOf } from "../core/keys.ts";
+import { REFUSED, type Refused } from "../core/operation.ts";
+import type { Replica } from "../core/replica.ts";
+import { ALL_DATA, type MemoryBudget } from "./budget.ts";
+
+const MIB = 1024 * 1024;
+/** What locks and jobs may use on a full member, and the ids of writes as well. */
+const RESERVE_BYTES = 16 * MIB;
+const JOBS = namespaceOf(groupOf("jobs"));
+/** Objects and jobs cannot wait, so they are refused only at these amounts of uncommitted changes. */
+const MAX_PARTITION_BYTES = 32 * MIB;
+const MAX_MEMBER_BYTES = 128 * MIB;
+/** A partition may always have one change of this size in flight, so that a stalled one blocks no other. */
+const SMALL_CHANGE_BYTES = 4 * 1024;
+
+/** What the memory of a partition's replicas allows its leader to accept. */
+export class PartitionLimits implements Limits {
+  readonly #budget: MemoryBudget;
+  readonly #replica: Replica;
+  readonly #record: () => PartitionRecord;
+
+  constructor(budget: MemoryBudget, replica: Replica, record: () => PartitionRecord) {
+    this.#budget = budget;
+    this.#replica = replica;
+    this.#record = record;
+  }
+
+  get hasDiskFailed(): boolean {
+    return this.#budget.replicas.hasDiskFailed;
+  }
+
+  get storesResults(): boolean {
+    return this.#budget.level >= 2;
+  }
+
+  refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined {
+    const { usage, maxBytes } = this.#budget.replicas;
+    const ownBytes = this.#replica.log.uncommittedBytes;
+    const hasNoRoomForIds = usage.deduplicationBytes > RESERVE_BYTES &&
+      usage.pinnedBytes >= maxBytes;
+    if (hasNoRoomForIds && request !== undefined && isNamed(request[0])) return REFUSED.full;
+    if (ownBytes === 0 && bytes <= SMALL_CHANGE_BYTES) return undefined;
+    const limitBytes = request === undefined
+      ? MAX_MEMBER_BYTES
+      : Math.min(maxBytes / 16, MAX_PARTITION_BYTES / 2) * (ownBytes === 0 ? 2 : 1);
+    return usage.uncommittedBytes > limitBytes || ownBytes > MAX_PARTITION_BYTES
+      ? REFUSED.busy
+      : undefined;
+  }
+
+  refuseGrowth(key: string): Refused | undefined {
+    const { pressures, own, level, replicas: { usage, maxBytes } } = this.#budget;
+    if (pressures.size === 0) return undefined;
+    const namespace = namespaceOf(key);
+    if (namespace === JOBS && usage.bytesOf(JOBS) < RESERVE_BYTES) return undefined;
+    if (level < 2 && maxBytes === Infinity && !isGrouped(key)) return undefined;
+    const applies = (list: readonly string[]) =>
+      list.includes(ALL_DATA) || list.includes(namespace);
+    if (applies(own.full)) return REFUSED.full;
+    const reports = this.#record().synced.flatMap(({ member }) => pressures.get(member) ?? []);
+    if (reports.some(({ full }) => applies(full))) return REFUSED.followerFull;
+    return !isGrouped(key) && reports.some(({ throttled }) => applies(throttled))
+      ? REFUSED.busy
+      : undefined;
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * What the cluster's state says about replicas.
+ *
+ * @module
+ */
+import {
+  type MemberId,
+  type MemberRecord,
+  NO_STATE,
+  type Replica as ReplicaRecord,
+  type State,
+} from "../../coordination/core/state.ts";
+import type { Clock } from "../../kit/clock.ts";
+import type { Assignment, ReplicaId } from "../core/messages.ts";
+
+export function replicaId({ member, added }: ReplicaRecord): ReplicaId {
+  return `${member}#${added}`;
+}
+
+export function parseReplicaId(id: ReplicaId): ReplicaRecord {
+  const at = id.lastIndexOf("#");
+  return { member: id.slice(0, at), added: Number(id.slice(at + 1)) };
+}
+
+/** The part of a cluster's id that survives a re-bootstrap. */
+export function lineageOf({ cluster }: State): string {
+  return cluster.split(".", 1)[0]!;
+}
+
+/** The state that the data plane has applied, indexed. */
+export class Assignments {
+  state: State = NO_STATE;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  #members: ReadonlyMap<MemberId, MemberRecord> = new Map();
+  #waiting: { partition: number; version: number; proceed: () => void }[] = [];
+  #cancelTimeout: (() => void) | undefined;
+
+  /** @param timeoutMs How long a request waits for a commit that its sender has already seen. */
+  constructor(clock: Clock, timeoutMs: number) {
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  update(state: State): void {
+    if (state.members !== this.state.members) {
+      this.#members = new Map(state.members.map((member) => [member.id, member]));
+    }
+    this.state = state;
+  }
+
+  member(id: MemberId): MemberRecord | undefined {
+    return this.#members.get(id);
+  }
+
+  leaderOf(partition: number): MemberRecord | undefined {
+    const leader = this.state.partitions[partition]?.leader;
+    return leader && this.#members.get(leader.member);
+  }
+
+  /** The assignment of a partition that has a leader. */
+  of(partition: number): Assignment {
+    const { number, synced, behind, leader, floor = 1 } = this.state.partitions[partition]!;
+    return {
+      version: number,
+      leader: replicaId(synced.find(({ member }) => member === leader!.member)!),
+      epoch: leader!.token,
+      inSync: synced.map(replicaId),
+      lagging: behind.map(replicaId),
+      down: [...synced, ...behind].filter(({ member }) => !this.member(member)?.session).map(
+        replicaId,
+      ),
+      minInSync: floor,
+    };
+  }
+
+  has(partition: number, version: number): boolean {
+    return (this.state.partitions[partition]?.number ?? 0) >= version;
+  }
+
+  /** Calls back when that version is known, or after the timeout. */
+  await(partition: number, version: number, proceed: () => void): void {
+    this.#waiting.push({ partition, version, proceed });
+    this.#cancelTimeout ??= this.#clock.setTimer(this.#timeoutMs, () => this.resume(true));
+  }
+
+  /** Resumes the requests whose version is known by now, or all. */
+  resume(all: boolean): void {
+    for (const waiting of this.#waiting.splice(0)) {
+      if (all || this.has(waiting.partition, waiting.version)) waiting.proceed();
+      else this.#waiting.push(waiting);
+    }
+    if (this.#waiting.length > 0) return;
+    this.#cancelTimeout?.();
+    this.#cancelTimeout = undefined;
+  }
+}

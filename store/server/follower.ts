@@ -1,0 +1,143 @@
+import type { ReplicaQuery, ReplicaReport } from "../../coordination/controller/replica_query.ts";
+import type {
+  MemberId,
+  PartitionRecord,
+  Replica as ReplicaRecord,
+} from "../../coordination/core/state.ts";
+import type { ReplicaRequest, ReplicaResponse, SnapshotStart } from "../core/messages.ts";
+import type { MemoryBudget } from "../memory/budget.ts";
+import { type Assignments, replicaId } from "./assignments.ts";
+import type { Proposals } from "./proposals.ts";
+import type { Replicas } from "./replicas.ts";
+
+/** Options of {@link Follower}. */
+export interface FollowerOptions {
+  readonly replicas: Replicas;
+  readonly assignments: Assignments;
+  readonly proposals: Proposals;
+  readonly budget: MemoryBudget;
+  readonly member: () => MemberId;
+  /** Whether hooks or the provider have fetched the application's own data of a replica. */
+  readonly isHandedOff: (partition: number, added: number) => boolean;
+}
+
+/** Maintains a member's replicas as the assignments, the leaders and the controller direct. */
+export class Follower {
+  readonly #options: FollowerOptions;
+
+  constructor(options: FollowerOptions) {
+    this.#options = options;
+  }
+
+  /** Keeps the replica that the assignment names, and drops any other. */
+  reconcile(partition: number): void {
+    const { replicas } = this.#options;
+    const record = this.#record(partition);
+    const { stored, synced, behind, doubt, leader } = record;
+    if (replicas.get(partition)?.storedSince !== stored) replicas.apply(["drop", partition]);
+    const own = this.#own(synced);
+    if (stored !== undefined && doubt === undefined) {
+      if (own !== undefined) this.#ensure(partition, own, record);
+      // While the partition has no leader, an old replica may be the best that is left.
+      else if (leader !== undefined && !this.#own(behind)) replicas.apply(["drop", partition]);
+    }
+    const local = replicas.get(partition);
+    if (local === undefined) return;
+    local.isInSync = own !== undefined && replicaId(own) === local.id && local.replica.isComplete;
+    local.hasLaggingPeer = behind.length > 0;
+  }
+
+  /** Handles a leader's request. `undefined`: the snapshot does not fit into the memory budget. */
+  handle(partition: number, request: ReplicaRequest): ReplicaResponse | undefined {
+    const { replicas } = this.#options;
+    if (request.type === "snapshot") return this.#startSnapshot(partition, request);
+    const local = replicas.get(partition);
+    if (local?.id !== request.to) return this.#missing(partition);
+    const { replica } = local;
+    if (request.type === "chunk") return replica.step(request);
+    if (request.inSync && !replica.isComplete) return this.#missing(partition);
+    const response = replica.step(request);
+    replicas.trimLog(local);
+    if (response.type !== "ack" || request.inSync) return response;
+    return {
+      ...response,
+      handoffVersion: this.#isHandedOff(partition) ? this.#record(partition).number : 0,
+    };
+  }
+
+  /** Reports complete replicas to the controller, and fences all earlier leaders. */
+  report({ partitions, reign: epoch }: ReplicaQuery): readonly ReplicaReport[] {
+    return partitions.flatMap((partition) => {
+      const local = this.#options.replicas.get(partition);
+      local?.replica.fence(epoch);
+      if (local?.replica.isComplete !== true) return [];
+      const last = local.replica.log.markAt(local.replica.log.lastIndex);
+      return {
+        partition,
+        copy: local.id,
+        last: [last.epoch, last.position],
+        isCarried: this.#isHandedOff(partition),
+      };
+    });
+  }
+
+  #ensure(partition: number, own: ReplicaRecord, record: PartitionRecord): void {
+    const { replicas, proposals } = this.#options;
+    const { number: version, stored = 0, chosen = 0, synced } = record;
+    const id = replicaId(own);
+    const local = replicas.get(partition);
+    if (local?.id === id && local.replica.isComplete) return;
+    if (local?.replica.isComplete === true && own.added <= chosen) {
+      replicas.apply(["rename", partition, id]);
+    } // A replica that was assigned before the first write is complete while it is empty.
+    else if (local === undefined && own.added < stored) {
+      replicas.apply(["make", partition, id, stored, true]);
+    } else {proposals.add(partition, { type: "lost", replica: id, version }, {
+        inSync: synced.map(replicaId),
+        lagging: [],
+      });}
+  }
+
+  /** Once a partition has data, only a leader's snapshot creates a replica, never an assignment. */
+  #startSnapshot(partition: number, start: SnapshotStart): ReplicaResponse | undefined {
+    const { replicas, budget } = this.#options;
+    const { stored, behind } = this.#record(partition);
+    const local = replicas.get(partition);
+    if (local !== undefined && local.replica.epoch > start.epoch) return local.replica.step(start);
+    const own = this.#own(behind);
+    const isAssigned = stored !== undefined && own !== undefined && replicaId(own) === start.to;
+    if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
+    if (!budget.admitSnapshot(partition, start.bytes, this.#isUrgent(partition))) return undefined;
+    if (local?.id !== start.to) replicas.apply(["make", partition, start.to, stored!, false]);
+    return replicas.get(partition)!.replica.step(start);
+  }
+
+  /** Whether a new replica repairs `minReplicas`, or replaces one on a member that is leaving. */
+  #isUrgent(partition: number): boolean {
+    const { assignments } = this.#options;
+    const live = this.#record(partition).synced.map(({ member }) => assignments.member(member)!)
+      .filter((member) => member?.session !== undefined);
+    return live.some(({ leaving, weight, minReplicas }) =>
+      leaving || weight === 0 || live.length < minReplicas
+    );
+  }
+
+  #missing(partition: number): ReplicaResponse {
+    return { type: "missing", version: this.#record(partition).number };
+  }
+
+  #isHandedOff(partition: number): boolean {
+    const { synced, behind } = this.#record(partition);
+    return this.#own(synced) !== undefined ||
+      this.#options.isHandedOff(partition, this.#own(behind)?.added ?? 0);
+  }
+
+  #record(partition: number): PartitionRecord {
+    return this.#options.assignments.state.partitions[partition]!;
+  }
+
+  #own(replicas: readonly ReplicaRecord[]): ReplicaRecord | undefined {
+    const own = this.#options.member();
+    return replicas.find(({ member }) => member === own);
+  }
+}

@@ -1,0 +1,42 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { newReplica, TestLeader } from "../core/_harness.ts";
+import { Follower } from "./follower.ts";
+import { Replicas } from "./replicas.ts";
+
+/** What the leader proposes after b's response. In its assignment 7 b lags; b has all entries, and another version. */
+function wanted(number, list, isHandedOff = true) {
+  const [id, replicas] = ["b~1#3", new Replicas()];
+  replicas.apply(["make", 0, id, 2, true]);
+  const record = {
+    number,
+    stored: 2,
+    synced: [],
+    behind: [],
+    [list]: [{ member: "b~1", added: 3 }],
+  };
+  const assignments = { state: { partitions: [record] } };
+  const follower = new Follower({
+    replicas,
+    assignments,
+    member: () => "b~1",
+    isHandedOff: () => isHandedOff,
+  });
+  follower.reconcile(0);
+  return new TestLeader(newReplica(), { version: 7, inSync: ["a"], lagging: [id], minInSync: 1 })
+    .exchange(id, { step: (append) => follower.handle(0, append) }).map(({ type }) => type);
+}
+
+describe("a replica that has caught up", () => {
+  it("is promoted once the application has its own data", () => {
+    assertEquals([wanted(7, "behind", false), wanted(7, "behind")], [[], ["promote"]]);
+  });
+
+  it("is not promoted while its member has not heard that it fell behind", () => {
+    assertEquals(wanted(6, "synced"), []);
+  });
+
+  it("is not promoted by what the application copied for an older assignment", () => {
+    assertEquals([wanted(4, "behind"), wanted(6, "behind")], [[], []]);
+  });
+});

@@ -1,0 +1,282 @@
+import { nameOf } from "../../coordination/core/state.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Callback } from "../../transport/rpc/method.ts";
+import { bytesOfChange, type Write } from "../core/change.ts";
+import { Leader, type LeaderEffect, type LeaderInput, type LeaderTime } from "../core/leader.ts";
+import {
+  type Append,
+  compareSnapshots,
+  type ReplicaId,
+  type ReplicaRequest,
+  type ReplicaResponse,
+  type SnapshotChunk,
+  type SnapshotStart,
+} from "../core/messages.ts";
+import { type Operation, REFUSED, type Result } from "../core/operation.ts";
+import type { Replica } from "../core/replica.ts";
+import type { MemoryBudget } from "../memory/budget.ts";
+import { PartitionLimits } from "../memory/partition_limits.ts";
+import type { PartitionData, Refusal } from "../partition_data.ts";
+import type { Transfer } from "../transfer.ts";
+import type { Peers } from "../wire/peers.ts";
+import { type Assignments, parseReplicaId } from "./assignments.ts";
+import type { ExpiryClock } from "./expiry_clock.ts";
+import type { Proposals } from "./proposals.ts";
+import type { LocalReplica, Replicas } from "./replicas.ts";
+import { transferSnapshot } from "./snapshot_transfer.ts";
+
+/** 16 MiB of bytes fit, in Base64. */
+const MAX_CHANGE_BYTES = 24 * 1024 * 1024;
+
+type Caller = Pick<Callback<Result>, "resolve">;
+
+/** What the leaders of one member share. */
+export interface LeaderHost {
+  readonly context: MemberContext;
+  readonly replicas: Replicas;
+  readonly assignments: Assignments;
+  readonly proposals: Proposals;
+  readonly budget: MemoryBudget;
+  readonly expiryClock: ExpiryClock;
+  readonly transfers: Set<Transfer>;
+  readonly peers: Peers;
+  /** Whether clients are writing, and no member waits to leave. */
+  readonly isBusy: boolean;
+  /** The epoch in which this member leads a partition at this moment. */
+  epochOf(partition: number): number | undefined;
+  /** Makes sure that the timer for deadlines runs. */
+  scheduleTick(): void;
+  /** The size of the data may have changed. */
+  dataChanged(): void;
+}
+
+/** Drives a `Leader` with the member's clock, disk and network. */
+export class PartitionLeader implements PartitionData {
+  readonly core: Leader<Caller>;
+  readonly replica: Replica;
+  readonly token: number;
+  readonly #host: LeaderHost;
+  readonly #partition: number;
+  readonly #local: LocalReplica;
+  readonly #limits: PartitionLimits;
+  #addresses: ReadonlyMap<ReplicaId, string | undefined> = new Map();
+  #isFlushDue = false;
+
+  constructor(host: LeaderHost, partition: number, local: LocalReplica) {
+    const { context, assignments, budget } = host;
+    const assignment = assignments.of(partition);
+    const replica = this.replica = local.replica;
+    const limits = this.#limits = new PartitionLimits(
+      budget,
+      replica,
+      () => assignments.state.partitions[partition]!,
+    );
+    this.token = assignment.epoch;
+    this.#host = host;
+    this.#partition = partition;
+    this.#local = local;
+    this.core = new Leader(
+      { replica, assignment, limits, leaseMs: context.local.leaseMs },
+      context.clock.now(),
+    );
+  }
+
+  get ready(): boolean {
+    return this.core.isReady && this.#host.epochOf(this.#partition) === this.token;
+  }
+
+  isFull(group: string): boolean {
+    return this.#limits.refuseGrowth(group) !== undefined;
+  }
+
+  get(key: string): string | undefined {
+    return this.replica.entries.peek(key).text ?? undefined;
+  }
+
+  entries(group: string): readonly (readonly [name: string, text: string])[] {
+    return this.replica.entries.keysOf(group).map((
+      key,
+    ) => [key.slice(group.length), this.get(key)!]);
+  }
+
+  append(writes: readonly Write[]): Promise<boolean> | Refusal {
+    if (bytesOfChange({ writes, result: null }) - 64 * writes.length > MAX_CHANGE_BYTES) {
+      return "tooLarge";
+    }
+    let refused: Result | undefined;
+    const committed = new Promise<boolean>((resolve) => {
+      this.step({
+        type: "write",
+        writes,
+        caller: { resolve: (result) => resolve((refused = result).type === "done") },
+      });
+    });
+    if (refused === undefined) return committed;
+    return refused === REFUSED.notLeader
+      ? "elsewhere"
+      : refused === REFUSED.busy
+      ? "overloaded"
+      : "full";
+  }
+
+  settled(): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.step({ type: "barrier", caller: { resolve: ({ type }) => resolve(type === "done") } });
+    });
+  }
+
+  execute(operation: Operation, caller: Caller): void {
+    if (
+      !this.#host.expiryClock.isChecked &&
+      (operation.ttlMs > 0 || this.replica.entries.earliestExpiryMs < Infinity)
+    ) {
+      return this.#host.expiryClock.afterCheck(() => this.execute(operation, caller));
+    }
+    const now = this.#now();
+    this.step({ type: "request", operation, caller, receivedMs: now.monotonicMs }, now);
+  }
+
+  /** Applies the partition's current assignment. */
+  reassign(): void {
+    const { assignments } = this.#host;
+    const assignment = assignments.of(this.#partition);
+    this.#addresses = new Map(
+      [...assignment.inSync, ...assignment.lagging].map((
+        id,
+      ) => [id, assignments.member(parseReplicaId(id).member)?.addr]),
+    );
+    this.step({ type: "assignment", assignment });
+  }
+
+  /** Frees what no follower needs of the log. */
+  trimLog(): void {
+    const { replicas, context } = this.#host;
+    const local = this.#local;
+    replicas.trimLog(
+      local,
+      local.hasLaggingPeer ? this.core.replicator.neededAfter(context.clock.now()) : Infinity,
+    );
+  }
+
+  step(input: LeaderInput<Caller>, now: LeaderTime = this.#now()): void {
+    const { core, replica: { log } } = this;
+    const { commitIndex } = log;
+    const effects = core.step(input, now);
+    if (log.commitIndex !== commitIndex) {
+      this.trimLog();
+      this.#host.dataChanged();
+    }
+    for (const effect of effects) this.#perform(effect);
+    if (core.deadline < Infinity) this.#host.scheduleTick();
+    if (this.#isFlushDue || !core.needsFlush) return;
+    this.#isFlushDue = true;
+    this.#host.context.defer(this.#flush);
+  }
+
+  /** Replication needs neither the lease nor the wall clock, which are costly to read. */
+  replicationStep(
+    input: Extract<LeaderInput<Caller>, { type: "response" | "synced" }> | { type: "flush" },
+  ): void {
+    this.step(input, {
+      monotonicMs: this.#host.context.clock.now(),
+      wallMs: NaN,
+      expiryMs: -Infinity,
+      holdsLease: false,
+    });
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    this.replicationStep({ type: "flush" });
+  };
+
+  #now(): LeaderTime {
+    return this.#host.expiryClock.now(this.#host.epochOf(this.#partition) === this.token);
+  }
+
+  #perform(effect: LeaderEffect<Caller>): void {
+    switch (effect.type) {
+      case "respond":
+        return effect.caller.resolve(effect.result);
+      case "append":
+        return this.#send(effect, new AppendCallback(this, effect));
+      case "sync":
+        return this.#host.replicas.journal!.afterSync(() =>
+          this.replicationStep({ type: "synced", index: effect.index })
+        );
+      case "snapshot":
+        return void this.#transfer(effect);
+      default:
+        return this.#host.proposals.add(this.#partition, effect, this.core.replicator.assignment);
+    }
+  }
+
+  #send(body: ReplicaRequest, callback: Callback<ReplicaResponse>): void {
+    const addr = this.#addresses.get(body.to);
+    if (addr === undefined || this.core.isClosed) {
+      return callback.reject(new Error("the assignment has changed"));
+    }
+    const { version } = this.core.replicator.assignment;
+    this.#host.peers.replicate(addr, { partition: this.#partition, version, body }, callback);
+  }
+
+  async #transfer(start: SnapshotStart): Promise<void> {
+    const { context: { clock, logger }, transfers } = this.#host;
+    const [partition, to] = [this.#partition, nameOf(start.to)];
+    const transfer = {
+      partition,
+      to,
+      bytes: 0,
+      entries: 0,
+      totalEntries: this.replica.entries.size,
+    };
+    const send = async (request: SnapshotStart | SnapshotChunk) => {
+      const response = await new Promise<ReplicaResponse>((resolve, reject) =>
+        this.#send(request, { resolve, reject })
+      );
+      if (response.type !== "ack") throw new Error(`the replica is ${response.type}`);
+      if (compareSnapshots(response.snapshot, start.snapshot) !== 0) {
+        throw new Error("a later transfer has started");
+      }
+      this.step({
+        type: "transferred",
+        start,
+        outcome: request.type === "chunk" && request.isLast ? "complete" : "chunk",
+      });
+      if (request.type !== "chunk") return;
+      transfer.entries += request.entries.length;
+      for (const [key, text] of request.entries) transfer.bytes += key.length + text.length;
+    };
+    const shouldThrottle = () => {
+      const { inSync, down, minInSync } = this.core.replicator.assignment;
+      return this.#host.isBusy && inSync.length - down.length >= minInSync;
+    };
+    transfers.add(transfer);
+    try {
+      await transferSnapshot(this.replica, start, { clock, shouldThrottle, send });
+    } catch (error) {
+      this.step({ type: "transferred", start, outcome: "failed" });
+      logger.debug("a snapshot transfer failed and will be retried", { partition, to, error });
+    } finally {
+      transfers.delete(transfer);
+    }
+  }
+}
+
+class AppendCallback implements Callback<ReplicaResponse> {
+  readonly #leader: PartitionLeader;
+  readonly #append: Append;
+
+  constructor(leader: PartitionLeader, append: Append) {
+    this.#leader = leader;
+    this.#append = append;
+  }
+
+  resolve(response: ReplicaResponse | undefined): void {
+    this.#leader.replicationStep({ type: "response", append: this.#append, response });
+  }
+
+  reject(): void {
+    this.resolve(undefined);
+  }
+}

@@ -1,0 +1,80 @@
+import type { Command, PartitionChange } from "../../coordination/core/commands.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { levelOf } from "../../coordination/protocol.ts";
+import type { Assignment } from "../core/messages.ts";
+import type { Proposal } from "../core/replicator.ts";
+import { parseReplicaId } from "./assignments.ts";
+
+/** Sends the data plane's commands to the control plane: each once, and those of one turn together. */
+export class Proposals {
+  readonly #context: MemberContext;
+  readonly #inFlight = new Set<string>();
+  readonly #changes = new Map<string, PartitionChange>();
+  readonly #storing = new Map<number, Promise<unknown>>();
+  #batch: { tokens: [number, number][]; committed: Promise<unknown> } | undefined;
+
+  constructor(context: MemberContext) {
+    this.#context = context;
+  }
+
+  add(
+    partition: number,
+    { type, replica, version: on }: Proposal,
+    { inSync, lagging }: Pick<Assignment, "inSync" | "lagging">,
+  ): void {
+    const key = `${partition} ${on}`; // only one change can follow a version
+    if (this.#inFlight.has(key)) return;
+    this.#inFlight.add(key);
+    if (type === "invalidate") return this.#assign(key, { partition, on });
+    const { member, added } = parseReplicaId(replica);
+    if (type === "promote") {
+      return void this.#propose({ type: "copied", member, copies: [[partition, added]], on }, [
+        key,
+      ]);
+    }
+    const synced = inSync.map((id) => parseReplicaId(id).member).filter((id) => id !== member);
+    const behind = [member, ...lagging.map((id) => parseReplicaId(id).member)];
+    if (type === "demote") this.#assign(key, { partition, on, synced, behind, silent: true });
+    else this.#assign(key, { partition, on, synced, gone: true });
+  }
+
+  /** Commits that a partition has data from now on, before its first write. Never rejects. */
+  markStored(partition: number, token: number): Promise<unknown> {
+    if (!this.#storing.has(partition)) {
+      this.#storing.set(
+        partition,
+        this.#store(partition, token).then(() => this.#storing.delete(partition)),
+      );
+    }
+    return this.#storing.get(partition)!;
+  }
+
+  #store(partition: number, token: number): Promise<unknown> {
+    const { state, defer } = this.#context;
+    if (levelOf(state) < 2) return this.#propose({ type: "store", partition, token });
+    if (this.#batch === undefined) {
+      const tokens: [number, number][] = [];
+      const committed = new Promise<void>((resolve) => defer(resolve)).then(() => {
+        this.#batch = undefined;
+        return this.#propose({ type: "storeMany", tokens });
+      });
+      this.#batch = { tokens, committed };
+    }
+    this.#batch.tokens.push([partition, token]);
+    return this.#batch.committed;
+  }
+
+  #assign(key: string, change: PartitionChange): void {
+    if (this.#changes.set(key, change).size > 1) return;
+    this.#context.defer(() => {
+      const [keys, changes] = [[...this.#changes.keys()], [...this.#changes.values()]];
+      this.#changes.clear();
+      void this.#propose({ type: "assign", changes, atMs: 0 }, keys);
+    });
+  }
+
+  async #propose(command: Command, keys: readonly string[] = []): Promise<void> {
+    await this.#context.propose(command).catch(() => {}); // its cause remains, so it is proposed again
+    for (const key of keys) this.#inFlight.delete(key);
+  }
+}

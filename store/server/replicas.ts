@@ -1,0 +1,165 @@
+/**
+ * The replicas of one member: in memory and, with persistence, in its write-ahead log.
+ *
+ * @module
+ */
+import type { ReplicaId } from "../core/messages.ts";
+import type { ReplicaRecord } from "../core/records.ts";
+import { Replica } from "../core/replica.ts";
+import { recordsOf } from "../core/snapshot.ts";
+import { Usage } from "../core/usage.ts";
+import { keyHash } from "../table/hash.ts";
+import { ENTRY_OVERHEAD_BYTES } from "../table/table.ts";
+import type { Journal, JournalContent } from "../wal/journal.ts";
+
+/** A replica and its place in the assignment. */
+export interface LocalReplica {
+  readonly id: ReplicaId;
+  /** The command since which the partition has data. It changes when a lost partition starts empty. */
+  readonly storedSince: number;
+  readonly replica: Replica;
+  isInSync: boolean;
+  /** Whether a lagging replica may ask for the changes that it missed. */
+  hasLaggingPeer: boolean;
+}
+
+/** A record of the write-ahead log. */
+export type WalRecord =
+  | readonly [partition: number, record: ReplicaRecord]
+  | readonly [type: "cluster", lineage: string]
+  | readonly [
+    type: "make",
+    partition: number,
+    id: ReplicaId,
+    storedSince: number,
+    isComplete: boolean,
+  ]
+  | readonly [type: "rename", partition: number, id: ReplicaId]
+  | readonly [type: "drop", partition: number];
+
+/** Committed changes that are retained for lagging replicas, over all partitions. */
+const RETAINED_BYTES = 64 * 1024 * 1024;
+/** With persistence more are useful, as long as they are smaller than a snapshot. */
+const RETAINED_BYTES_WITH_DISK = 512 * 1024 * 1024;
+/** While no replica lags, only those that a replica may not know to be committed when it stops. */
+const RETAINED_CHANGES = 2_048;
+const CHUNK_BYTES = 64 * 1024;
+
+/** All replicas of one member. */
+export class Replicas implements JournalContent<WalRecord> {
+  readonly all: Map<number, LocalReplica> = new Map();
+  readonly usage: Usage = new Usage();
+  /** The cluster that they belong to; empty before there was one. */
+  lineage: string = "";
+  journal: Journal<WalRecord> | undefined;
+  /** The member's memory budget. Retained changes use only what the data leaves of it. */
+  maxBytes: number = Infinity;
+  #hash = keyHash("");
+
+  get hasDiskFailed(): boolean {
+    return this.journal?.hasFailed === true;
+  }
+
+  /** An estimate of a snapshot's size. */
+  get bytes(): number {
+    return this.all.values().flatMap(({ replica }) => replica.entries.tables.values()).reduce(
+      (sum, { bytes, size, prefix }) =>
+        sum + bytes - size * (ENTRY_OVERHEAD_BYTES - prefix.length - 16),
+      0,
+    );
+  }
+
+  get(partition: number): LocalReplica | undefined {
+    return this.all.get(partition);
+  }
+
+  /** Writes to a journal, whose records were replayed, from now on. */
+  attach(journal: Journal<WalRecord>): void {
+    this.journal = journal;
+    for (const [partition, { replica }] of this.all) {
+      if (replica.isComplete) this.#persist(partition, replica);
+      else this.apply(["drop", partition]);
+    }
+  }
+
+  /** Performs a record, for the first time or in a replay. */
+  apply(record: WalRecord): void {
+    switch (record[0]) {
+      case "cluster":
+        this.lineage = record[1];
+        this.#hash = keyHash(this.lineage);
+        for (const partition of this.all.keys()) this.#drop(partition);
+        break;
+      case "make": {
+        const [, partition, id, storedSince, isComplete] = record;
+        const replica = new Replica(isComplete, this.usage, this.#hash);
+        this.#drop(partition);
+        this.all.set(partition, {
+          id,
+          storedSince,
+          replica,
+          isInSync: false,
+          hasLaggingPeer: false,
+        });
+        this.#persist(partition, replica);
+        break;
+      }
+      case "rename":
+        this.all.set(record[1], { ...this.all.get(record[1])!, id: record[2] });
+        break;
+      case "drop":
+        if (!this.#drop(record[1])) return;
+        break;
+      default: {
+        const local = this.all.get(record[0])!;
+        local.replica.apply(record[1]);
+        return record[1][0] === "done" ? this.trimLog(local) : undefined;
+      }
+    }
+    this.journal?.add(record);
+  }
+
+  /** Trims a log to its share. Changes after `neededAfter` stay while logs take less than half the budget. */
+  trimLog({ replica, hasLaggingPeer }: LocalReplica, neededAfter: number = Infinity): void {
+    const { usage, maxBytes, all: { size } } = this;
+    const wantedBytes = hasLaggingPeer && this.journal !== undefined
+      ? Math.max(RETAINED_BYTES, Math.min(RETAINED_BYTES_WITH_DISK, usage.entryBytes))
+      : RETAINED_BYTES;
+    replica.log.trim(
+      Math.min(wantedBytes, maxBytes / 4, maxBytes - usage.dataBytes) / size,
+      hasLaggingPeer ? Infinity : Math.max(4, RETAINED_CHANGES / size),
+      usage.logBytes < maxBytes / 2 ? neededAfter : Infinity,
+    );
+  }
+
+  snapshot(): Iterable<WalRecord> {
+    const { lineage } = this;
+    const replicas = [...this.all].map(([partition, local]) => ({
+      ...local,
+      partition,
+      records: recordsOf(local.replica, CHUNK_BYTES),
+    }));
+    return (function* (): Generator<WalRecord> {
+      yield ["cluster", lineage];
+      for (const { partition, id, storedSince, records } of replicas) {
+        yield ["make", partition, id, storedSince, false];
+        for (const record of records) yield [partition, record];
+      }
+    })();
+  }
+
+  #drop(partition: number): boolean {
+    const replica = this.all.get(partition)?.replica;
+    if (replica === undefined) return false;
+    replica.persist = undefined;
+    replica.clear();
+    return this.all.delete(partition);
+  }
+
+  #persist(partition: number, replica: Replica): void {
+    const { journal } = this;
+    if (journal !== undefined) {
+      replica.persist = (record) => journal.add([partition, record], record[0] !== "done");
+    }
+  }
+}

@@ -1,0 +1,115 @@
+import { Buffer } from "node:buffer";
+import { readU32, writeU32 } from "../../kit/pure/little_endian.ts";
+
+/** Before each record: its owner and its size. */
+const HEADER_BYTES = 8;
+const FREED = 0x7fffffff;
+const MIN_SEGMENT_BYTES = 256;
+const MAX_SEGMENT_BYTES = 64 * 1024;
+/** A record above this size gets a segment of its own, and is never moved. */
+const MAX_SHARED_BYTES = 8 * 1024;
+const MIN_LIVE_SHARE = 0.7;
+
+interface Segment {
+  readonly memory: Buffer;
+  end: number;
+  liveBytes: number;
+}
+
+/** A record's segment number times 65,536, plus its offset in the segment. */
+export type Address = number;
+
+/** The offset of a record in {@link Arena.memoryOf}. */
+export function offsetOf(address: Address): number {
+  return address & 0xffff;
+}
+
+/**
+ * A log-structured allocator outside the JavaScript heap. A segment that has become sparse is
+ * compacted on its own, so no call copies more than 64 KiB.
+ */
+export class Arena {
+  readonly #segments: (Segment | undefined)[] = [];
+  readonly #freeNumbers: number[] = [];
+  readonly #moved: (owner: number, address: Address) => void;
+  #head = -1;
+  #liveBytes = 0;
+
+  /** @param moved Called for each record that `allocate` or `free` relocates. */
+  constructor(moved: (owner: number, address: Address) => void) {
+    this.#moved = moved;
+  }
+
+  /** Bytes of all segments. */
+  get allocatedBytes(): number {
+    return this.#segments.reduce((sum, segment) => sum + (segment?.memory.length ?? 0), 0);
+  }
+
+  memoryOf(address: Address): Buffer {
+    return this.#segments[address / MAX_SEGMENT_BYTES | 0]!.memory;
+  }
+
+  allocate(owner: number, bytes: number): Address {
+    const size = HEADER_BYTES + bytes;
+    this.#liveBytes += size;
+    return this.#place(owner, size);
+  }
+
+  setOwner(address: Address, owner: number): void {
+    writeU32(this.memoryOf(address), offsetOf(address) - HEADER_BYTES, owner);
+  }
+
+  free(address: Address): void {
+    const number = address / MAX_SEGMENT_BYTES | 0;
+    const segment = this.#segments[number]!;
+    const size = readU32(segment.memory, offsetOf(address) - 4);
+    this.setOwner(address, FREED);
+    segment.liveBytes -= size;
+    this.#liveBytes -= size;
+    if (number !== this.#head) this.#compactIfSparse(number);
+  }
+
+  #place(owner: number, size: number): Address {
+    const number = size > MAX_SHARED_BYTES ? this.#addSegment(size) : this.#headWithRoom(size);
+    const segment = this.#segments[number]!;
+    const start = segment.end;
+    writeU32(segment.memory, start, owner);
+    writeU32(segment.memory, start + 4, size);
+    segment.end += size;
+    segment.liveBytes += size;
+    return number * MAX_SEGMENT_BYTES + start + HEADER_BYTES;
+  }
+
+  #headWithRoom(size: number): number {
+    for (;;) {
+      const previous = this.#head;
+      const head = previous < 0 ? undefined : this.#segments[previous];
+      // Strictly less: the address of an empty record must lie inside its segment.
+      if (head !== undefined && head.end + size < head.memory.length) return previous;
+      const wanted = Math.max(MIN_SEGMENT_BYTES, 2 * size + 1, Math.ceil(this.#liveBytes / 8));
+      this.#head = this.#addSegment(Math.min(wanted, MAX_SEGMENT_BYTES));
+      if (head !== undefined) this.#compactIfSparse(previous);
+    }
+  }
+
+  #addSegment(bytes: number): number {
+    const number = this.#freeNumbers.pop() ?? this.#segments.length;
+    this.#segments[number] = { memory: Buffer.allocUnsafeSlow(bytes), end: 0, liveBytes: 0 };
+    return number;
+  }
+
+  #compactIfSparse(number: number): void {
+    const { memory, end, liveBytes } = this.#segments[number]!;
+    if (liveBytes > end * MIN_LIVE_SHARE) return;
+    for (let at = 0, size = 0; at < end; at += size) {
+      const owner = readU32(memory, at);
+      size = readU32(memory, at + 4);
+      if (owner === FREED) continue;
+      const address = this.#place(owner, size);
+      memory.copy(this.memoryOf(address), offsetOf(address), at + HEADER_BYTES, at + size);
+      this.#moved(owner, address);
+    }
+    this.#segments[number] = undefined;
+    this.#freeNumbers.push(number);
+  }
+}

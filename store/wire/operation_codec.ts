@@ -1,0 +1,101 @@
+import type { Codec } from "../../transport/rpc/encoding.ts";
+import type { RequestId } from "../core/change.ts";
+import { isNamed } from "../core/deduplication.ts";
+import {
+  done,
+  type Operation,
+  operation,
+  OPERATIONS,
+  REFUSALS,
+  REFUSED,
+  type Result,
+} from "../core/operation.ts";
+
+const LEADER_ONLY = 1, HAS_NUMBERS = 2;
+const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3;
+
+export const requestIdCodec: Codec<RequestId | undefined> = {
+  write(writer, request) {
+    if (request === undefined) return writer.uint(0);
+    if (isNamed(request[0])) {
+      writer.uint(1);
+      return writer.string(request[0]);
+    }
+    writer.uint(request[1] + 2);
+    writer.symbol(request[0]);
+    writer.uint(request[2]);
+  },
+  read(reader) {
+    const tag = reader.uint();
+    if (tag === 0) return undefined;
+    return tag === 1 ? [reader.string(), 1, 1] : [reader.symbol(), tag - 2, reader.uint()];
+  },
+};
+
+export const operationCodec: Codec<Operation | undefined> = {
+  write(writer, sent) {
+    const { type, key, text, argument, ttlMs, leaderOnly, request } = sent!;
+    const hasNumbers = argument !== 0 || ttlMs !== 0;
+    writer.uint(
+      OPERATIONS.indexOf(type) << 2 | (hasNumbers ? HAS_NUMBERS : 0) |
+        (leaderOnly ? LEADER_ONLY : 0),
+    );
+    requestIdCodec.write(writer, request);
+    writer.string(key);
+    writer.string(text);
+    if (!hasNumbers) return;
+    writer.float(argument);
+    writer.float(ttlMs);
+  },
+  read(reader) {
+    const header = reader.uint();
+    const request = requestIdCodec.read(reader);
+    const type = OPERATIONS[header >> 2];
+    if (type === undefined) return undefined;
+    const key = reader.string();
+    const text = reader.optionalString() ?? null;
+    const argument = header & HAS_NUMBERS ? reader.float() : 0;
+    const ttlMs = header & HAS_NUMBERS ? reader.float() : 0;
+    const read = operation(type, key, text, argument, ttlMs, (header & LEADER_ONLY) !== 0);
+    read.request = request;
+    return read;
+  },
+};
+
+export const resultCodec: Codec<Result> = {
+  write(writer, result) {
+    switch (result.type) {
+      case "done":
+        writer.uint(DONE);
+        writer.string(result.result);
+        writer.uint(result.position);
+        return writer.float(result.epoch);
+      case "value":
+        writer.uint(VALUE);
+        writer.string(result.text);
+        writer.uint(result.position);
+        return writer.float(result.expiresAtMs);
+      case "page":
+        writer.uint(PAGE);
+        writer.uint(result.entries.length);
+        for (const entry of result.entries) for (const part of entry) writer.string(part);
+        return writer.uint(result.cursor);
+      case "refused":
+        return writer.uint(FIRST_REFUSAL + REFUSALS.indexOf(result.reason));
+    }
+  },
+  read(reader) {
+    const tag = reader.uint();
+    if (tag === DONE) return done(reader.optionalString(), reader.uint(), reader.float());
+    if (tag === VALUE) {
+      const text = reader.optionalString() ?? null;
+      return { type: "value", text, position: reader.uint(), expiresAtMs: reader.float() };
+    }
+    if (tag !== PAGE) return REFUSED[REFUSALS[tag - FIRST_REFUSAL] ?? "interrupted"];
+    const entries = Array.from(
+      { length: reader.count() },
+      () => [reader.string(), reader.string()] as const,
+    );
+    return { type: "page", entries, cursor: reader.uint() };
+  },
+};

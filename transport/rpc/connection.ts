@@ -1,0 +1,224 @@
+import type { Clock } from "../../kit/clock.ts";
+import { NotServedError } from "../protocols/greeting.ts";
+import type { Conn } from "../transport.ts";
+import { type Codec, Reader, Writer } from "./encoding.ts";
+import { type Callback, type Method, NoResponseError } from "./method.ts";
+import { Outbox } from "./outbox.ts";
+
+// A message is its kind, its call id (0: no response is wanted), its method and its payload.
+const REQUEST = 0, RESPONSE = 1, FAILED = 2, NOT_SERVED = 3;
+/** Timeouts are counted in ticks: a call reads no clock, and a pause of this process is held against no peer. */
+const TICKS_PER_TIMEOUT = 4;
+const IDLE_MS = 60_000;
+
+/** Sends the response to one request. */
+export interface Reply<T> extends Callback<T> {
+  readonly connection: Connection;
+}
+
+/** A method with its handler. */
+export interface Service<Req = unknown, Res = unknown> {
+  readonly method: Method<Req, Res>;
+  handle(request: Req, reply: Reply<Res>): void;
+}
+
+/** Options of {@link Connection}. */
+export interface ConnectionOptions {
+  readonly clock: Clock;
+  /** Everything that is sent until it calls back leaves in one write. */
+  readonly defer: (act: () => void) => void;
+  readonly timeoutMs: number;
+  readonly services: ReadonlyMap<string, Service>;
+  /** A peer's message could not be decoded or handled. The connection is reset. */
+  readonly onError: (error: unknown, peer: string) => void;
+}
+
+/** Symbols are kept per method, so that skipping a message of an unknown method loses none. */
+interface MethodState {
+  readonly method: Method<unknown, unknown>;
+  readonly sent: Map<string, number>;
+  readonly received: string[];
+}
+
+/** One stream between two members. Both ends may call. */
+export class Connection {
+  /** Called once, with the cause. */
+  readonly closeListeners: Set<(cause: unknown) => void> = new Set();
+  isClosed: boolean = false;
+  /** Whether it stays open while it is idle. */
+  isPinned: boolean = false;
+  readonly #options: ConnectionOptions;
+  readonly #peer: string;
+  readonly #conn: Promise<Conn>;
+  readonly #outbox: Outbox;
+  readonly #writer = new Writer((bytes) => this.#outbox.push(bytes));
+  readonly #reader = new Reader();
+  readonly #methods = new Map<string, MethodState>();
+  readonly #sentNames = new Map<string, number>();
+  readonly #receivedNames: string[] = [];
+  readonly #pending = new Map<number, Callback<unknown>>();
+  /** The last call id at each recent tick. */
+  readonly #tickIds: number[] = [];
+  #lastId = 0;
+  #quietTicks = 0;
+  #isFlushDue = false;
+  #cancelTick: () => void = () => {};
+
+  constructor(conn: Promise<Conn>, peer: string, options: ConnectionOptions) {
+    this.#options = options;
+    this.#peer = peer;
+    this.#conn = conn;
+    this.#outbox = new Outbox(conn, (error) => this.close(error));
+    conn.then((conn) => this.#read(conn)).catch((error) => this.close(error));
+    this.#tick();
+  }
+
+  /** Whether the peer reads too slowly: senders should hold back. */
+  get isBacklogged(): boolean {
+    return this.#outbox.isBacklogged;
+  }
+
+  /** Sends a request. Without a callback no response is sent. The callback is never called in this turn. */
+  call<Req, Res>(method: Method<Req, Res>, request: Req, callback?: Callback<Res>): void {
+    if (this.isClosed) {
+      return queueMicrotask(() => callback?.reject(this.#error("is disconnected")));
+    }
+    if (callback !== undefined) this.#pending.set(++this.#lastId, callback);
+    this.#writer.symbols = this.#stateOf(method).sent;
+    this.#send(
+      REQUEST,
+      callback === undefined ? 0 : this.#lastId,
+      method.name,
+      method.request,
+      request,
+    );
+  }
+
+  /** For {@link Reply}. */
+  respond(kind: number, id: number, { method, sent }: MethodState, value: unknown): void {
+    if (id === 0 || this.isClosed) return;
+    this.#writer.symbols = sent;
+    this.#send(kind, id, method.name, kind === RESPONSE ? method.response : undefined, value);
+  }
+
+  /** Resets the stream, and fails the calls in flight. Idempotent. */
+  close(cause: unknown = this.#error("is disconnected")): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.#cancelTick();
+    this.#conn.then((conn) => conn.abort(), () => {});
+    for (const listener of this.closeListeners) listener(cause);
+    for (const id of this.#pending.keys()) this.#take(id)!.reject(cause);
+  }
+
+  #send<T>(kind: number, id: number, name: string, codec: Codec<T> | undefined, value: T): void {
+    const writer = this.#writer;
+    writer.begin();
+    writer.uint(kind);
+    writer.uint(id);
+    writer.symbol(name, this.#sentNames);
+    codec?.write(writer, value);
+    writer.end();
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    this.#options.defer(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    if (!this.isClosed) this.#writer.flush();
+  };
+
+  async #read(conn: Conn): Promise<void> {
+    for (let chunk = await conn.read(); chunk !== undefined; chunk = await conn.read()) {
+      this.#quietTicks = 0;
+      try {
+        this.#reader.push(chunk, this.#receive);
+      } catch (error) {
+        this.#options.onError(error, this.#peer);
+        throw error;
+      }
+    }
+    this.close();
+  }
+
+  readonly #receive = (): void => {
+    if (this.isClosed) return;
+    const reader = this.#reader;
+    const kind = reader.uint();
+    const id = reader.uint();
+    const name = reader.symbol(this.#receivedNames);
+    if (kind === REQUEST) {
+      const service = this.#options.services.get(name);
+      if (service === undefined) return this.#send(NOT_SERVED, id, name, undefined, undefined);
+      const state = this.#stateOf(service.method);
+      reader.symbols = state.received;
+      service.handle(service.method.request.read(reader), new PendingReply(this, id, state));
+    } else if (kind === RESPONSE) {
+      const state = this.#methods.get(name) ?? reader.fail("its method was never called");
+      reader.symbols = state.received;
+      const response = state.method.response.read(reader);
+      this.#take(id)?.resolve(response);
+    } else if (kind === NOT_SERVED) {
+      const error = new NotServedError(this.#peer, name);
+      // A reset is the only way to tell the sender of a one-way message.
+      if (id === 0) this.close(error);
+      else this.#take(id)?.reject(error);
+    } else this.#take(id)?.reject(this.#error(`could not handle ${name}`));
+  };
+
+  #tick(): void {
+    const { clock, timeoutMs } = this.#options;
+    const tickMs = timeoutMs / TICKS_PER_TIMEOUT;
+    this.#cancelTick = clock.setTimer(tickMs, () => this.#tick());
+    this.#quietTicks++;
+    if (this.#tickIds.push(this.#lastId) < TICKS_PER_TIMEOUT) return;
+    const overdueId = this.#tickIds.shift()!;
+    for (const id of this.#pending.keys()) {
+      if (id > overdueId) return;
+      const error = this.#error(`did not respond within ${timeoutMs} ms`);
+      // Later calls must not wait behind a stream whose other end has vanished.
+      if (this.#quietTicks >= TICKS_PER_TIMEOUT) return this.close(error);
+      this.#take(id)!.reject(error);
+    }
+    if (this.#quietTicks * tickMs > Math.max(IDLE_MS, timeoutMs) && !this.isPinned) this.close();
+  }
+
+  #stateOf(method: Method<unknown, unknown>): MethodState {
+    let state = this.#methods.get(method.name);
+    if (state === undefined) {
+      this.#methods.set(method.name, state = { method, sent: new Map(), received: [] });
+    }
+    return state;
+  }
+
+  #take(id: number): Callback<unknown> | undefined {
+    const callback = this.#pending.get(id);
+    this.#pending.delete(id);
+    return callback;
+  }
+
+  #error(what: string): NoResponseError {
+    return new NoResponseError(`${this.#peer} ${what}`);
+  }
+}
+
+class PendingReply implements Reply<unknown> {
+  readonly connection: Connection;
+  readonly #id: number;
+  readonly #state: MethodState;
+
+  constructor(connection: Connection, id: number, state: MethodState) {
+    this.connection = connection;
+    this.#id = id;
+    this.#state = state;
+  }
+
+  resolve(value: unknown): void {
+    this.connection.respond(RESPONSE, this.#id, this.#state, value);
+  }
+
+  reject(): void {
+    this.connection.respond(FAILED, this.#id, this.#state, undefined);
+  }
+}

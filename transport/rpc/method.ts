@@ -1,0 +1,29 @@
+import { type Codec, jsonCodec } from "./encoding.ts";
+
+/** Each lane has its own stream to a peer, so that no lock waits behind a write, and no write behind a snapshot. */
+export type Lane = "control" | "data" | "bulk" | "objects";
+
+/** A remote procedure. */
+export interface Method<Req, Res> {
+  readonly name: string;
+  readonly lane: Lane;
+  readonly request: Codec<Req>;
+  readonly response: Codec<Res>;
+}
+
+/** Receives the outcome of a call, once. The resolvers of a promise fit; the hot path uses no promise. */
+export interface Callback<T> {
+  resolve(value: T): void;
+  reject(error: unknown): void;
+}
+
+/** Declares a method that exchanges plain data. */
+export function jsonMethod<Req, Res>(name: string, lane: Lane): Method<Req, Res> {
+  return { name, lane, request: jsonCodec(), response: jsonCodec() };
+}
+
+/** No response came, or not in time. The request may have been executed. */
+export class NoResponseError extends Error {
+  /** For `switch` across realms. */
+  override readonly name = "NoResponseError";
+}
