@@ -8,6 +8,7 @@ import { backendOf } from "../coordination/coordination.ts";
 import { memberOf } from "../coordination/core/state.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { ClusterError } from "../coordination/errors.ts";
+import { levelOf, upgradePending } from "../coordination/protocol.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
@@ -21,12 +22,22 @@ import { Grants, type HeldGrant } from "./grants.ts";
 import { JOBS } from "./method.ts";
 import { SessionRpc } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
-import { backoffMs, type JobsRequest, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
+import {
+  backoffMs,
+  type JobsRequest,
+  LEADER_TIMEOUT_MS,
+  type LeaderRequest,
+  leaderTimeoutError,
+  sleep,
+  withTimeout,
+} from "./messages.ts";
 import { Runner, type Work } from "./runner.ts";
 import { Timeouts } from "./timeouts.ts";
 
 /** Limits the calls of one member that wait for locks. */
 const MAX_WAITERS = 10_000;
+/** Cancels a waiter with `ifAvailable`. */
+const TAKEN = Symbol("taken");
 const DRAIN_POLL_MS = 10;
 const WARN_INTERVAL_MS = 60_000;
 
@@ -92,7 +103,9 @@ export class JobService {
   async handle(received: unknown): Promise<unknown> {
     const message = received as JobsRequest;
     if (this.#closed.signal.aborted) return null;
-    if (message.type === "offer") return await this.#offered(message.partition, message.turn);
+    if ("turn" in message) {
+      return await this.#offered(message.partition, message.turn, message.type === "poll");
+    }
     if (message.type !== "clock") return await this.#schedulers.handle(message);
     this.#watchSkew();
     return this.#context.wallMs();
@@ -118,10 +131,24 @@ export class JobService {
     return withdraw;
   }
 
-  /** Waits for a lock. @throws {ClusterError} `overloaded`, `noMajority`, `full`. What `signal` aborts with. */
-  async lock(partition: number, name: string, signal: AbortSignal | undefined): Promise<Lock> {
+  /**
+   * Acquires a lock. With `ifAvailable`, resolves to `undefined` if it is taken.
+   *
+   * @throws {ClusterError} `overloaded`, `noMajority`, `full`, `upgradePending`; or the reason of `signal`.
+   */
+  async lock(
+    partition: number,
+    name: string,
+    signal: AbortSignal | undefined,
+    ifAvailable = false,
+  ): Promise<Lock | undefined> {
     signal?.throwIfAborted();
     if (this.#isDraining) throw new StoppedError("take a lock");
+    if (ifAvailable) {
+      const { state } = this.#context;
+      if (levelOf(state) < 2) throw upgradePending(state, "take a lock with 'ifAvailable'");
+      if (this.#locksByName.get(name)?.isAborted === false) return undefined;
+    }
     if (this.#waiters >= MAX_WAITERS) {
       const message =
         `Cannot take a lock as ${MAX_WAITERS} calls of this member are waiting: limit their concurrency`;
@@ -133,16 +160,31 @@ export class JobService {
     signal?.addEventListener("abort", abort);
     this.#waiters++;
     const unwatch = this.#lockWaits.add(name, this.#locksByName.get(name));
+    let check: AbortController | undefined;
+    const cancelIfBlocked = async (session: number) => {
+      check?.abort();
+      const { signal } = check = new AbortController();
+      const request = { type: "isBlocked", session, id } as const;
+      const isBlocked = await this.requestLeader(partition, request, {
+        timeoutMs: LEADER_TIMEOUT_MS,
+        signal,
+      });
+      if (!signal.aborted) {
+        client.cancel(id, isBlocked ? TAKEN : leaderTimeoutError("take a lock", name));
+      }
+    };
     try {
-      return await new Promise((resolve, fail) =>
+      return await new Promise((resolve, reject) =>
         client.wait(id, {
           name,
-          fail,
-          granted: (grant) => resolve(this.#take(partition, id, grant)),
+          fail: (error) => error === TAKEN ? resolve(undefined) : reject(error),
+          queued: ifAvailable ? cancelIfBlocked : undefined,
+          granted: (grant, isInline) => resolve(this.#take(partition, id, grant, isInline)),
         })
       );
     } finally {
       this.#waiters--;
+      check?.abort();
       unwatch();
       signal?.removeEventListener("abort", abort);
     }
@@ -171,7 +213,7 @@ export class JobService {
     return null;
   }
 
-  #take(partition: number, id: number, grant: AnyGrant): Lock {
+  #take(partition: number, id: number, grant: AnyGrant, isInline = false): Lock {
     const hold = this.#grants.take(partition, grant);
     this.#locks.set(id, hold);
     this.#locksByName.set(grant.name, hold);
@@ -179,16 +221,19 @@ export class JobService {
       this.#locks.delete(id);
       if (this.#locksByName.get(grant.name) === hold) this.#locksByName.delete(grant.name);
       this.#grants.release(hold, "done");
+      if (isInline) this.#client(partition).releaseLazily(id);
     };
     return { held: hold.held, release };
   }
 
-  #offered(partition: number, grant: AnyGrant): Promise<Reply> | Reply | null {
+  #offered(partition: number, grant: AnyGrant, isPoll: boolean): Promise<Reply> | Reply | null {
     if (grant.session !== this.#context.local.session) return null;
     if (grant.kind !== "lock") return this.#runner.offered(partition, grant);
     if (!this.#grants.holdsLease(grant.session)) return null;
     this.#clients.get(partition)?.take(grant.id)?.granted(grant);
-    return this.#locks.get(grant.id)?.reply() ?? { outcome: "done" };
+    const hold = this.#locks.get(grant.id);
+    if (hold === undefined) return { outcome: "done" };
+    return isPoll ? { outcome: "busy" } : hold.reply();
   }
 
   #client(partition: number): LockClient {

@@ -1,5 +1,6 @@
 import { memberOf } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
+import { levelOf } from "../coordination/protocol.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { LockGrant } from "./core/grant.ts";
 import { dataGenerationOf } from "./grants.ts";
@@ -10,12 +11,16 @@ import {
   leaderTimeoutError,
   type SendRequest,
   sleep,
+  type UpdateResponse,
 } from "./messages.ts";
 
 /** A call that waits for a lock. */
 export interface Waiter {
   readonly name: string;
-  readonly granted: (grant: LockGrant) => void;
+  /** `isInline`: the grant came in a response, so no offer is waiting for its release. */
+  readonly granted: (grant: LockGrant, isInline?: boolean) => void;
+  /** Its ticket is committed, but not granted yet. Called again if it needs a new ticket. */
+  readonly queued?: ((session: number) => void) | undefined;
   readonly fail: (error: unknown) => void;
 }
 
@@ -39,6 +44,7 @@ export class LockClient {
   /** Waiters whose tickets are not known to be committed, and since when. */
   #unacknowledged = new Map<number, number>();
   readonly #cancels = new Set<number>();
+  readonly #released: number[] = [];
   #mustDeclare = false;
   #hadJobs = false;
   #isSending = false;
@@ -86,6 +92,11 @@ export class LockClient {
     waiter.fail(error);
     this.#cancels.add(id);
     void this.#flush();
+  }
+
+  /** Reports the release of an inline grant with the next update, without sending one for it. */
+  releaseLazily(id: number): void {
+    this.#released.push(id);
   }
 
   /** Rejects all waiters. */
@@ -160,7 +171,7 @@ export class LockClient {
     this.update();
     const { session } = context.local;
     const leader = context.state.partitions[partition]?.leader;
-    const cancels = [...this.#cancels];
+    const cancels = [...this.#cancels, ...this.#released.splice(0)];
     this.#cancels.clear(); // best effort: a leftover ticket is released when it is offered
     if (leader === undefined || session !== this.#session) return false;
     const unacknowledged = this.#unacknowledged;
@@ -169,7 +180,7 @@ export class LockClient {
     );
     const declares = this.#mustDeclare;
     this.#mustDeclare = false;
-    const response = await send<true | "full">(leader.session, {
+    const response = await send<UpdateResponse>(leader.session, {
       type: "wishes",
       partition,
       reign: leader.token,
@@ -178,14 +189,22 @@ export class LockClient {
       ...(declares && { declarations: [...this.#declarations] }),
       waits,
       cancels,
+      ...(levelOf(context.state) >= 2 && { inline: true }),
     });
     if (response === null) {
       this.#mustDeclare ||= declares;
       return false;
     }
-    for (const [id, name] of waits) {
+    this.update();
+    if (unacknowledged !== this.#unacknowledged) return true; // the tickets are void, and requested again
+    // Without a lease, a waiter gets its lock from a later offer.
+    const mayHold = context.local.session === session && context.local.holdsLease;
+    for (const [index, [id, name]] of waits.entries()) {
+      const token = typeof response === "object" ? response[index] : null;
       if (response === "full") this.cancel(id, fullError("take a lock", name));
-      else unacknowledged.delete(id);
+      else if (typeof token === "number" && mayHold) {
+        this.take(id)?.granted({ kind: "lock", name, session, id, token }, true);
+      } else if (unacknowledged.delete(id)) this.#waiters.get(id)!.queued?.(session);
     }
     return true;
   }

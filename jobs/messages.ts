@@ -20,12 +20,19 @@ export interface SessionUpdate {
   readonly declarations?: readonly Declaration[];
   readonly waits: readonly (readonly [id: number, name: string])[];
   readonly cancels: readonly number[];
+  /** Protocol level 2: asks for free locks to be granted in the response. */
+  readonly inline?: true;
 }
+
+/** With `inline`, a token for each of `waits` that is granted, and `null` for each that is queued. */
+export type UpdateResponse = true | "full" | readonly (number | null)[];
 
 export type LeaderRequest =
   | SessionUpdate
   | { readonly type: "claim"; readonly name: string } & Claim
   | { readonly type: "reliesOn"; readonly session: number }
+  /** Protocol level 2: `true` if the ticket waits for a holder; otherwise retry until it is granted. */
+  | { readonly type: "isBlocked"; readonly session: number; readonly id: number }
   | { readonly type: "stats"; readonly name: string };
 
 export type PartitionRequest = LeaderRequest & {
@@ -35,7 +42,8 @@ export type PartitionRequest = LeaderRequest & {
 
 export type JobsRequest =
   | PartitionRequest
-  | { readonly type: "offer"; readonly partition: number; readonly turn: AnyGrant }
+  /** `poll`, from protocol level 2, is an offer of a lock whose reply does not wait for the release. */
+  | { readonly type: "offer" | "poll"; readonly partition: number; readonly turn: AnyGrant }
   | { readonly type: "clock" };
 
 /**

@@ -4,13 +4,13 @@ import type { LogFields } from "../kit/logger.ts";
 import { Claims } from "./core/claims.ts";
 import type { Assignments } from "./core/declarations.ts";
 import { Singletons } from "./core/singletons.ts";
-import { Locks } from "./core/locks.ts";
+import { Locks, type LocksInput, type TicketId } from "./core/locks.ts";
 import { Runs, type RunsOptions } from "./core/runs.ts";
 import type { AnyGrant, Effect, Reply, Saved } from "./core/grant.ts";
 import { scheduleOf } from "./cron.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
-import { backoffMs, type LeaderRequest, sleep } from "./messages.ts";
+import { backoffMs, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
 
 /** Options of {@link Scheduler}. */
 export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
@@ -50,7 +50,8 @@ export class Scheduler {
     this.#claims = new Claims(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
     signal.addEventListener("abort", () => this.#timer.cancel());
-    for (const core of [this.#locks, this.#singletons, this.#runs]) {
+    this.#stepLocks({ type: "begin" });
+    for (const core of [this.#singletons, this.#runs]) {
       this.#perform(core.step({ type: "begin" }, this.#wallMs));
     }
   }
@@ -77,21 +78,48 @@ export class Scheduler {
         return this.#runs.stats(request.name);
       case "reliesOn":
         return this.#runs.reliesOn(request.session);
+      case "isBlocked":
+        return this.#isBlocked(request);
       case "claim":
         if (store.isFull) return "full";
         this.#perform(this.#claims.step(request, context.clock.now()));
         this.#arm();
         return this.#claims.holder(request.name) === request.by;
       case "wishes": {
-        const { session, waits, cancels } = request;
-        for (const id of cancels) this.#perform(this.#locks.step({ type: "cancel", session, id }));
+        const { session, waits, cancels, inline = false } = request;
+        for (const id of cancels) this.#stepLocks({ type: "cancel", session, id });
         if (store.isFull) return "full";
+        const { deadline } = this.#locks;
         for (const [id, name] of waits) {
-          this.#perform(this.#locks.step({ type: "wait", session, id, name }));
+          this.#stepLocks({ type: "wait", session, id, name, inline });
         }
-        return true;
+        if (this.#locks.deadline < deadline) this.#arm();
+        return !inline || waits.map(([id]) => this.#locks.grantedToken({ session, id }) ?? null);
       }
     }
+  }
+
+  /** Polls the holder, whose release may not have been reported yet. An unreachable holder blocks until its lease expires. */
+  async #isBlocked(ticket: TicketId): Promise<true | null> {
+    const { context, sessions, store, partition, signal } = this.#options;
+    while (!signal.aborted) {
+      const holder = this.#locks.blockerOf(ticket);
+      if (holder === undefined || !await store.committed()) break;
+      const polled = sessions.send<Reply>(holder.session, {
+        type: "poll",
+        partition,
+        turn: holder,
+      });
+      const reply = await withTimeout(context, context.local.leaseMs / 4, polled) ??
+        { outcome: sessions.hasEnded(holder.session) ? "lost" : "busy" };
+      if (reply.outcome === "busy") return true;
+      this.#replied(holder, reply);
+    }
+    return null;
+  }
+
+  #stepLocks(input: LocksInput): void {
+    this.#perform(this.#locks.step(input, this.#options.context.clock.now()));
   }
 
   get #wallMs(): number {
@@ -100,6 +128,7 @@ export class Scheduler {
 
   #tick(): void {
     this.#perform(this.#runs.step({ type: "time" }, this.#wallMs));
+    this.#stepLocks({ type: "time" });
     this.#perform(this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
     this.#arm();
   }
@@ -108,10 +137,10 @@ export class Scheduler {
     const { context, signal } = this.#options;
     if (signal.aborted) return;
     const leftMs = this.#runs.deadline - this.#wallMs;
-    const lookMs = leftMs === Infinity
+    const checkMs = leftMs === Infinity
       ? leftMs
       : context.clock.now() + Math.min(CHECK_INTERVAL_MS, leftMs);
-    this.#timer.arm(Math.min(lookMs, this.#claims.deadline));
+    this.#timer.arm(Math.min(checkMs, this.#claims.deadline, this.#locks.deadline));
   }
 
   #perform(effects: readonly Effect[]): void {
@@ -143,7 +172,7 @@ export class Scheduler {
 
   #replied(grant: AnyGrant, reply: Reply): void {
     const input = { ...reply, type: "replied" } as const;
-    if (grant.kind === "lock") return this.#perform(this.#locks.step({ ...input, grant }));
+    if (grant.kind === "lock") return this.#stepLocks({ ...input, grant });
     if (grant.kind === "duty") return this.#perform(this.#singletons.step({ ...input, grant }));
     this.#perform(this.#runs.step({ ...input, grant }, this.#wallMs));
     this.#arm();

@@ -1,16 +1,23 @@
 import { type Effect, type LockGrant, type Replied, type Saved, savedWithPrefix } from "./grant.ts";
 
+/** Identifies one call for a lock. */
+export type TicketId = Pick<LockGrant, "session" | "id">;
+
 export type LocksInput =
   | { readonly type: "begin" }
-  | { readonly type: "wait"; readonly session: number; readonly id: number; readonly name: string }
-  /** The caller stopped waiting before it got the lock. */
-  | { readonly type: "cancel"; readonly session: number; readonly id: number }
+  | { readonly type: "time" }
+  /** `inline`: a free lock is granted in the response, so it needs no offer yet. */
+  | { readonly type: "wait"; readonly name: string; readonly inline: boolean } & TicketId
+  /** The caller has stopped waiting, or has released an inline grant. */
+  | { readonly type: "cancel" } & TicketId
   | Replied<LockGrant>;
 
 const PREFIX = "lock ";
 const LAST_TOKEN = "locks";
+/** An inline grant is offered after one to two of these intervals, in case its release is never sent. */
+const SWEEP_INTERVAL_MS = 250;
 
-function keyOf({ session, id }: Pick<LockGrant, "session" | "id">): string {
+function keyOf({ session, id }: TicketId): string {
   return `${PREFIX}${session} ${id}`;
 }
 
@@ -21,6 +28,9 @@ function keyOf({ session, id }: Pick<LockGrant, "session" | "id">): string {
 export class Locks {
   readonly #grants = new Map<string, LockGrant>();
   readonly #queues = new Map<string, Set<LockGrant>>();
+  /** Inline grants that have not been offered, with the time of each, oldest first. */
+  readonly #unoffered = new Map<LockGrant, number>();
+  #deadline = Infinity;
   #lastToken: number;
 
   constructor(saved: Saved, epoch: number) {
@@ -29,20 +39,45 @@ export class Locks {
     for (const grant of grants.sort((a, b) => a.token - b.token)) this.#enqueue(grant);
   }
 
-  step(input: LocksInput): readonly Effect[] {
+  get deadline(): number {
+    return this.#deadline;
+  }
+
+  /** The token of a ticket that is first in its queue. */
+  grantedToken(ticket: TicketId): number | undefined {
+    const grant = this.#grants.get(keyOf(ticket));
+    return grant && this.#first(grant.name) === grant ? grant.token : undefined;
+  }
+
+  /** The holder that a ticket waits for, if any. */
+  blockerOf(ticket: TicketId): LockGrant | undefined {
+    const grant = this.#grants.get(keyOf(ticket));
+    const first = grant && this.#first(grant.name);
+    return first === grant ? undefined : first;
+  }
+
+  step(input: LocksInput, now: number): readonly Effect[] {
     switch (input.type) {
       case "begin":
         return [...this.#queues.keys()].flatMap((name) => this.#offer(name));
+      case "time":
+        return now < this.#deadline ? [] : this.#sweep(now);
       case "wait": {
         if (this.#grants.has(keyOf(input))) return [];
         const { name, session, id } = input;
         const grant: LockGrant = { kind: "lock", name, session, id, token: ++this.#lastToken };
-        const isFree = !this.#queues.has(name);
+        const holder = this.#first(name);
         this.#enqueue(grant);
+        if (holder === undefined && input.inline) {
+          this.#unoffered.set(grant, now);
+          this.#deadline = Math.min(this.#deadline, now + SWEEP_INTERVAL_MS);
+        }
+        // Under contention the leader must learn of the release at once, from the reply to an offer.
+        const mustOffer = holder === undefined ? !input.inline : this.#unoffered.delete(holder);
         return [
           { type: "save", key: keyOf(grant), value: grant },
           { type: "save", key: LAST_TOKEN, value: grant.token },
-          ...isFree ? this.#offer(name) : [],
+          ...mustOffer ? this.#offer(name) : [],
         ];
       }
       case "cancel":
@@ -53,6 +88,17 @@ export class Locks {
         return outcome === "busy" ? this.#offer(grant.name) : this.#remove(keyOf(grant));
       }
     }
+  }
+
+  #sweep(now: number): readonly Effect[] {
+    const effects: Effect[] = [];
+    for (const [grant, sinceMs] of this.#unoffered) {
+      if (now < sinceMs + SWEEP_INTERVAL_MS) break;
+      this.#unoffered.delete(grant);
+      effects.push(...this.#offer(grant.name));
+    }
+    this.#deadline = this.#unoffered.size === 0 ? Infinity : now + SWEEP_INTERVAL_MS;
+    return effects;
   }
 
   #enqueue(grant: LockGrant): void {
@@ -76,6 +122,7 @@ export class Locks {
     const queue = this.#queues.get(grant.name)!;
     this.#grants.delete(key);
     queue.delete(grant);
+    this.#unoffered.delete(grant);
     if (queue.size === 0) this.#queues.delete(grant.name);
     return [{ type: "deleteLazily", key }, ...wasFirst ? this.#offer(grant.name) : []];
   }

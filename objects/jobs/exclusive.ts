@@ -1,11 +1,17 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { assertKnown } from "../../kit/pure/options.ts";
+import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import { assertFunction, assertName, consensusInternals } from "./access.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
 
 const ACTION = "take a lock";
+
+/** Options of {@link exclusive}. */
+export interface ExclusiveOptions extends CallOptions {
+  /** Resolves to `undefined` without running `work` if the lock is taken. @default {false} */
+  readonly ifAvailable?: boolean;
+}
 
 /**
  * Runs `work` while nobody else in the cluster runs work of this name. First come, first served. The lock ends when `work` does, or when this
@@ -38,18 +44,54 @@ const ACTION = "take a lock";
  * member wait. `full`: a member is at its storage limit. `noAgreement` with `gossip()`.
  * @throws {TypeError} When an argument is wrong.
  */
+export function exclusive<R>(
+  cluster: Cluster,
+  name: string,
+  work: (lock: Held) => R,
+  options?: CallOptions & { readonly ifAvailable?: false },
+): Promise<Awaited<R>>;
+/**
+ * With `ifAvailable: true`, runs `work` only if no other call holds or awaits the lock, and otherwise
+ * resolves to `undefined`. An unreachable holder keeps its lock until its lease expires.
+ *
+ * @example Skip work that is already running
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { exclusive } from "@ck/cluster/objects";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using cluster = await Cluster.join({ coordination: memory() });
+ * const tryReindex = () => exclusive(cluster, "reindex", () => "ran", { ifAvailable: true });
+ *
+ * assertEquals(await tryReindex(), "ran");
+ * assertEquals(await exclusive(cluster, "reindex", tryReindex), undefined);
+ * ```
+ *
+ * @throws {ClusterError} As without the option, and `upgradePending` until all members support protocol version 2.
+ */
+export function exclusive<R>(
+  cluster: Cluster,
+  name: string,
+  work: (lock: Held) => R,
+  options: ExclusiveOptions,
+): Promise<Awaited<R> | undefined>;
 export async function exclusive<R>(
   cluster: Cluster,
   name: string,
   work: (lock: Held) => R,
-  options: CallOptions = {},
-): Promise<Awaited<R>> {
+  options: ExclusiveOptions = {},
+): Promise<Awaited<R> | undefined> {
   const { running, waiting } = consensusInternals(cluster, ACTION);
   assertName(ACTION, name);
   assertFunction(ACTION, "work", work);
-  assertKnown(ACTION, options, ["signal"]);
+  assertKnown(ACTION, options, ["signal", "ifAvailable"]);
+  const { signal, ifAvailable = false } = options;
+  if (typeof ifAvailable !== "boolean") {
+    throw new TypeError(misuse(ACTION, "'ifAvailable' must be true or false", ifAvailable));
+  }
   const service = jobServiceOf(running(ACTION));
-  const lock = await waiting(service.lock(cluster.partition(name), name, options.signal));
+  const lock = await waiting(service.lock(cluster.partition(name), name, signal, ifAvailable));
+  if (lock === undefined) return undefined;
   try {
     return await work(lock.held);
   } finally {

@@ -6,5 +6,5 @@
 export { coordinator, type RunCoordinator } from "./coordinator.ts";
 export type { JobStats } from "../../jobs/core/runs.ts";
 export { elect } from "./elect.ts";
-export { exclusive } from "./exclusive.ts";
+export { exclusive, type ExclusiveOptions } from "./exclusive.ts";
 export { type Job, type JobRun, once, type OnceOptions } from "./once.ts";

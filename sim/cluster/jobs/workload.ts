@@ -102,13 +102,34 @@ export class JobsWorkload implements Workload {
     return `the run of ${due} was not finished`;
   }
 
+  /** Without faults, `ifAvailable` must report a held lock as taken, and a released one as free. */
+  async finish(): Promise<string | undefined> {
+    const living = [...this.#world.living.values()];
+    for (const [index, holder] of living.entries()) {
+      const caller = living[(index + 1) % living.length]!;
+      const name = LOCKS[index % LOCKS.length]!;
+      const tryLock = () =>
+        Promise.race([
+          exclusive(caller.cluster, name, () => "ran", { ifAvailable: true }),
+          elapse(caller, 10_000).then(() => "waited"),
+        ]);
+      const whileHeld = await exclusive(holder.cluster, name, tryLock);
+      if (whileHeld !== undefined) return `ifAvailable ${whileHeld} while ${name} was held`;
+      if (await tryLock() !== "ran") return `ifAvailable did not get ${name} after its release`;
+    }
+    return undefined;
+  }
+
   async #lock(process: Process, random: Prng): Promise<void> {
     const name = LOCKS[Math.floor(random() * LOCKS.length)]!;
     const abort = new AbortController();
     if (random() < 0.2) process.sim.clock.setTimer(random() * 500, () => abort.abort());
     const work = (held: Held) =>
       this.#hold(process, name, held, () => elapse(process, random() ** 4 * 3_000));
-    await exclusive(process.cluster, name, work, { signal: abort.signal });
+    await exclusive(process.cluster, name, work, {
+      signal: abort.signal,
+      ifAvailable: random() < 0.3,
+    });
   }
 
   async #claim(process: Process): Promise<void> {

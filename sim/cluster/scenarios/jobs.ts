@@ -89,5 +89,32 @@ export const scenario: Scenario = {
         replace: "false",
       }],
     },
+    {
+      name: "if-available-waits",
+      what: "A call with ifAvailable waits for the holder.",
+      patches: [{
+        file: "jobs/scheduler.ts",
+        search: '=== "busy") return true',
+        replace: '=== "busy") return null',
+      }],
+    },
+    {
+      name: "poll-frees-lock",
+      what: "A holder that is polled reports its lock as released.",
+      patches: [{
+        file: "jobs/job_service.ts",
+        search: 'isPoll ? { outcome: "busy" }',
+        replace: 'isPoll ? { outcome: "done" }',
+      }],
+    },
+    {
+      name: "inline-grant-before-commit",
+      what: "A response grants a lock before its ticket is committed.",
+      patches: [{
+        file: "jobs/scheduler.ts",
+        search: "return await store.committed() ?",
+        replace: 'return request.type === "wishes" || await store.committed() ?',
+      }],
+    },
   ],
 };
