@@ -4,7 +4,7 @@
  * @module
  */
 import { resolveAll } from "../discovery/resolve_all.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { isLinkLocal, isLoopback, isUnspecified, parseIp, splitHostPort } from "../kit/ip.ts";
 import type { Ip } from "../kit/ip.ts";
 import { inTurn } from "./_in_turn.ts";

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { duration } from "../dashboard/core/words.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { timeout } from "../kit/timeout.ts";
 
 /** Far more than the status of the largest cluster. */

@@ -6,7 +6,7 @@
 import { backoffMs, pause, rootMessageOf } from "../cluster/http/retry.ts";
 import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { HEARTBEAT_MS } from "../cluster/http/topology.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Cache, Source } from "./cache.ts";
 import { Endpoints } from "./endpoints.ts";
 import { readMessages } from "./messages.ts";

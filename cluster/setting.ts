@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
 import type { SetSetting } from "../coordination/core/commands.ts";

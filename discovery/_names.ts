@@ -4,7 +4,7 @@
  * @module
  */
 import { parseIp } from "../kit/ip.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { timeout } from "../kit/timeout.ts";
 import { allFailed, NoRecordsError } from "./_outcome.ts";
 import type { DnsResolver } from "./dns_resolver.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { listed } from "../kit/pure/words.ts";
 import type { DiscoverOptions } from "./discovery.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Resolver } from "node:dns/promises";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 
 /** Options of one query. */
 export interface ResolveOptions {

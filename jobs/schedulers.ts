@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { Held } from "../coordination/leaderships.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { Scheduler, type SchedulerOptions } from "./scheduler.ts";
 import { assign, type Declaration } from "./core/declarations.ts";
 import { scheduleOf } from "./cron.ts";

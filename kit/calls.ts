@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "./abortable.ts";
+import { abortable } from "@std/async";
 import { StoppedError } from "./stopped_error.ts";
 
 /** Options of the asynchronous methods of a node. */

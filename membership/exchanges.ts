@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { MessageReader } from "../gossip/strategy.ts";
 import type { Conn, Transport } from "../transport/transport.ts";
 import type { Clock } from "../kit/clock.ts";

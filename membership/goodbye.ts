@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Clock } from "../kit/clock.ts";
 import { OperationError } from "./driver.ts";
 import type { Driver } from "./driver.ts";

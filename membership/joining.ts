@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { NoRecordsError } from "../discovery/_outcome.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { resolveAll } from "../discovery/resolve_all.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { isRedirect, redirected, repeatable } from "./redirect.ts";
 
 /** A function to use in the place of `fetch`. */

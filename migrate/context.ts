@@ -9,7 +9,7 @@ import type { MemberRuntime } from "../cluster/member_runtime.ts";
 import type { Internals } from "../cluster/internals.ts";
 import { RateLimiter } from "../cluster/handoff/rate_limiter.ts";
 import type { DataLimits, DataProvider } from "../cluster/handoff/provider.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { LogThrottle } from "../kit/logger.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { wordOf } from "../kit/pure/words.ts";

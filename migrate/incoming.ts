@@ -1,6 +1,6 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { DataEntry } from "../cluster/handoff/provider.ts";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import { BEGINNING, type Cursor, toEntry } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";

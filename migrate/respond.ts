@@ -2,7 +2,7 @@ import type { UniversalServerResponse } from "@connectrpc/connect/protocol";
 import { Buffer } from "node:buffer";
 import type { Http2ServerResponse } from "node:http2";
 import { setImmediate } from "node:timers";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 
 const BATCH_BYTES = 256 * 1024;
 /** To copy such a message costs more than to write it by itself. */

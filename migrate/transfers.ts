@@ -4,7 +4,7 @@
  * @module
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { abortable } from "../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { shown } from "../kit/pure/words.ts";
 import { parsePartition, type PartitionId } from "../coordination/placement/partition_id.ts";
 import type { Cursor } from "./entries.ts";

@@ -41,10 +41,14 @@ async function goPrograms(): Promise<boolean> {
 async function manifestsAgree(): Promise<boolean> {
   const built = Object.entries(exports).map(([name, source]) => {
     const path = source.replace(/^\.\/(.*)\.ts$/, "./dist/$1");
-    return [name, { source, bun: source, types: `${path}.d.ts`, default: `${path}.js` }];
+    return [name, { source, types: `${path}.d.ts`, default: `${path}.js` }];
   });
   const other = JSON.parse(await Deno.readTextFile(`${rootFolder}package.json`));
-  return JSON.stringify(other.exports) === JSON.stringify(Object.fromEntries(built)) &&
+  // Inside the repository, Bun resolves the package's name to the sources through these paths.
+  const { compilerOptions } = JSON.parse(await Deno.readTextFile(`${rootFolder}jsconfig.json`));
+  const paths = Object.entries(exports).map(([name, path]) => [other.name + name.slice(1), [path]]);
+  return JSON.stringify(compilerOptions.paths) === JSON.stringify(Object.fromEntries(paths)) &&
+    JSON.stringify(other.exports) === JSON.stringify(Object.fromEntries(built)) &&
     other.version === version;
 }
 
@@ -53,7 +57,7 @@ const leftOut = Deno.args.includes("--tested")
   : [];
 
 const steps: readonly (readonly [string, () => Promise<boolean>])[] = [
-  ["deno.json and package.json agree", manifestsAgree],
+  ["deno.json, package.json and jsconfig.json agree", manifestsAgree],
   ["fmt", command("fmt", "--check")],
   ["lint, purity of the cores included", command("lint")],
   ["check", command("check")],

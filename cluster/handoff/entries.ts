@@ -4,7 +4,7 @@
  * @module
  */
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
-import { decodeBase64, encodeBase64 } from "../../kit/pure/base64.ts";
+import { decodeBase64, encodeBase64 } from "@std/encoding";
 import { crc32 } from "../../kit/pure/crc32.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { DataEntry } from "./provider.ts";

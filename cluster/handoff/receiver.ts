@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { checksumOf, entryOf, type Page, type PageRequest, type PageResponse } from "./entries.ts";

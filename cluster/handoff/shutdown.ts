@@ -1,4 +1,4 @@
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Context } from "hono";
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { shown } from "../../kit/pure/words.ts";
 import { decodeText } from "../../kit/text.ts";
 import { timeout } from "../../kit/timeout.ts";

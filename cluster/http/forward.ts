@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { endToEnd } from "../../transport/_headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import type { ClusterView, Member } from "../../coordination/view.ts";

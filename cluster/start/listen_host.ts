@@ -1,5 +1,5 @@
 import { lookup } from "node:dns/promises";
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { parseIp, splitHostPort } from "../../kit/ip.ts";
 import { reachableAt } from "../../coordination/environment.ts";
 

@@ -1,6 +1,6 @@
 import { resolveAll } from "../../discovery/resolve_all.ts";
 import { scuttlebutt } from "../../gossip/scuttlebutt/scuttlebutt.ts";
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { listed } from "../../kit/pure/words.ts";
 import { JoinError } from "../../membership/errors.ts";
 import { Node } from "../../membership/node.ts";

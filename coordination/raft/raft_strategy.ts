@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";

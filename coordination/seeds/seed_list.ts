@@ -5,7 +5,7 @@
  */
 import { hostname } from "node:os";
 import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../discovery/discovery.ts";
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
 import type { Logger } from "../../kit/logger.ts";

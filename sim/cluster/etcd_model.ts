@@ -15,7 +15,7 @@ import {
   type Swap,
   type Watch,
 } from "../../coordination/etcd/client/key_value.ts";
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Prng } from "../../kit/pure/prng.ts";
 
 interface Revision {

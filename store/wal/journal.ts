@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Logger } from "../../kit/logger.ts";
 import { LATEST_FORMAT } from "./batches.ts";
 import { clearBelow, recover, type Recovered } from "./folder.ts";

@@ -11,7 +11,7 @@ import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
 
 /** Small, and in use by every program: inside the built files they cost less memory. */
-const inside = ["@hono/node-server", "@noble/hashes"];
+const inside = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
 
 const { bin = {}, exports, dependencies, peerDependencies } = JSON.parse(
   await readFile(`${root}package.json`, "utf8"),
@@ -30,6 +30,14 @@ async function modules() {
   const build = await rolldown({
     cwd: root,
     input: Object.fromEntries(entries.map((path) => [path.replace(/\.ts$/, ""), path])),
+    // Bun installs a git URL without the devDependencies that link these names.
+    resolve: {
+      alias: Object.fromEntries(
+        ["assert", "async", "encoding"].map((
+          name,
+        ) => [`@std/${name}`, `${root}tasks/links/${name}/mod.ts`]),
+      ),
+    },
     platform: "node",
     external: (id) => outside.some((name) => id === name || id.startsWith(`${name}/`)),
   });

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { abortable } from "../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import { UnreachableError } from "../transport.ts";
 import { type Client, clientFor, type Link } from "./client.ts";
 import { sameCredentials } from "./credentials.ts";

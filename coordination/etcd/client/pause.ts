@@ -1,4 +1,4 @@
-import { abortable } from "../../../kit/abortable.ts";
+import { abortable } from "@std/async";
 import type { Clock } from "../../../kit/clock.ts";
 
 /** Waits, and leaves no timer behind. @throws The reason of `signal`. */

@@ -1,3 +1,4 @@
+import { encodeHex } from "@std/encoding";
 import { ForeignStorageError } from "../../storage_error.ts";
 
 /** Whose log a directory holds. Written once, never changed. */
@@ -68,5 +69,5 @@ export function storageIdBytes(storageId: string): Uint8Array {
 
 /** The digits of 16 bytes. */
 export function storageIdText(bytes: Uint8Array): string {
-  return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+  return encodeHex(bytes);
 }

@@ -1,29 +1,41 @@
 /** Stand-in for `jsr:@std/assert`: the functions in use, same signatures, over `node:assert`. */
-import nodeAssert, { AssertionError } from "node:assert/strict";
+import type nodeAssert from "node:assert";
 
-export { AssertionError };
+/** Thrown by every failed assertion. */
+export class AssertionError extends Error {
+  override name = "AssertionError";
+}
+
+/** Loads `node:assert` on use: `assert()` ships in the npm build, which also runs in browsers. */
+function withNodeAssert(check: (node: typeof nodeAssert) => void): void {
+  try {
+    check(globalThis.process.getBuiltinModule("node:assert"));
+  } catch (error) {
+    throw new AssertionError((error as Error).message);
+  }
+}
 
 // deno-lint-ignore no-explicit-any
 type ErrorClass<E extends Error> = abstract new (...args: any[]) => E;
 
 /** Fails when `expr` is falsy. */
 export function assert(expr: unknown, msg = ""): asserts expr {
-  if (!expr) throw new AssertionError({ message: msg || "Expected a truthy value", actual: expr });
+  if (!expr) throw new AssertionError(msg || "Expected a truthy value");
 }
 
 /** Fails always. */
 export function fail(msg?: string): never {
-  throw new AssertionError({ message: `Failed assertion${msg ? `: ${msg}` : "."}` });
+  throw new AssertionError(`Failed assertion${msg ? `: ${msg}` : "."}`);
 }
 
 /** Fails unless both are deeply and strictly equal. */
 export function assertEquals<T>(actual: T, expected: T, msg?: string): void {
-  nodeAssert.deepStrictEqual(actual, expected, msg);
+  withNodeAssert((node) => void node.deepStrictEqual(actual, expected, msg));
 }
 
 /** Fails when both are deeply and strictly equal. */
 export function assertNotEquals<T>(actual: T, expected: T, msg?: string): void {
-  nodeAssert.notDeepStrictEqual(actual, expected, msg);
+  withNodeAssert((node) => void node.notDeepStrictEqual(actual, expected, msg));
 }
 
 /** Fails unless `Object.is(actual, expected)`. */
@@ -32,35 +44,31 @@ export function assertStrictEquals<T>(
   expected: T,
   msg?: string,
 ): asserts actual is T {
-  nodeAssert.strictEqual(actual, expected, msg);
+  withNodeAssert((node) => void node.strictEqual(actual, expected, msg));
 }
 
 /** Fails when `Object.is(actual, expected)`. */
 export function assertNotStrictEquals<T>(actual: T, expected: T, msg?: string): void {
-  nodeAssert.notStrictEqual(actual, expected, msg);
+  withNodeAssert((node) => void node.notStrictEqual(actual, expected, msg));
 }
 
 /** Fails for `null` and `undefined`. */
 export function assertExists<T>(actual: T, msg?: string): asserts actual is NonNullable<T> {
   if (actual === undefined || actual === null) {
-    throw new AssertionError({ message: msg ?? `Expected a value: got ${actual}`, actual });
+    throw new AssertionError(msg ?? `Expected a value: got ${actual}`);
   }
 }
 
 /** Fails unless `actual` contains `expected`. */
 export function assertStringIncludes(actual: string, expected: string, msg?: string): void {
   if (!actual.includes(expected)) {
-    throw new AssertionError({
-      message: msg ?? `Expected actual: "${actual}" to contain: "${expected}"`,
-      actual,
-      expected,
-    });
+    throw new AssertionError(msg ?? `Expected actual: "${actual}" to contain: "${expected}"`);
   }
 }
 
 /** Fails unless `actual` matches `expected`. */
 export function assertMatch(actual: string, expected: RegExp, msg?: string): void {
-  nodeAssert.match(actual, expected, msg);
+  withNodeAssert((node) => void node.match(actual, expected, msg));
 }
 
 /** Fails unless `actual` is an instance of `expectedType`. */
@@ -70,10 +78,9 @@ export function assertInstanceOf<E extends Error>(
   msg?: string,
 ): asserts actual is E {
   if (!(actual instanceof expectedType)) {
-    throw new AssertionError({
-      message: msg ?? `Expected an instance of ${expectedType.name}: got ${String(actual)}`,
-      actual,
-    });
+    throw new AssertionError(
+      msg ?? `Expected an instance of ${expectedType.name}: got ${String(actual)}`,
+    );
   }
 }
 
@@ -87,11 +94,7 @@ export function assertAlmostEquals(
   if (Object.is(actual, expected)) return;
   const limit = tolerance ?? Math.max(Math.abs(expected) * 1e-7, Number.EPSILON);
   if (!(Math.abs(expected - actual) <= limit)) {
-    throw new AssertionError({
-      message: msg ?? `Expected ${actual} to be within ${limit} of ${expected}`,
-      actual,
-      expected,
-    });
+    throw new AssertionError(msg ?? `Expected ${actual} to be within ${limit} of ${expected}`);
   }
 }
 
@@ -116,11 +119,7 @@ export function assertLessOrEqual<T>(actual: T, expected: T, msg?: string): void
 }
 
 function compareFailed(actual: unknown, relation: string, expected: unknown, msg?: string): never {
-  throw new AssertionError({
-    message: msg ?? `Expected ${String(actual)} ${relation} ${String(expected)}`,
-    actual,
-    expected,
-  });
+  throw new AssertionError(msg ?? `Expected ${String(actual)} ${relation} ${String(expected)}`);
 }
 
 /** Fails unless `fn` throws; returns what it threw. */
@@ -142,7 +141,7 @@ export function assertThrows(
   } catch (error) {
     return checked(error, errorClassOrMsg, msgIncludes);
   }
-  throw new AssertionError({ message: "Expected function to throw" });
+  throw new AssertionError("Expected function to throw");
 }
 
 /** Rejects unless `fn` rejects; resolves with what it rejected with. */
@@ -164,7 +163,7 @@ export async function assertRejects(
   } catch (error) {
     return checked(error, errorClassOrMsg, msgIncludes);
   }
-  throw new AssertionError({ message: "Expected function to reject" });
+  throw new AssertionError("Expected function to reject");
 }
 
 function checked(

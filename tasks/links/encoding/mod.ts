@@ -1,2 +1,3 @@
 /** Stand-in for `jsr:@std/encoding`: the same code, from npm. */
-export { decodeBase64, decodeHex, encodeBase64, encodeHex } from "byte-encodings";
+export { decodeBase64, encodeBase64 } from "byte-encodings/base64";
+export { decodeHex, encodeHex } from "byte-encodings/hex";

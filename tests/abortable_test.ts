@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { abortable } from "./abortable.ts";
+import { abortable } from "@std/async";
 
 describe("abortable()", () => {
   it("settles as the promise does, unless the signal aborts first", async () => {
