@@ -42,9 +42,9 @@ function registered(): readonly (readonly [name: string, type: string])[] {
 
 const read = (path: string) => readFile(new URL(path, import.meta.url), "utf8");
 
-describe("docs/metrics.md", needs("read"), () => {
+describe("docs/reference/node-metrics.md", needs("read"), () => {
   it("lists exactly the metrics that there are, with their types", async () => {
-    const rows = (await read("../docs/metrics.md"))
+    const rows = (await read("../docs/reference/node-metrics.md"))
       .matchAll(/^\| `(cluster_[a-z_]+)` +\| (counter|gauge|histogram) /gm);
     const listed = [...rows].map((
       [, name = "", type = ""],
@@ -53,9 +53,9 @@ describe("docs/metrics.md", needs("read"), () => {
   });
 });
 
-describe("docs/alerts.yaml", needs("read"), () => {
+describe("docs/monitoring/node-alerts.yaml", needs("read"), () => {
   it("uses only metrics that there are", async () => {
-    const text = await read("../docs/alerts.yaml");
+    const text = await read("../docs/monitoring/node-alerts.yaml");
     const names = new Set(registered().map(([name]) => name));
     const used = new Set(
       [...text.matchAll(/\bcluster_[a-z_]+/g)]
@@ -67,7 +67,9 @@ describe("docs/alerts.yaml", needs("read"), () => {
   });
 
   it("has an expression, a duration and two annotations for every alert", async () => {
-    const rules = (await read("../docs/alerts.yaml")).split(/^ +- alert: /m).slice(1);
+    const rules = (await read("../docs/monitoring/node-alerts.yaml")).split(/^ +- alert: /m).slice(
+      1,
+    );
     assertEquals(rules.length, 8);
     for (const rule of rules) {
       for (const key of ["expr:", "for:", "severity:", "summary:", "description:"]) {

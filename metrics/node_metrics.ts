@@ -159,7 +159,7 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
 
 /**
  * The metrics of one node. Names, labels and meanings are ckit's where ckit has the metric, so that dashboards and alerts made for it
- * work; `docs/metrics.md` lists all of them.
+ * work; `docs/reference/node-metrics.md` lists all of them.
  *
  * Most values are pulled when scraped. What only happens once is pushed: counts, refusals, durations, lag.
  *

@@ -3,7 +3,7 @@
  * `deno task demo:page [--once] [--picture FILE]`: fills the live page. Ten members in three zones, on Deno, Bun and Node, lose one by SIGKILL,
  * replace its copies, and get it back, again and again until Ctrl-C.
  *
- * `--once` ends after one round, with 0 only if the status showed every step. `--picture docs/page.png` does the same, and has Chromium take a
+ * `--once` ends after one round, with 0 only if the status showed every step. `--picture docs/operating/dashboard.png` does the same, and has Chromium take a
  * picture on the way.
  *
  * @module

@@ -90,14 +90,14 @@ describe("programs in the README", needs("net", "read", "write", "run", "env"), 
 
 describe("programs in docs/", needs("net", "read", "write", "run", "env"), () => {
   it("transport.md: the transport in this runtime's own server takes a packet", async () => {
-    const shown = await program("transport.md", here(), 12345);
+    const shown = await program("modules/transport.md", here(), 12345);
     const port = /port: (\d+)/.exec(shown)![1];
     const packet = `http2().send("127.0.0.1:${port}", Uint8Array.of(1, 2, 3));`;
     await prints(`${shown}\n${packet}\n`, /1,\s*2,\s*3/);
   });
 
   it("kubernetes.md: probes without a certificate get in beside mutual TLS", async () => {
-    const shown = await program("kubernetes.md", "Probes beside mutual TLS", 8080, 8081);
+    const shown = await program("operating/kubernetes.md", "Probes beside mutual TLS", 8080, 8081);
     const [port, probed] = [...shown.matchAll(/port: (\d+)/g)].map(([, found]) => found);
     const probes = `
       import { request } from "node:https";
@@ -110,7 +110,12 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
   });
 
   it("embedding.md: a server of HTTP/1.1 beside the node's own port", async () => {
-    const shown = await program("embedding.md", "Express, Fastify, Next.js", 7946, 3000);
+    const shown = await program(
+      "modules/node-embedding.md",
+      "Express, Fastify, Next.js",
+      7946,
+      3000,
+    );
     const port = /app\.listen\((\d+)/.exec(shown)![1];
     const ask = `app.on("listening", async () => {
       const response = await fetch("http://127.0.0.1:${port}/");
@@ -120,7 +125,7 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
   });
 
   it("embedding.md: a module that is loaded again finds the node of the first time", async () => {
-    const shown = await program("embedding.md", "Hot reload", 7946, 7947);
+    const shown = await program("modules/node-embedding.md", "Hot reload", 7946, 7947);
     const folder = new URL("../.runtimes/hot/", import.meta.url);
     await mkdir(folder, { recursive: true });
     // Where runtimes were installed, that folder is a package of its own.
@@ -135,7 +140,7 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
   });
 
   it("raft.md: a job goes on though clocks go wrong by hours", async () => {
-    const shown = await program("raft.md", "A job that runs on one node");
+    const shown = await program("modules/raft.md", "A job that runs on one node");
     const wrong = `const { now } = Date;
       let hours = 8;
       Date.now = () => now() + 3_600_000 * (hours = -hours);`;
@@ -143,7 +148,7 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
   });
 
   it("kubernetes.md: the pod's program gets ready, and leaves on SIGTERM", async () => {
-    const shown = await program("kubernetes.md", "A Node in a pod", 8080);
+    const shown = await program("operating/kubernetes.md", "A Node in a pod", 8080);
     const probe = `const response = await fetch(\`http://127.0.0.1:\${port}/readyz\`);
       console.log(response.status, await response.text());
       process.on("exit", () => console.log("it left as", node.currentState));

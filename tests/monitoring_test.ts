@@ -56,11 +56,11 @@ describe("alert rules and dashboards", { skip }, () => {
         expr: targets[0].expr.replaceAll("$__rate_interval", "1m"),
       }));
     const groups = [{ name: "panels", rules: queries }];
-    promtool(["check", "rules", path("alerts.yaml"), path(rules)], { groups });
+    promtool(["check", "rules", path("monitoring/node-alerts.yaml"), path(rules)], { groups });
   });
 
   it("use only metrics that there are", async () => {
-    const known = await scraped() + text("metrics.md");
+    const known = await scraped() + text("reference/node-metrics.md");
     const used = [rules, "monitoring/cluster-dashboard.json", "monitoring/node-dashboard.json"]
       .flatMap((file) => text(file).match(/\bcluster(kit)?_[a-z_]+/g)!);
     for (const name of used) {

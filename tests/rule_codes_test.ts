@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { needs } from "./_needs.ts";
 
 const root = new URL("..", import.meta.url);
-const page = "docs/rule-codes.md";
+const page = "docs/internals/rule-codes.md";
 
 /** Comments and strings, where codes appear. */
 const PROSE = /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`/g;

@@ -136,7 +136,10 @@ describe("cluster.metricsRoutes()", () => {
     async () => {
       const registry = new Registry();
       const { a } = await settled(["a"], { registry });
-      const page = readFileSync(new URL("../../docs/http-api.md", import.meta.url), "utf8");
+      const page = readFileSync(
+        new URL("../../docs/reference/http-api.md", import.meta.url),
+        "utf8",
+      );
       const names = (text: string) => [...new Set(text.match(/clusterkit_\w+/g))].sort();
       assertEquals(names(page), names(registry.getMetricsAsArray().map(({ name }) => name).join()));
       await a.close();

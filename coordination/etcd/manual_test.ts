@@ -10,14 +10,14 @@ import { Members } from "./_harness.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-describe("docs/etcd.md", needsEtcd(), () => {
+describe("docs/operating/etcd.md", needsEtcd(), () => {
   const it = sideBySide();
 
   it("has a program that runs, and ends by itself", async () => {
     await using server = await startEtcd();
     const { endpoints } = server;
     const [, program] = /```ts ignore\n([^]*?)```/.exec(
-      await readFile(`${root}docs/etcd.md`, "utf8"),
+      await readFile(`${root}docs/operating/etcd.md`, "utf8"),
     )!;
     const flags = "Deno" in globalThis
       ? ["run", "-A"]
@@ -44,7 +44,7 @@ describe("docs/etcd.md", needsEtcd(), () => {
     const { endpoints } = server;
     await using members = new Members({ endpoints });
     const member = await members.join("a", { clusterName: "shop" });
-    const manual = await readFile(`${root}docs/etcd.md`, "utf8");
+    const manual = await readFile(`${root}docs/operating/etcd.md`, "utf8");
     const env = {
       ...process.env,
       ETCDCTL_ENDPOINTS: endpoints.join(),

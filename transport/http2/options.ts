@@ -39,7 +39,7 @@ export interface Http2Options {
   /** TLS towards peers. Default: cleartext HTTP/2 with prior knowledge, as ckit without TLS. */
   readonly tls?: ClientTlsOptions;
   /**
-   * How long opening a session may take, TLS included. On Deno, where the first request opens it, see `docs/transport.md`.
+   * How long opening a session may take, TLS included. On Deno, where the first request opens it, see `docs/modules/transport.md`.
    *
    * @default {2000}
    */
@@ -154,7 +154,7 @@ export interface Http2Options {
   readonly maxBackoffMs?: number;
   /**
    * Tells the major HTTP version of a request, for servers where it cannot be seen. Default: `env.incoming.httpVersionMajor` under
-   * `@hono/node-server`, else the headers (see `docs/transport.md`).
+   * `@hono/node-server`, else the headers (see `docs/modules/transport.md`).
    */
   readonly httpVersion?: (request: Request, env: unknown) => number;
 }
