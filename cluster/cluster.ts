@@ -70,9 +70,10 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {Error} When the port is in use, and as `start()` does. Nothing is left open.
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
-    return listenAndJoin(options, (own, onClosed) => {
+    return listenAndJoin(options, (own, onClosed, direct) => {
       const cluster = new Cluster(own);
       cluster.#lifecycle.onClosed = onClosed;
+      cluster.#lifecycle.direct = direct;
       return cluster;
     });
   }

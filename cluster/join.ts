@@ -7,7 +7,8 @@ import { Hono } from "hono";
 import { isLoopback, parseIp, splitHostPort } from "../kit/ip.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
-import { listen, type Listener, type ServerTlsOptions } from "../transport/listen.ts";
+import type { DirectStreams } from "../transport/direct/direct_streams.ts";
+import { type Listener, listenWith, type ServerTlsOptions } from "../transport/listen.ts";
 import type { Cluster } from "./cluster.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { type ClusterOptions, resolveOptions } from "./options.ts";
@@ -53,7 +54,7 @@ function serverTls({ ca, cert, key, certificates }: ClientTlsOptions): ServerTls
  */
 export async function listenAndJoin(
   options: JoinOptions,
-  make: (options: ClusterOptions, onClosed: () => Promise<void>) => Cluster,
+  make: (options: ClusterOptions, onClosed: () => Promise<void>, direct?: DirectStreams) => Cluster,
 ): Promise<Cluster> {
   const {
     seeds,
@@ -88,7 +89,7 @@ export async function listenAndJoin(
       logger,
       ...(secret !== undefined && { secret }),
     }, app);
-    const cluster = make({ ...own, advertiseAddr: port.advertiseAddr }, onClosed);
+    const cluster = make({ ...own, advertiseAddr: port.advertiseAddr }, onClosed, port.direct);
     app.route("/", cluster.routes());
     app.route("/cluster", cluster.api());
     app.route("/", cluster.metricsRoutes());
@@ -105,6 +106,7 @@ export async function listenAndJoin(
 /** A port that was opened for a member. */
 interface Port {
   readonly server: Listener;
+  readonly direct: DirectStreams;
   /** The value for the member's `advertiseAddr` option. */
   readonly advertiseAddr: string;
 }
@@ -137,12 +139,13 @@ async function openPort(
     peers: [...seeds ?? [], ...servers],
     signal: options.signal,
   });
-  const server = await listen({
+  const direct = new (await import("../transport/direct/direct_streams.ts")).DirectStreams(tls);
+  const server = await listenWith({
     hostname,
     port: Number(port),
     fetch: (request, env) => app.fetch(request, env as object),
     ...(tls !== undefined && { tls: serverTls(tls) }),
-  });
+  }, direct.accept);
   const ip = parseIp(splitHostPort(hostname)!.host);
   if (secret === undefined && tls === undefined && !(ip !== undefined && isLoopback(ip))) {
     logger.warn(
@@ -150,7 +153,11 @@ async function openPort(
     );
   }
   const isAny = hostname === "0.0.0.0" || hostname === "[::]" || hostname === "::";
-  return { server, advertiseAddr: advertiseAddr ?? (isAny ? `:${server.port}` : server.addr) };
+  return {
+    server,
+    direct,
+    advertiseAddr: advertiseAddr ?? (isAny ? `:${server.port}` : server.addr),
+  };
 }
 
 /** Whether an address names a host that is not the loopback. */

@@ -3,6 +3,7 @@ import { guardListeners } from "../kit/guard.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { systemClock } from "../kit/clock.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
+import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
 import { handOff } from "./handoff/shutdown.ts";
 import { reachableAt } from "../coordination/environment.ts";
@@ -23,6 +24,8 @@ export class Lifecycle {
   options: ResolvedOptions;
   readonly simulatedHost: SimulatedHost | undefined;
   readonly transport: Http2Transport | undefined;
+  /** Set when the member has a port of its own. */
+  direct: DirectStreams | undefined;
   addr: string;
   runtime: MemberRuntime | undefined;
   readonly #startListeners: ((runtime: MemberRuntime) => void)[] = [];
@@ -103,7 +106,7 @@ export class Lifecycle {
       options: () => this.options,
       addr: this.addr,
       simulatedHost,
-      transport: this.transport,
+      transport: this.direct?.over(this.transport!) ?? this.transport,
       seeds,
       create,
       emit: (event) =>

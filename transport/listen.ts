@@ -5,6 +5,7 @@
  */
 import { hostPort } from "../kit/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
+import type { DirectHandler } from "./direct/sniff.ts";
 import { guarded } from "./_guard.ts";
 import type { TlsCredentials } from "./http2/options.ts";
 import { deferringUpgrades, websocket } from "./websocket/bun.ts";
@@ -67,6 +68,7 @@ interface DenoAddr {
 }
 
 interface DenoServe {
+  readonly permissions: { querySync(permission: object): { readonly state: string } };
   serve(
     options: Record<string, unknown>,
     handler: (
@@ -107,13 +109,21 @@ interface BunServe {
  * @throws {TypeError} When there is no option of a name that is given, `fetch` is no function, keys or certificates are none, or there are
  * none to show.
  */
-export async function listen(options: ListenOptions): Promise<Listener> {
+export function listen(options: ListenOptions): Promise<Listener> {
+  return listenWith(options, undefined);
+}
+
+/** {@link listen} for the members' port, which also accepts direct streams where it can. */
+export async function listenWith(
+  options: ListenOptions,
+  onDirect: DirectHandler | undefined,
+): Promise<Listener> {
   check(options);
   options.signal?.throwIfAborted();
   const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // as URLs have IPv6
   const fetch = guarded((request, env) => options.fetch(request, env));
   try {
-    return await listenHere({ ...options, hostname, fetch });
+    return await listenHere({ ...options, hostname, fetch }, onDirect);
   } catch (cause) {
     options.signal?.throwIfAborted();
     if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // misuse says what is wrong
@@ -137,17 +147,23 @@ function check(options: ListenOptions): void {
 /** {@link ListenOptions} with an address to listen on. */
 type Placed = ListenOptions & { readonly hostname: string };
 
-async function listenHere(options: Placed): Promise<Listener> {
+async function listenHere(options: Placed, onDirect: DirectHandler | undefined): Promise<Listener> {
   const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
-  if (Deno !== undefined && options.tls !== undefined) {
-    const { listenDenoTls } = await import("./http2/deno_tls_server.ts");
-    return await listenDenoTls(Deno, options, options.tls);
-  }
-  if (options.tls !== undefined || (Deno === undefined && Bun === undefined)) {
+  if (Deno === undefined && (Bun === undefined || options.tls !== undefined)) {
     const { listenNode } = await import("./http2/node_server.ts");
-    return await listenNode(options);
+    return await listenNode(options, onDirect);
   }
-  return Deno === undefined ? listenBun(Bun!, options) : listenDeno(Deno, options);
+  const native = (placed: Placed) =>
+    Deno === undefined ? listenBun(Bun!, placed) : listenDeno(Deno, placed);
+  const mayRelay = Deno === undefined ||
+    Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
+  if (options.tls === undefined && (onDirect === undefined || !mayRelay)) return native(options);
+  const { listenRelayed } = await import("./http2/relay_server.ts");
+  return await listenRelayed(
+    options,
+    (fetch) => native({ hostname: "127.0.0.1", fetch }),
+    onDirect,
+  );
 }
 
 function listenDeno(runtime: DenoServe, options: Placed): Listener {

@@ -83,6 +83,8 @@ export interface SendOptions {
 
 /** Options of {@link Transport.dial}. */
 export interface DialOptions {
+  /** A hint that the stream carries many small messages and detects a dead peer by itself. @default {false} */
+  readonly lowLatency?: boolean;
   /** Ends the dialling and, later, the connection. */
   readonly signal?: AbortSignal;
   /** How long the connection may live in all, dialling included. Default: no limit. */

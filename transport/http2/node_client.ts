@@ -226,7 +226,8 @@ function identityFault(host: string, certificate: PeerCertificate): Error | unde
   return isNamed ? undefined : checkServerIdentity(host, certificate);
 }
 
-function tlsOptions(
+/** The options of `node:tls` for a client. */
+export function tlsOptions(
   tls: ClientTlsOptions | undefined,
   credentials: TlsCredentials | undefined,
 ): Record<string, unknown> {

@@ -20,19 +20,16 @@ import {
   type Server,
   type Socket,
 } from "node:net";
-import type { TLSSocket } from "node:tls";
 import { getRequestListener } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
 import { logFailure, reportHandshake } from "../_guard.ts";
 import type { Listener, ListenOptions, ServerTlsOptions } from "../listen.ts";
+import { type DirectHandler, sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
-import { refusalOf, withOwnFault } from "./certificate_fault.ts";
+import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
-import type { TlsCredentials } from "./options.ts";
 import { BASE_PATH } from "./protocol.ts";
-
-/** The first bytes of the HTTP/2 connection preface, `PRI * HTTP/2.0` (RFC 9113 §3.4). No HTTP/1 method begins with them. */
-const PREFACE_START = "PRI ";
+import { clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
 /**
  * MB a session may hold before Node resets new streams with ENHANCE_YOUR_CALM. Its default of 10 is less than one large state exchange
@@ -46,24 +43,11 @@ const SESSION_MEMORY_MB = 256;
  */
 const BUN_RENEWAL_MS = 1_000;
 
-/** How long a client may take to send its first bytes. */
-const SNIFF_TIMEOUT_MS = 10_000;
-
-/**
- * After how long a silence the system asks whether a client is still there. Nothing else would tell of one whose machine or network is gone.
- * Less than the four minutes after which the first firewalls forget a silent connection, and drop its end.
- */
-const KEEP_ALIVE_MS = 180_000;
-
-/** Keeps a client's socket among those that its server has to end, for as long as there is a client. */
-export function hold(socket: Socket, sockets: Set<Socket>): void {
-  socket.setKeepAlive(true, KEEP_ALIVE_MS);
-  sockets.add(socket);
-  socket.on("close", () => sockets.delete(socket));
-}
-
 /** Listens with `node:http2`. Not on Deno, where it does not survive clients that say GOAWAY (denoland/deno#36788). */
-export async function listenNode(options: ListenOptions): Promise<Listener> {
+export async function listenNode(
+  options: ListenOptions,
+  onDirect?: DirectHandler,
+): Promise<Listener> {
   options.signal?.throwIfAborted();
   const respond = getRequestListener(
     (request, env) => options.fetch(isPeers(env) ? request : plainRequest(request), env),
@@ -77,7 +61,7 @@ export async function listenNode(options: ListenOptions): Promise<Listener> {
     });
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
-    ? cleartext(answer, options)
+    ? cleartext(answer, options, onDirect)
     : upgrading(secure(answer, options.tls), options);
   server.on("connection", (socket: Socket) => hold(socket, sockets));
   await new Promise<void>((resolve, reject) => {
@@ -134,63 +118,23 @@ function upgrading<S extends Server>(server: S, options: ListenOptions): S {
 }
 
 /** `node:http2` hangs up on HTTP/1 without TLS, so the first bytes decide which of two servers gets the socket. */
-function cleartext(answer: RequestListener, options: ListenOptions): Server {
+function cleartext(
+  answer: RequestListener,
+  options: ListenOptions,
+  onDirect?: DirectHandler,
+): Server {
   const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, answer);
   const http1: Http1Server = upgrading(createHttp1Server(answer), options);
   http2.on("sessionError", () => {});
-  const server = createTcpServer((socket) => {
-    const timer = setTimeout(() => socket.destroy(), SNIFF_TIMEOUT_MS);
-    const fail = () => socket.destroy();
-    const forget = () => {
-      clearTimeout(timer);
-      socket.off("readable", sniff);
-      socket.off("error", fail);
-      socket.off("close", forget);
-    };
-    const sniff = () => {
-      const bytes = socket.read(PREFACE_START.length) as Uint8Array | null;
-      if (bytes === null) return;
-      const start = String.fromCharCode(...bytes);
-      forget();
-      socket.unshift(bytes);
-      (start === PREFACE_START ? http2 : http1).emit("connection", socket);
-    };
-    socket.on("readable", sniff);
-    socket.on("error", fail);
-    socket.on("close", forget);
-  });
+  const server = createTcpServer({ noDelay: true }, (socket) =>
+    sniff(socket, (protocol) => {
+      if (protocol === "direct" && onDirect !== undefined) onDirect(socket);
+      else (protocol === "http2" ? http2 : http1).emit("connection", socket);
+    }));
   // Only a server that listens looks for requests that never end.
   server.once("listening", () => http1.emit("listening"));
   server.once("close", () => http1.close());
   return server;
-}
-
-/** What of them is there, for `node:tls`. */
-export function credentialsOf({ ca, cert, key }: TlsCredentials): Partial<TlsCredentials> {
-  return {
-    ...(ca !== undefined && { ca }),
-    ...(cert !== undefined && { cert }),
-    ...(key !== undefined && { key }),
-  };
-}
-
-/**
- * How to ask clients for certificates. A server that is left to refuse them itself has nothing to say but that the socket was closed; so each
- * must be asked about with {@link isAdmitted}, before it gets a word in.
- */
-export function clientsAsked(tls: ServerTlsOptions): Record<string, boolean> {
-  return tls.requestClientCert ? { requestCert: true, rejectUnauthorized: false } : {};
-}
-
-/** Whether a client may go on. One that may not is hung up on, and told of. */
-export function isAdmitted(socket: TLSSocket, tls: ServerTlsOptions): boolean {
-  if (!tls.requestClientCert) return true;
-  const refusal = refusalOf(socket);
-  if (refusal === undefined) return true;
-  socket.on("error", () => {});
-  socket.destroy();
-  reportHandshake(tls, refusal);
-  return false;
 }
 
 function secure(answer: RequestListener, tls: ServerTlsOptions): Http2SecureServer {

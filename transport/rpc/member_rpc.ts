@@ -98,7 +98,7 @@ export class MemberRpc {
     if (this.#isClosed) {
       return this.#open(Promise.reject(new NoResponseError("This member is closed")), addr);
     }
-    const connection = detached(() => this.#open(transport.dial(addr), addr));
+    const connection = detached(() => this.#open(transport.dial(addr, { lowLatency: true }), addr));
     this.#route(addr, lane, connection);
     // On one stream a member's requests and its responses to that peer share a write.
     if (lane === "data" && ownAddr < addr) connection.call(SHARE, ownAddr);

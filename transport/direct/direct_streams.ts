@@ -1,0 +1,123 @@
+/**
+ * Streams over a socket of their own, on the members' port. They cost less than HTTP/2, and avoid
+ * Nagle's algorithm, which Deno's `fetch` cannot turn off.
+ *
+ * @module
+ */
+import { connect, type Socket } from "node:net";
+import { hostPort, splitHostPort } from "../../kit/ip.ts";
+import { Dialled, type Life } from "../_dialled.ts";
+import { handOver } from "../_hand_over.ts";
+import type { ClientTlsOptions } from "../http2/options.ts";
+import type { Conn, Transport, TransportHandlers } from "../transport.ts";
+import { PREFACE } from "./sniff.ts";
+import { SocketConn } from "./socket_conn.ts";
+
+const HANDSHAKE_TIMEOUT_MS = 3_000;
+/** How long a peer that has not completed a handshake, as behind an HTTP proxy, gets HTTP/2 alone. */
+const FALLBACK_MS = 30_000;
+const MAX_ACCEPTED = 4_096;
+
+/** Adds direct streams to one transport. */
+export class DirectStreams {
+  readonly #tls: ClientTlsOptions | undefined;
+  readonly #dialled = new Dialled();
+  readonly #accepted = new Set<Socket>();
+  readonly #fallbackUntilMs = new Map<string, number>();
+  #handlers: TransportHandlers | undefined;
+
+  constructor(tls: ClientTlsOptions | undefined) {
+    this.#tls = tls;
+  }
+
+  /** For the listener. */
+  readonly accept = (socket: Socket): void => {
+    const conn = new SocketConn(
+      socket,
+      hostPort(socket.remoteAddress ?? "unknown", socket.remotePort ?? 0),
+    );
+    if (this.#handlers === undefined || this.#accepted.size >= MAX_ACCEPTED) return conn.abort();
+    this.#accepted.add(socket.on("close", () => this.#accepted.delete(socket)));
+    readPreface(conn).then(() => conn.write(PREFACE)).then(
+      () => handOver(conn, this.#handlers),
+      () => conn.abort(),
+    );
+  };
+
+  /** A transport that dials directly when `lowLatency` is set, and otherwise, or if that fails, by `base`. */
+  over(base: Transport): Transport {
+    const close = () => {
+      this.#handlers = undefined;
+      this.#dialled.close();
+      for (const socket of this.#accepted) socket.destroy();
+      return base.close();
+    };
+    return {
+      get stats() {
+        return base.stats;
+      },
+      serve: (handlers) => base.serve(this.#handlers = handlers),
+      send: (to, packet, options) => base.send(to, packet, options),
+      dial: (to, options) =>
+        options?.lowLatency === true && this.#mayDial(to)
+          ? this.#dialled.dial(to, options, (life) => this.#dial(to, life)).catch(() =>
+            base.dial(to, options)
+          )
+          : base.dial(to, options),
+      close,
+      [Symbol.asyncDispose]: close,
+    };
+  }
+
+  #mayDial(to: string): boolean {
+    for (const [addr, untilMs] of this.#fallbackUntilMs) {
+      if (performance.now() > untilMs) this.#fallbackUntilMs.delete(addr);
+    }
+    // With TLS only Deno's listener sees the decrypted bytes before its HTTP server does.
+    return !this.#fallbackUntilMs.has(to) && (this.#tls === undefined || "Deno" in globalThis);
+  }
+
+  async #dial(to: string, { signal, release }: Life): Promise<Conn> {
+    const socket = await this.#connect(to);
+    const conn = new SocketConn(socket.on("close", release), to);
+    signal.addEventListener("abort", () => conn.abort());
+    if (signal.aborted) conn.abort();
+    let isConnected = false;
+    socket.once(this.#tls === undefined ? "connect" : "secureConnect", () => {
+      isConnected = true;
+      socket.setNoDelay(true).write(PREFACE);
+    });
+    try {
+      await readPreface(conn);
+      return conn;
+    } catch (error) {
+      if (isConnected && (error as Error).name === "TimeoutError") {
+        this.#fallbackUntilMs.set(to, performance.now() + FALLBACK_MS);
+      }
+      conn.abort();
+      throw error;
+    }
+  }
+
+  async #connect(to: string): Promise<Socket> {
+    const { host, port = 0 } = splitHostPort(to)!;
+    const tls = this.#tls;
+    if (tls === undefined) return connect({ host, port });
+    const [secure, { tlsOptions }] = await Promise.all([
+      import("node:tls"),
+      import("../http2/node_client.ts"),
+    ]);
+    return secure.connect({ host, port, ...tlsOptions(tls, tls.certificates?.() ?? tls) });
+  }
+}
+
+/** Neither end sends more before the client has read the echo. */
+async function readPreface(conn: Conn): Promise<void> {
+  conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
+  for (let at = 0; at < PREFACE.length;) {
+    if (!(await conn.read())?.every((byte) => byte === PREFACE[at++])) {
+      throw new Error("The peer has no direct streams");
+    }
+  }
+  conn.setReadDeadline(undefined);
+}
