@@ -63,10 +63,13 @@ export function harmless(logger: Logger): Logger {
 
 /** Calls a notification callback of a component that has no logger. Its error goes to LogTape, or else to the console. */
 export function notify(name: string, callback: () => unknown): void {
-  callGuarded(callback, (error) => {
-    logtape().error(`${name} failed`, { error });
-    lastResort("error", `${name} failed`, { error });
-  });
+  callGuarded(callback, (error) => logCallbackError(name, error));
+}
+
+/** Logs a callback's error as {@link notify} does. */
+export function logCallbackError(name: string, error: unknown): void {
+  logtape().error(`${name} failed`, { error });
+  lastResort("error", `${name} failed`, { error });
 }
 
 /** Lets one line a subject and period through, and says with the next one how many it held back. */

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { withGuardedSignal } from "../kit/guard.ts";
+import { logCallbackError } from "../kit/logger.ts";
 import { abortable } from "@std/async";
 import { NoRecordsError } from "../discovery/_outcome.ts";
 import type { Discovery } from "../discovery/discovery.ts";
@@ -133,7 +135,11 @@ export class Joining {
     const answers = await Promise.all([
       given.length === 0 ? [] : ask("start", () => resolveAll(given, settings)),
       discovery === undefined ? [] : ask(discovery.source, async () => {
-        const found: unknown = await discovery.discover({ signal, onFailure });
+        const found: unknown = await withGuardedSignal(
+          signal,
+          (error) => logCallbackError("an abort listener", error),
+          (signal) => discovery.discover({ signal, onFailure }),
+        );
         if (Array.isArray(found)) return await resolveAll(found, settings);
         throw new TypeError(
           `Cannot discover peers as they must come in an array: current value is ${shown(found)}`,

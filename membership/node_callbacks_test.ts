@@ -29,3 +29,31 @@ it("a node logs a failing listener, observer and discovery, and keeps running", 
     }
   }
 });
+
+it("a node stops cleanly when a discovery's abort listener throws", async () => {
+  let aborted = false;
+  const node = new Node({
+    name: "a",
+    advertiseAddr: "127.0.0.1:1",
+    clusterName: "test",
+    transport: new RecordingTransport(),
+    clock: new VirtualClock(),
+    logger: keptLog(),
+    discovery: {
+      source: "own",
+      discover(options) {
+        options?.signal?.addEventListener("abort", () => {
+          aborted = true;
+          throw new Error("a bug");
+        });
+        return new Promise(() => {});
+      },
+    },
+  });
+  const starting = node.start([]).catch(() => {});
+  await settle();
+  await node.stop();
+  await starting;
+  await settle();
+  assert(aborted);
+});

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { notify } from "../kit/logger.ts";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Clock } from "../kit/clock.ts";
 
@@ -90,7 +91,7 @@ export function eventLoopLag(options: EventLoopLagOptions = {}): EventLoopLag {
       maxMs = Math.max(maxMs, lastMs);
       count++;
       arm();
-      onSample?.(lastMs);
+      notify("onSample", () => onSample?.(lastMs));
     });
   };
   arm();

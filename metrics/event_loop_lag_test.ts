@@ -93,3 +93,18 @@ describe("eventLoopLag()", () => {
     clearTimeout(alive);
   });
 });
+
+it("eventLoopLag() keeps sampling when onSample throws", () => {
+  const clock = manualClock();
+  let samples = 0;
+  eventLoopLag({
+    clock,
+    onSample() {
+      samples += 1;
+      throw new Error("a bug");
+    },
+  });
+  clock.pass(100);
+  clock.pass(100);
+  assertEquals(samples, 2);
+});

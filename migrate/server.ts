@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { notify } from "../kit/logger.ts";
 import { once } from "node:events";
 import { createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
@@ -122,7 +123,10 @@ function http2Server(handler: MigrationHandler, tls: ServerTlsOptions | undefine
     { ALPNProtocols: ["h2"], ...credentialsOf(certificates.current), ...clientsAsked(tls) },
     (socket) => isAdmitted(socket, tls) && serve(socket),
   );
-  server.on("tlsClientError", (error) => tls.onHandshakeFailed?.(error));
+  server.on(
+    "tlsClientError",
+    (error) => notify("onHandshakeFailed", () => tls.onHandshakeFailed?.(error)),
+  );
   return server.prependListener(
     "connection",
     () => certificates.renew((next) => server.setSecureContext(credentialsOf(next))),

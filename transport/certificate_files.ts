@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { notify } from "../kit/logger.ts";
 import { readFileSync, statSync } from "node:fs";
 import { nodeCrypto } from "../kit/node_crypto.ts";
 import { assertKnown } from "../kit/pure/options.ts";
@@ -85,7 +86,7 @@ export function certificateFiles(options: CertificateFilesOptions): () => TlsCre
       const { message } = error as Error;
       const isNews = found !== seen || message !== failure;
       failure = message;
-      if (isNews) onFailure(error as Error);
+      if (isNews) notify("onFailure", () => onFailure(error as Error));
     }
     seen = found;
     return current;

@@ -78,6 +78,19 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertNotEquals(certificates().cert, first.cert);
   });
 
+  it("keeps the former certificates when onFailure throws", () => {
+    const certificates = certificateFiles({
+      ...files(),
+      onFailure() {
+        throw new Error("a bug");
+      },
+    });
+    const first = certificates();
+    rmSync(path("ca.pem"));
+    now = 1000;
+    assert(certificates() === first);
+  });
+
   it("goes on with the former ones while a file is missing or nonsense", () => {
     const certificates = certificateFiles(files());
     const first = certificates();

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { guardedAbortController } from "../../kit/guard.ts";
 import { hostname } from "node:os";
 import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../discovery/discovery.ts";
 import { abortable } from "@std/async";
@@ -63,7 +64,9 @@ export class SeedList {
   async #list(): Promise<void> {
     const { clock, logger, seeds, discovery, addr, hasQuorum, listed, resolve = bySystem } =
       this.#options;
-    const abort = new AbortController();
+    const abort = guardedAbortController((error) =>
+      logger.error("an abort listener failed", { error })
+    );
     const { signal } = abort;
     const cancel = clock.setTimer(
       TIMEOUT_MS,
