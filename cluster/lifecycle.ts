@@ -11,13 +11,20 @@ import { awaitLeaders } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
 import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
-import { createRuntime } from "./create_runtime.ts";
 import { defineInternals } from "./internals.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
+
+/** Loaded by the first start, so that programs that use only `Node` save its memory. */
+let runtimeModule: typeof import("./create_runtime.ts") | undefined;
+
+/** Spares the first start its import, whose real duration would change a simulation's result. */
+export function preloadRuntime(module: NonNullable<typeof runtimeModule>): void {
+  runtimeModule = module;
+}
 
 /** Starts and stops the runtime behind a `Cluster`. */
 export class Lifecycle {
@@ -99,6 +106,12 @@ export class Lifecycle {
     const simulatedHost = this.simulatedHost;
     const others = [...seeds, ...backendOf(coordination)!.servers ?? []];
     if (simulatedHost === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
+    if (runtimeModule === undefined) {
+      const loading = import("./create_runtime.ts");
+      backendOf(coordination)!.hold?.(loading);
+      runtimeModule = await loading;
+    }
+    const { createRuntime } = runtimeModule;
     const create = await backendOf(coordination)!.load();
     if (this.#closing !== undefined) throw new StoppedError("start");
     const monitor = monitorOf(this.#cluster);

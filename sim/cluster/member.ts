@@ -1,3 +1,5 @@
+import * as runtimeModule from "../../cluster/create_runtime.ts";
+import { preloadRuntime } from "../../cluster/lifecycle.ts";
 import { coordination, type SimulatedHost } from "../../coordination/coordination.ts";
 import { Cluster } from "../../cluster/mod.ts";
 import { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
@@ -8,6 +10,8 @@ import type { Prng } from "../../kit/pure/prng.ts";
 import { PersistentStorage } from "./persistent_storage.ts";
 import { PARTITIONS, type Process, TIMES } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
+
+preloadRuntime(runtimeModule);
 
 /** Options of {@link memberIn}. */
 export interface MemberInOptions {

@@ -5,7 +5,7 @@
  * @module
  */
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { rolldown } from "rolldown";
 import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
@@ -25,6 +25,46 @@ async function write(path, text) {
   await writeFile(root + path, text);
 }
 
+const closures = new Map();
+
+/** Whether the entry in `folder` imports the module statically, directly or not. */
+function reaches(folder, id, context) {
+  if (!closures.has(folder)) {
+    const seen = new Set([join(root, folder, "mod.ts")]);
+    for (const next of seen) {
+      context.getModuleInfo(next)?.importedIds.forEach((one) => seen.add(one));
+    }
+    closures.set(folder, seen);
+  }
+  return closures.get(folder).has(id);
+}
+
+/**
+ * Merges what the main entry loads into few files: with many, Node's module loader starts the optimizing compiler, which costs 7 MB.
+ * A group takes the files that match and that its entry reaches, with their dependencies, unless an earlier group has them.
+ */
+const groups = [
+  ["kit", "membership", /^kit\//],
+  ["kit", "discovery", /^kit\//],
+  ["hash", "client", /^shard\//],
+  ["ring", "membership", /^shard\//],
+  ["routing", "client", /^(cluster|coordination|kit)\//],
+  ["conn", "memconn", /^transport\//],
+  ["transport", "membership", /^transport\//],
+  ["metrics", "membership", /^metrics\//],
+  ["discovery", ".", /^(advertise|discovery)\//],
+  ["shard", "shard", /^shard\//],
+  ["listen", "transport", /^transport\//],
+  ["node", "membership", /^(gossip|membership)\//],
+  ["cluster", ".", /^(cluster|coordination|store)\//],
+].map(([name, entry, pattern]) => ({
+  debugName: name,
+  name: (id, context) =>
+    pattern.test(id.slice(root.length)) && reaches(entry, id, context) && reaches(".", id, context)
+      ? name
+      : null,
+}));
+
 /** Built modules, with shared chunks: a class exists once, however many of the entries a program imports. */
 async function modules() {
   const build = await rolldown({
@@ -43,8 +83,7 @@ async function modules() {
   });
   const { output } = await build.write({
     dir: `${root}dist`,
-    // What all rooms share is one file, not fifteen: that saves 7 MB on Node. Without what imports `node:*`, which edge runtimes lack.
-    codeSplitting: { groups: [{ name: "kit", test: /\/kit\/(?!lock|machine_crc32)/ }] },
+    codeSplitting: { groups },
     entryFileNames: "[name].js",
     chunkFileNames: "chunks/[name]-[hash].js",
     // Lines stay: taking them out as well saves no memory, and Node would show a failure as one line of a whole file.
