@@ -1,7 +1,7 @@
 /**
  * `deno task ok`: the whole gate. Every step runs, so that one run shows all that is wrong; the exit code is non-zero if any failed.
  *
- * `--tested`: `deno task test` has just passed, so of the tests only the examples of the docs are run.
+ * `--tested`: `deno task test deno` has just passed, so of the tests only the examples of the docs are run.
  *
  * @module
  */
@@ -52,17 +52,28 @@ async function manifestsAgree(): Promise<boolean> {
     other.version === version;
 }
 
-const leftOut = Deno.args.includes("--tested")
-  ? ["--ignore=**/*_test.ts,**/node_modules,.runtimes,tasks/links,dist"]
-  : [];
+const NOT_SOURCE =
+  "**/*_test.ts,**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,tasks/links,dist";
+
+/** The files that the type checker reads: all but tests and their harnesses. */
+function sourceFiles(folder = ""): string[] {
+  return [...Deno.readDirSync(rootFolder + folder)].flatMap(({ name, isDirectory }) => {
+    if (/^(\.|_harness|_conformance)|^(node_modules|dist)$|_test\.ts$/.test(name)) return [];
+    if (isDirectory) return sourceFiles(`${folder}${name}/`);
+    return /\.(ts|mjs)$/.test(name) ? [folder + name] : [];
+  });
+}
 
 const steps: readonly (readonly [string, () => Promise<boolean>])[] = [
   ["deno.json, package.json and jsconfig.json agree", manifestsAgree],
   ["fmt", command("fmt", "--check")],
   ["lint, purity of the cores included", command("lint")],
-  ["check", command("check")],
+  ["check", command("check", ...sourceFiles())],
   ["doc lint", command("doc", "--lint", ...Object.values(exports))],
-  ["tests with doc examples", command("test", "-A", "--doc", ...leftOut)],
+  ["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`)],
+  ...Deno.args.includes("--tested")
+    ? []
+    : [["tests", command("test", "-A", "--no-check")] as const],
   ["go vet and go test, where there is Go", goPrograms],
   ["publish --dry-run", () => publish({ dryRun: true })],
 ];

@@ -1,9 +1,13 @@
 /**
- * `deno task test [deno|bun|node]…`: one suite, three runtimes, one count each. A runtime that cannot be had is a failure, never a skip.
+ * `deno task test [deno|bun|node]… [FILE]… [--all|--slow]`: without arguments, runs the quick tier on Deno.
+ *
+ * With arguments, runs the named files (default: all) on the named runtimes (default: all three). A missing runtime is a failure.
+ * `--all` runs everything; `--slow` leaves out what the quick tier has run.
  *
  * @module
  */
 import { packages, rootFolder, runtime, type RuntimeName } from "./runtimes.ts";
+import { isQuick } from "./test_tiers.ts";
 import { help } from "./usage.ts";
 
 interface Counts {
@@ -77,7 +81,8 @@ const suites: Readonly<
       const { code } = await watched(Deno.execPath(), [
         "test",
         "-A",
-        "--no-check", // the gate checks
+        "--no-check",
+        ...quick ? ["--parallel"] : [],
         `--junit-path=${junit}`,
         ...files,
       ]);
@@ -119,25 +124,35 @@ const suites: Readonly<
 };
 
 help(import.meta.url);
+const quick = Deno.args.length === 0;
 for (const arg of Deno.args) {
-  if (arg in suites || arg.endsWith("_test.ts")) continue;
+  if (arg in suites || arg === "--all" || arg === "--slow" || arg.endsWith("_test.ts")) continue;
   // A misspelt name must not run everything instead.
   console.error(
-    `Cannot test as each argument must be ${Object.keys(suites).join(", ")} or a *_test.ts: ` +
+    `Cannot test as each argument must be ${
+      Object.keys(suites).join(", ")
+    }, --all, --slow or a *_test.ts: ` +
       `current value is ${arg}`,
   );
   Deno.exit(2);
 }
 const asked = Deno.args.filter((arg): arg is RuntimeName => arg in suites);
 const only = Deno.args.filter((arg) => arg.endsWith(".ts"));
-const names: readonly RuntimeName[] = asked.length > 0 ? asked : ["deno", "bun", "node"];
-const files = only.length > 0
+const names: readonly RuntimeName[] = quick
+  ? ["deno"]
+  : asked.length > 0
+  ? asked
+  : ["deno", "bun", "node"];
+const candidates = only.length > 0
   ? only.map((file) => `./${file.replace(/^\.\//, "")}`)
   : await testFiles();
 
 let sound = true;
 const lines: string[] = [];
 for (const name of names) {
+  const slowOnly = name === "deno" && Deno.args.includes("--slow");
+  const files = candidates.filter((file) => isQuick(file) ? !slowOnly : !quick);
+  if (files.length === 0) continue; // without files, a runtime would run all that it finds
   console.log(`\n=== ${name}: ${files.length} files ===`);
   const { code, passed, failed, skipped } = await suites[name](files);
   // A suite that ran nothing, or died without a count, has not passed.
@@ -148,4 +163,4 @@ for (const name of names) {
   );
 }
 console.log(`\n${lines.join("\n")}`);
-if (!sound) Deno.exit(1);
+if (!sound || lines.length === 0) Deno.exit(1);

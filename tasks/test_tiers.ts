@@ -1,0 +1,34 @@
+/**
+ * Selects the quick tier by exclusion, so that a new test file is part of it.
+ *
+ * @module
+ */
+
+/** Test files that need an outside program, wait in real time, or run long simulations. */
+const SLOW: readonly RegExp[] = [
+  /^examples\//,
+  /\/(browser|etcd|fuzz|scale|faults|processes)_test/,
+  /^cli\/(commands|secret|up)_test/,
+  /^client\/client_test/,
+  /^cluster\/(strategies|http\/forward|start\/environment|handoff\/durable)_test/,
+  /^cluster\/acceptance\/(bootstrap|gossip|join|lost_majority|messages|process|survivors)_test/,
+  /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,
+  /^gossip\/swim\/scenarios_test/,
+  /^kit\/lock\//,
+  /^membership\/node_interleavings_test/,
+  /^objects\/(tests\/servers|\w+\/guarantees)_test/,
+  /^raft\/node\/raft_node_(chaos|disk|http2|tls)_test/,
+  /^raft\/(wal\/(crash|kill|lock_holders)|core\/rules\/random_walk)_test/,
+  /^shard\/(bundle|movement_laws|plain_engine)_test/,
+  /^sim\/(cluster|objects|planted|protocols)\//,
+  /^sim\/(campaign|churn|determinism|shrink)_test/,
+  /^store\/guarantees_test/,
+  /^tasks\/(sim|usage|runtimes)_test/,
+  /^tests\/(cluster|cluster_members|docs|monitoring|readme|sharded_cache|interop\/driver)_test/,
+  /^transport\/(http2\w*|listen_faults)_test/,
+];
+
+/** Whether a test file, given relative to the root, belongs to the quick tier. */
+export function isQuick(file: string): boolean {
+  return !SLOW.some((pattern) => pattern.test(file.replace(/^\.\//, "")));
+}
