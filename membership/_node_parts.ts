@@ -1,5 +1,5 @@
 import type { Address, GossipCore } from "../gossip/strategy.ts";
-import type { NodeMetrics } from "../metrics/mod.ts";
+import type { NodeMetrics } from "../metrics/node_metrics.ts";
 import type { Transport } from "../transport/transport.ts";
 import { driverHost } from "./_driver_host.ts";
 import { metricsOf } from "./_metrics_of.ts";

@@ -6,7 +6,7 @@
 import { guardListeners } from "../kit/guard.ts";
 import { NodeJournal } from "./status/journal.ts";
 import { type NodePageOptions, nodePageRoutes } from "./status/routes.ts";
-import type { Registry } from "../metrics/mod.ts";
+import type { Registry } from "../metrics/registry.ts";
 import { metricsRoutes } from "../metrics/routes.ts";
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
 import type { Peer, PeerState } from "../shard/peer.ts";

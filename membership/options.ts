@@ -9,7 +9,7 @@ import type { DnsResolver } from "../discovery/dns_resolver.ts";
 import type { Address, GossipStrategy } from "../gossip/strategy.ts";
 import type { Prng } from "../kit/pure/prng.ts";
 import { swim } from "../gossip/swim/swim.ts";
-import type { Registry } from "../metrics/mod.ts";
+import type { Registry } from "../metrics/registry.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { PeerState } from "../shard/peer.ts";
 import { ring } from "../shard/ring.ts";

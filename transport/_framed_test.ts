@@ -1,7 +1,7 @@
 import { describe, it } from "node:test";
 import { assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
-import { memConnPair } from "../memconn/conn.ts";
+import { memConnPair } from "./memory_conn.ts";
 import { framed } from "./_framed.ts";
 import { encodeFrame } from "./frame.ts";
 import { type Conn, ConnResetError } from "./transport.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { memConnPair } from "../memconn/conn.ts";
+import { memConnPair } from "./memory_conn.ts";
 import { type Counters, counters } from "./_counters.ts";
 import { Dialled, type Life } from "./_dialled.ts";
 import { framed } from "./_framed.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Conn, UnreachableError } from "../transport.ts";
-import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
+import type { TlsCredentials } from "./options.ts";
 
 /** A peer that answers 200 with a body is not ckit; this much of it is skipped, then the stream is reset. */
 export const MAX_SKIPPED_BYTES: number = 64 * 1024;
@@ -108,13 +108,4 @@ export interface Client {
   connect(address: string, credentials: TlsCredentials | undefined): Promise<Link>;
   /** Gives up what is being connected. Links live on. */
   close(): void;
-}
-
-/** The client for the runtime at hand. */
-export async function clientFor(options: ResolvedHttp2Options): Promise<Client> {
-  // node:http2 on Deno ends the process when a peer sends GOAWAY (denoland/deno#36788). Only fetch cannot be told to trust anybody.
-  if ("Deno" in globalThis && options.tls?.rejectUnauthorized !== false) {
-    return new (await import("./fetch_client.ts")).FetchClient(options);
-  }
-  return new (await import("./node_client.ts")).NodeClient(options);
 }

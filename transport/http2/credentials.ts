@@ -6,7 +6,7 @@
 import type { X509Certificate } from "node:crypto";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { reportHandshake } from "../_guard.ts";
-import type { ServerTlsOptions } from "../listen.ts";
+import type { ServerTlsOptions } from "../listen_types.ts";
 import type { ClientTlsOptions, TlsCredentials } from "./options.ts";
 
 type Kinds<Options> = { readonly [Option in keyof Required<Options>]: string };

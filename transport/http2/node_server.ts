@@ -23,7 +23,7 @@ import {
 import { getRequestListener } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
 import { logFailure, reportHandshake } from "../_guard.ts";
-import type { Listener, ListenOptions, ServerTlsOptions } from "../listen.ts";
+import type { Listener, ListenOptions, ServerTlsOptions } from "../listen_types.ts";
 import { type DirectHandler, sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
 import { withOwnFault } from "./certificate_fault.ts";

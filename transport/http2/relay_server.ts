@@ -9,7 +9,7 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { hostPort } from "../../kit/ip.ts";
 import { reportHandshake } from "../_guard.ts";
-import type { Listener, ListenOptions, ServerTlsOptions } from "../listen.ts";
+import type { Listener, ListenOptions, ServerTlsOptions } from "../listen_types.ts";
 import { type DirectHandler, sniff } from "../direct/sniff.ts";
 import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { reportHandshake } from "../_guard.ts";
-import type { ServerTlsOptions } from "../listen.ts";
+import type { ServerTlsOptions } from "../listen_types.ts";
 import { refusalOf } from "./certificate_fault.ts";
 import type { TlsCredentials } from "./options.ts";
 

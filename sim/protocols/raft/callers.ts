@@ -2,7 +2,14 @@ import type { Entry, Index, NodeId, Term } from "../../../raft/core/entry.ts";
 import type { RaftEffect } from "../../../raft/core/contract.ts";
 import { ViolationError } from "../../violation.ts";
 import type { Answer, KeyValue } from "./key_value.ts";
-import type { Reply } from "./machine.ts";
+
+/** What became of a command or a read. */
+export type Reply =
+  | { readonly type: "done"; readonly answer: Answer; readonly at: number }
+  /** It did not and will not take effect. */
+  | { readonly type: "refused"; readonly leader: NodeId | undefined; readonly reason: string }
+  /** Nobody knows. */
+  | { readonly type: "unknown" };
 
 type Effect<T extends RaftEffect["type"]> = Extract<RaftEffect, { readonly type: T }>;
 

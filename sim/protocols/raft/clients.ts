@@ -5,7 +5,7 @@ import { Recorder, type Recording } from "../../linearizability/recorder.ts";
 import type { Settings } from "../../protocol.ts";
 import { encodeCommand } from "./key_value.ts";
 import type { Group } from "./group.ts";
-import type { Reply } from "./machine.ts";
+import type { Reply } from "./callers.ts";
 import { slotOf } from "./mail.ts";
 import { numberIn } from "./settings.ts";
 

@@ -5,7 +5,6 @@ import type { Prng } from "../../../kit/pure/prng.ts";
 import type { SimDisk } from "../../disk.ts";
 import type { Simulation } from "../../simulation.ts";
 import type { MemberStorages } from "../../../raft/driver/member_storages.ts";
-import type { Answer } from "./key_value.ts";
 import type { Ledger } from "./ledger.ts";
 import type { LogModel } from "./log_model.ts";
 import type { MachineClock } from "./machine_clock.ts";
@@ -86,11 +85,3 @@ export interface Surroundings {
   readonly founders: readonly NodeId[];
   readonly segmentBytes: number;
 }
-
-/** What became of a command or a read. */
-export type Reply =
-  | { readonly type: "done"; readonly answer: Answer; readonly at: number }
-  /** It did not and will not take effect. */
-  | { readonly type: "refused"; readonly leader: NodeId | undefined; readonly reason: string }
-  /** Nobody knows. */
-  | { readonly type: "unknown" };

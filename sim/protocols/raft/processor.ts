@@ -1,5 +1,4 @@
 import type { Simulation } from "../../simulation.ts";
-import type { Machine } from "./machine.ts";
 
 /** Messages that wait for a process, about; more are lost. */
 const BACKLOG = 2000;
@@ -8,7 +7,7 @@ const BEHIND = 10;
 
 /** What a {@link Processor} needs. */
 export interface ProcessorOptions<Sight> {
-  readonly machine: Pick<Machine, "stepUs">;
+  readonly machine: { readonly stepUs: number };
   /** What there is to see now. */
   readonly look: () => Sight;
   readonly simulation: Simulation;

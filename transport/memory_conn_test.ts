@@ -2,7 +2,7 @@ import { describe, it } from "node:test";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
 import { ConnResetError } from "../transport/transport.ts";
-import { memConnPair } from "./conn.ts";
+import { memConnPair } from "./memory_conn.ts";
 
 describe("memConnPair", () => {
   it("carries bytes both ways and copies them", async () => {

@@ -1,0 +1,128 @@
+import { assert, assertEquals } from "@std/assert";
+import { readdirSync, readFileSync } from "node:fs";
+import { posix } from "node:path";
+import { describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
+import { needs } from "./_needs.ts";
+
+/** Lowest first. A module imports only from earlier rows; type-only and dynamic imports count. */
+const LAYERS = [
+  ["kit"],
+  ["shard"],
+  ["gossip", "transport", "discovery", "dashboard"],
+  ["memconn", "advertise", "metrics"],
+  ["membership"],
+  ["raft"],
+  ["coordination"],
+  ["store"],
+  ["jobs"],
+  ["cluster"],
+  ["objects", "migrate", "messaging", "client"],
+  // The entry point `@ck/cluster/metrics` re-exports Raft's metrics, so no module may import it.
+  ["adapters", "cli", "mod.ts", "metrics/mod.ts"],
+  ["sim"],
+];
+const NOT_LIBRARY =
+  /^(\..*|bench|dist|docs|examples|node_modules|tasks|tests|testdata)$|_test\.ts$|^_(harness|conformance)/;
+const NO_CYCLES = /^(kit|raft\/core)\//;
+const MAX_CYCLE_FILES = 4;
+
+type Sources = Record<string, string>;
+
+function readSources(folder = "", sources: Sources = {}) {
+  const root = fileURLToPath(new URL("../", import.meta.url));
+  for (const entry of readdirSync(root + folder, { withFileTypes: true })) {
+    if (NOT_LIBRARY.test(entry.name)) continue;
+    const path = folder + entry.name;
+    if (entry.isDirectory()) readSources(`${path}/`, sources);
+    else if (path.endsWith(".ts")) sources[path] = readFileSync(root + path, "utf8");
+  }
+  return sources;
+}
+
+function importsOf(file: string, source: string) {
+  const code = source.replace(/^\s*(\/?\*|\/\/).*$/gm, "");
+  return [
+    ...code.matchAll(/^(?:import|export) (type )?(?:[\w\s{},*$]+ from )?"(\.[^"]+)"/gm),
+    ...code.matchAll(/(typeof )?\bimport\(\s*"(\.[^"]+)"/g),
+  ].map(([, type, name]) => ({ target: posix.join(posix.dirname(file), name!), typeOnly: !!type }));
+}
+
+/** Groups of files that all reach each other. */
+function cycles(sources: Sources, withTypes: boolean) {
+  const edges = new Map(
+    Object.entries(sources).map(([file, source]) => [
+      file,
+      importsOf(file, source).filter(({ typeOnly }) => withTypes || !typeOnly).map(({ target }) =>
+        target
+      ),
+    ]),
+  );
+  const reachable = new Map([...edges].map(([file, targets]) => {
+    const seen = new Set(targets);
+    for (const next of seen) edges.get(next)?.forEach((target) => seen.add(target));
+    return [file, seen];
+  }));
+  return [...reachable].flatMap(([file, seen]) => {
+    const group = [...seen].filter((other) => reachable.get(other)?.has(file)).sort();
+    return group[0] === file ? [group] : [];
+  });
+}
+
+const moduleOf = (file: string) =>
+  LAYERS.flat().includes(file) ? file : file.replace(/^compat\//, "").split("/")[0]!;
+const layerOf = (file: string) => LAYERS.findIndex((row) => row.includes(moduleOf(file)));
+
+function violations(sources: Sources) {
+  const found = [];
+  for (const [file, source] of Object.entries(sources)) {
+    if (layerOf(file) < 0) found.push(`${file} is in no layer`);
+    for (const { target } of importsOf(file, source)) {
+      const isBelow = layerOf(target) >= 0 && layerOf(target) < layerOf(file);
+      if (!isBelow && moduleOf(target) !== moduleOf(file)) found.push(`${file} imports ${target}`);
+    }
+  }
+  for (const group of cycles(sources, false)) found.push(`runtime cycle: ${group}`);
+  for (const group of cycles(sources, true)) {
+    if (group.length > MAX_CYCLE_FILES || group.some((file) => NO_CYCLES.test(file))) {
+      found.push(`cycle: ${group}`);
+    }
+  }
+  return found;
+}
+
+describe("imports", () => {
+  it("point to lower layers and form only small cycles of types", needs("read"), () => {
+    const sources = readSources();
+    assert("cluster/cluster.ts" in sources);
+    assertEquals(violations(sources), []);
+  });
+
+  it("are reported in every syntax when they point upward", () => {
+    for (
+      const form of [
+        "import type {\n  A,\n} from %;",
+        "export * from %;",
+        "import %;",
+        "await import(%);",
+      ]
+    ) {
+      const source = form.replace("%", '"../jobs/b.ts"');
+      assertEquals(violations({ "store/a.ts": source }), ["store/a.ts imports jobs/b.ts"]);
+      assertEquals(violations({ "cluster/a.ts": source }), []);
+    }
+    assertEquals(violations({ "store/a.ts": 'import "../compat/store/b.ts";' }), []);
+    assertEquals(violations({ "other/a.ts": "" }), ["other/a.ts is in no layer"]);
+  });
+
+  it("are reported when they form a runtime cycle or a large cycle", () => {
+    const ring = (length: number, keyword: string) =>
+      violations(Object.fromEntries(
+        Array.from(
+          { length },
+          (_, i) => [`jobs/${i}.ts`, `${keyword} { A } from "./${(i + 1) % length}.ts";`],
+        ),
+      )).length;
+    assertEquals([ring(2, "import"), ring(4, "import type"), ring(5, "import type")], [1, 0, 1]);
+  });
+});
