@@ -3,6 +3,8 @@
  *
  * @module
  */
+import * as runtimeModule from "../create_runtime.ts";
+import { preloadRuntime } from "../lifecycle.ts";
 import { assert } from "@std/assert";
 import { Streams } from "../../kit/pure/prng.ts";
 import { PersistentStorage } from "../../sim/cluster/persistent_storage.ts";
@@ -15,6 +17,8 @@ import { EVENT_TYPES } from "../observe/event_map.ts";
 import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+
+preloadRuntime(runtimeModule);
 
 /** How a member is started. */
 export interface StartOptions extends Partial<ClusterOptions> {
