@@ -9,7 +9,7 @@ import { profile } from "../../coordination/core/_harness.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { internalsOf } from "../internals.ts";
 import { DiskStorage } from "../../coordination/storage/disk_storage.ts";
-import { Rpc } from "../../transport/rpc/rpc.ts";
+import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import { secured } from "../../transport/rpc/secret.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { addrOf, ledBy, Machines } from "./_harness.ts";
@@ -20,7 +20,7 @@ function outsider(machines: Machines) {
   const transport = new Protocols(
     secured(machines.network.transport(addrOf("z"), sim), { secret: undefined, refused: () => {} }),
   ).transport("cluster");
-  const asking = new Rpc({ transport, clock: sim.clock, handle: () => Promise.resolve() });
+  const asking = new JsonRpc({ transport, clock: sim.clock, handle: () => Promise.resolve() });
   const ask = (question: unknown) =>
     machines.time.during(asking.request(addrOf("a"), question, { timeoutMs: 500 }))
       .then((answer) => (answer as { readonly type: string }).type, () => "no answer");

@@ -3,7 +3,7 @@ import type { ReplicaRequest, ReplicaResponse } from "../../store/core/messages.
 import type { Operation, Result } from "../../store/core/operation.ts";
 import type { Envelope } from "../../store/wire/methods.ts";
 import type { PeerHandlers, Peers } from "../../store/wire/peers.ts";
-import { Rpc } from "../../transport/rpc/rpc.ts";
+import { JsonRpc } from "../transport/json_rpc.ts";
 import type { Transport } from "../../transport/transport.ts";
 import {
   decodeRequest,
@@ -44,8 +44,8 @@ export function peersV1(options: PeersV1Options): Peers & { close(): void } {
     handlers.execute({ partition, version, body }, reply);
     return reply.promise.then(encodeResult);
   };
-  const data = new Rpc({ ...options, handle });
-  const bulk = new Rpc({ ...options, handle });
+  const data = new JsonRpc({ ...options, handle });
+  const bulk = new JsonRpc({ ...options, handle });
   transport.serve({ packet: () => {}, connection: (conn) => void data.serve(conn) });
   const send = <T>(
     addr: string,

@@ -6,7 +6,7 @@
 import { within } from "./client/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
-import type { Rpc } from "../../transport/rpc/rpc.ts";
+import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Holder } from "./controller_key.ts";
 import type { Election } from "./election.ts";
 
@@ -22,7 +22,7 @@ export interface TermRequest {
 
 /** Options of {@link EtcdControllerClient}. */
 export interface EtcdControllerClientOptions {
-  readonly rpc: Rpc;
+  readonly rpc: JsonRpc;
   readonly election: Election;
   readonly clock: Clock;
   readonly leaseMs: number;

@@ -12,7 +12,7 @@ import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import { Session } from "../controller/session.ts";
 import type { ControllerInfo, Strategy } from "../strategy.ts";
-import { Rpc } from "../../transport/rpc/rpc.ts";
+import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { Election } from "./election.ts";
 import { LocalState } from "./local_state.ts";
@@ -34,7 +34,7 @@ export class EtcdStrategy implements Strategy {
   readonly operations: ReadonlyMap<string, Durations>;
   readonly protocols: Protocols;
   readonly #options: EtcdStrategyOptions;
-  readonly #rpc: Rpc;
+  readonly #rpc: JsonRpc;
   readonly #localState: LocalState;
   readonly #election: Election;
   readonly #controller: EtcdControllerClient;
@@ -54,7 +54,7 @@ export class EtcdStrategy implements Strategy {
     this.protocols = new Protocols(options.transport);
     const transport = this.protocols.transport("etcd");
     const response = (request: unknown) => this.#handle(request as PeerRequest);
-    const rpc = this.#rpc = new Rpc({ transport, clock, handle: response });
+    const rpc = this.#rpc = new JsonRpc({ transport, clock, handle: response });
     transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
     const localState = this.#localState = new LocalState(options, () => this.#session.forget());
     const election = this.#election = new Election({

@@ -18,7 +18,7 @@ import {
 import { Roster } from "./core/roster.ts";
 import { idOf, OWN_SESSION, StateBuilder } from "./core/state.ts";
 import { GossipJoin } from "./join.ts";
-import { Rpc } from "../../transport/rpc/rpc.ts";
+import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Strategy, StrategyOptions } from "../strategy.ts";
 
 /** The gossip key of a member's announcement. */
@@ -38,7 +38,7 @@ export class GossipStrategy implements Strategy {
   readonly #states: StateBuilder;
   readonly #closing = new AbortController();
   readonly #entry: GossipJoin;
-  readonly #rpc: Rpc;
+  readonly #rpc: JsonRpc;
   readonly #roster: Roster;
   /** Partitions whose local replica is complete. */
   readonly #whole = new Set<number>();
@@ -55,7 +55,7 @@ export class GossipStrategy implements Strategy {
     this.member = idOf(name);
     this.protocols = new Protocols(transport);
     const rpcTransport = this.protocols.transport("topics");
-    this.#rpc = new Rpc({
+    this.#rpc = new JsonRpc({
       transport: rpcTransport,
       clock: options.clock,
       handle: options.handleRequest,

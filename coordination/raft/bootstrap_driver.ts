@@ -6,7 +6,7 @@
 import { ClusterError } from "../errors.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
-import type { Rpc } from "../../transport/rpc/rpc.ts";
+import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
 import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
 import { type Hello, readHello } from "../core/bootstrap/hello.ts";
@@ -24,7 +24,7 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly watching: Transport;
   /** When the quorum counts as lost unless a leader responds. */
   readonly quorumExpiresMs: () => number;
-  readonly rpc: Rpc;
+  readonly rpc: JsonRpc;
   readonly own: () => LocalStatus["hello"];
   readonly members: () => readonly MemberRecord[];
   readonly join: (addrs: readonly string[]) => void;

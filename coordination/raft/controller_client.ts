@@ -1,4 +1,4 @@
-import type { Rpc } from "../../transport/rpc/rpc.ts";
+import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Controller } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 
@@ -7,12 +7,12 @@ const TIMEOUT_MS = 5_000;
 
 /** Sends requests to the controller, following redirects. */
 export class RaftControllerClient {
-  readonly #rpc: Rpc;
+  readonly #rpc: JsonRpc;
   readonly #own: () => Pick<Controller, "handle"> | undefined;
   readonly #leaseMs: number;
   #hint: string | undefined;
 
-  constructor(rpc: Rpc, own: () => Pick<Controller, "handle"> | undefined, leaseMs: number) {
+  constructor(rpc: JsonRpc, own: () => Pick<Controller, "handle"> | undefined, leaseMs: number) {
     this.#rpc = rpc;
     this.#own = own;
     this.#leaseMs = leaseMs;

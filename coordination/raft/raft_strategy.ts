@@ -7,7 +7,7 @@ import { abortable } from "@std/async";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
-import { Rpc } from "../../transport/rpc/rpc.ts";
+import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
@@ -41,7 +41,7 @@ const DEPART_TIMEOUT_MS = 2_000;
 export class RaftStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
   readonly protocols: Protocols;
-  readonly #rpc: Rpc;
+  readonly #rpc: JsonRpc;
   readonly #bootstrapDriver: BootstrapDriver;
   readonly #identity: RaftIdentity;
   readonly #controller: RaftControllerClient;
@@ -56,7 +56,7 @@ export class RaftStrategy implements Strategy {
     const { clock, transport, leaseMs } = options;
     this.protocols = new Protocols(transport);
     const rpcTransport = this.protocols.transport("cluster");
-    this.#rpc = new Rpc({
+    this.#rpc = new JsonRpc({
       transport: rpcTransport,
       clock,
       handle: (request) => this.#handle(request as PeerRequest),

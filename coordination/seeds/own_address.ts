@@ -1,7 +1,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Transport } from "../../transport/transport.ts";
-import { Rpc } from "../../transport/rpc/rpc.ts";
+import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 
 /** Options of {@link assertOwnAddress}. */
 export interface OwnAddressOptions {
@@ -27,7 +27,7 @@ export async function assertOwnAddress(
 ): Promise<void> {
   const responses = await Promise.all(Array.from({ length: CONNECTIONS }, async () => {
     const protocols = new Protocols(newTransport());
-    const rpc = new Rpc({
+    const rpc = new JsonRpc({
       transport: protocols.transport("cluster"),
       clock,
       handle: () => Promise.resolve(),

@@ -4,10 +4,10 @@ import { describe, it } from "node:test";
 import { systemClock } from "../../kit/clock.ts";
 import { memoryNetwork } from "../../transport/memory.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
-import { NoResponseError } from "./method.ts";
-import { Rpc } from "./rpc.ts";
+import { NoResponseError } from "../../transport/rpc/method.ts";
+import { Rpc } from "./json_rpc.ts";
 import { frameOf, Frames } from "./frames.ts";
-import { SecretError, secured } from "./secret.ts";
+import { SecretError, secured } from "../../transport/rpc/secret.ts";
 
 function member(transport: Transport, answer: (question: unknown) => Promise<unknown>): Rpc {
   const asking = new Rpc({ transport, clock: systemClock(), handle: answer });

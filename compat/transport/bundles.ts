@@ -5,7 +5,7 @@
  */
 import type { Conn } from "../../transport/transport.ts";
 import { frameOfText, Frames, MOST_BYTES } from "./frames.ts";
-import type { Outbox } from "./outbox.ts";
+import type { Outbox } from "../../transport/rpc/outbox.ts";
 
 /** Characters from which on a bundle takes no more. */
 const FULL_LENGTH = 64 * 1024;

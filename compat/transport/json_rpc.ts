@@ -6,11 +6,11 @@
 import type { Clock } from "../../kit/clock.ts";
 import { type Conn, ConnResetError, type Transport } from "../../transport/transport.ts";
 import { Bundles, readBundles } from "./bundles.ts";
-import { NoResponseError } from "./method.ts";
-import { Outbox } from "./outbox.ts";
+import { NoResponseError } from "../../transport/rpc/method.ts";
+import { Outbox } from "../../transport/rpc/outbox.ts";
 
-/** Options of {@link Rpc}. */
-export interface RpcOptions {
+/** Options of {@link JsonRpc}. */
+export interface JsonRpcOptions {
   /** Carries the streams; served and closed by who made it. */
   readonly transport: Pick<Transport, "dial">;
   readonly clock: Clock;
@@ -20,7 +20,7 @@ export interface RpcOptions {
   readonly defer?: (act: () => void) => void;
 }
 
-/** Options of {@link Rpc.request}. */
+/** Options of {@link JsonRpc.request}. */
 export interface AskOptions {
   /** How long an answer may take, dialling included. */
   readonly timeoutMs: number;
@@ -30,13 +30,13 @@ export interface AskOptions {
 const IDLE_MS = 60_000;
 
 /** Asks other members, and answers them. */
-export class Rpc {
-  readonly #options: RpcOptions;
+export class JsonRpc {
+  readonly #options: JsonRpcOptions;
   readonly #streams = new Map<string, Stream>();
   readonly #accepted = new Set<Conn>();
   #closed = false;
 
-  constructor(options: RpcOptions) {
+  constructor(options: JsonRpcOptions) {
     this.#options = options;
   }
 
@@ -116,7 +116,7 @@ class Stream {
   #dueMs = Infinity;
   #cancel: () => void = () => {};
 
-  constructor({ transport, clock, defer }: RpcOptions, addr: string, ended: () => void) {
+  constructor({ transport, clock, defer }: JsonRpcOptions, addr: string, ended: () => void) {
     this.#addr = addr;
     this.#clock = clock;
     this.#ended = ended;
