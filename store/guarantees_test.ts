@@ -125,6 +125,16 @@ describe("store writes", () => {
     assertEquals(replicaOn(c)!.log.lastIndex, replicaOn(a)!.log.lastIndex);
   });
 
+  it("wait for the replacement of a lost replica when minReplicas needs it", async () => {
+    const partitionAssigned = ({ cluster }: HookEvent) =>
+      new Promise<void>((done) => runtimeOf(cluster).clock.setTimer(500, done));
+    const { world, join, a } = await clusterOf("ab", { hooks: { partitionAssigned } });
+    world.crash("b");
+    await join("b");
+    await store(a).set("key", 2);
+    assertEquals(inSync(a), ["a", "b"]);
+  });
+
   it("fail as not-done after 30 s without a leader, and never take effect", async () => {
     const { world, a } = await clusterOf("abc");
     world.split(["a"], ["b", "c"]);

@@ -1,4 +1,5 @@
 import type { Assign, PartitionChange } from "./commands.ts";
+import { levelOf } from "./levels.ts";
 import type { Draft } from "./draft.ts";
 import type { MemberId, PartitionRecord, Replica } from "./state.ts";
 
@@ -42,13 +43,20 @@ function changed(draft: Draft, change: PartitionChange): boolean {
   const isFree = lost === true || chosen === true || gone === true;
   if (!isFree && !mayHold(before, synced)) return false;
   if (silent === true && synced.length < (floor ?? 1)) return false;
+  // At level 1 any assignment lowers the minimum, also one that adds a replacement: all members must compute the same state.
+  const shrinks = synced.length < before.synced.length || levelOf(draft.before) < 2;
   const isWanted = silent === undefined && !isFree;
+  const attainable = Math.max(
+    1,
+    synced.length,
+    shrinks || floor === undefined ? 0 : Math.min(draft.dataMemberCount, draft.minReplicas),
+  );
   draft.setPartition(partition, {
     synced,
     behind,
     ...(leader !== undefined && !synced.some(({ member }) => member === leader.member) &&
       { leader: undefined }),
-    ...(floor !== undefined && isWanted && { floor: Math.min(floor, Math.max(1, synced.length)) }),
+    ...(floor !== undefined && isWanted && { floor: Math.min(floor, attainable) }),
     ...(chosen === true && { doubt: undefined, chosen: draft.number, floor: 1 }),
     ...(empty === true && { stored: undefined, floor: undefined, chosen: undefined }),
     ...(empty === true && synced.length === 0 && { data: undefined, behind: [] }), // as if never assigned
