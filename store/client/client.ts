@@ -16,7 +16,7 @@ import {
   type Refused,
   type Result,
 } from "../core/operation.ts";
-import { Queue } from "../core/queue.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";

@@ -16,8 +16,7 @@ export class OwnWrites {
     // Protocol 1 tells no position. An in-sync replica has the write somewhere in its log.
     if (committed.position === 0) return this.#addUnknown(partition);
     const replica = this.#data.replica(partition);
-    replica?.learnCommit(committed);
-    if (replica?.log.epochAt(committed.position) !== committed.epoch) {
+    if (replica?.learnCommit(committed) !== true) {
       this.#require(partition, committed);
     }
   }

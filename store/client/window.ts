@@ -1,4 +1,4 @@
-import { Queue } from "../core/queue.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import type { Call } from "./call.ts";
 
 /** About 2,000 small calls. */

@@ -1,6 +1,6 @@
 import { assert } from "@std/assert";
 import { bytesOfChange, type Change, type Mark } from "./change.ts";
-import { Queue } from "./queue.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import type { Usage } from "./usage.ts";
 
 /** The most recent changes of a partition, without a gap. */
@@ -11,6 +11,8 @@ export class ChangeLog {
   readonly #sizes = new Queue<number>();
   #trimmedIndex = 0;
   #trimmedEpoch = 0;
+  /** While it equals the trimmed epoch, all changes have it and none need be read. */
+  #lastEpoch = 0;
   #bytes = 0;
   commitIndex: number = 0;
   uncommittedBytes: number = 0;
@@ -28,7 +30,10 @@ export class ChangeLog {
   }
 
   epochAt(position: number): number | undefined {
-    return position === this.#trimmedIndex ? this.#trimmedEpoch : this.at(position)?.epoch;
+    if (position < this.#trimmedIndex || position > this.lastIndex) return undefined;
+    const isTrimmedEpoch = position === this.#trimmedIndex ||
+      this.#trimmedEpoch === this.#lastEpoch;
+    return isTrimmedEpoch ? this.#trimmedEpoch : this.at(position)!.epoch;
   }
 
   markAt(position: number): Mark {
@@ -57,6 +62,7 @@ export class ChangeLog {
     assert(change.position <= this.lastIndex + 1, "the log has no gap");
     this.#truncate(change.position - 1);
     const bytes = bytesOfChange(change);
+    this.#lastEpoch = change.epoch;
     this.#changes.push(change);
     this.#sizes.push(bytes);
     this.#count(bytes, bytes);
@@ -75,7 +81,8 @@ export class ChangeLog {
     while (
       this.#trimmedIndex < end && (this.#bytes > maxBytes || end - this.#trimmedIndex > maxChanges)
     ) {
-      this.#trimmedEpoch = this.#changes.shift().epoch;
+      const change = this.#changes.shift();
+      if (this.#trimmedEpoch !== this.#lastEpoch) this.#trimmedEpoch = change.epoch;
       this.#count(-this.#sizes.shift(), 0);
       this.#trimmedIndex++;
     }
@@ -86,7 +93,7 @@ export class ChangeLog {
     this.#truncate(this.commitIndex);
     this.trim(0, 0, Infinity);
     this.commitIndex = this.#trimmedIndex = from.position;
-    this.#trimmedEpoch = from.epoch;
+    this.#trimmedEpoch = this.#lastEpoch = from.epoch;
   }
 
   #truncate(lastIndex: number): void {

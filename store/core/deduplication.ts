@@ -2,7 +2,7 @@ import type { KeyHash } from "../table/hash.ts";
 import { END_CURSOR, Table } from "../table/table.ts";
 import type { RequestId } from "./change.ts";
 import type { ClientRecord } from "./messages.ts";
-import { Queue } from "./queue.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import type { Usage } from "./usage.ts";
 
 /** How long a request is remembered, in the logical time of the log. */
@@ -12,8 +12,10 @@ const RECORD_BYTES = 64;
 interface Client {
   oldest: number;
   timeMs: number;
-  /** Sorted by sequence number, in which they nearly always arrive. */
-  readonly done: Queue<ClientRecord["done"][number]>;
+  /** Sorted. They nearly always arrive in order. */
+  readonly sequences: Queue<number>;
+  /** The results other than `null`. */
+  results: Map<number, string> | undefined;
 }
 
 /** The id of a write that the user has named. It acts as a client with a single request. */
@@ -63,8 +65,16 @@ export class DeduplicationTable {
     const client = this.#clients.get(name);
     if (client === undefined) return undefined;
     if (sequence < client.oldest) return "abandoned";
-    const found = client.done.at(indexOf(client.done, sequence));
-    return found?.[0] === sequence ? { result: found[1] } : undefined;
+    if (client.sequences.at(indexOf(client.sequences, sequence)) !== sequence) return undefined;
+    return { result: client.results?.get(sequence) ?? null };
+  }
+
+  /** No later request of this client is known or abandoned. */
+  highestSequence(name: string): number {
+    const client = this.#clients.get(name);
+    return client === undefined
+      ? 0
+      : Math.max(client.oldest, client.sequences.at(client.sequences.size - 1) ?? 0);
   }
 
   add(request: RequestId, result: string | null, timeMs: number): void {
@@ -77,12 +87,18 @@ export class DeduplicationTable {
     }
     let client = this.#clients.get(name);
     if (client === undefined) {
-      this.#clients.set(name, client = { oldest, timeMs, done: new Queue() });
+      this.#clients.set(
+        name,
+        client = { oldest, timeMs, sequences: new Queue(), results: undefined },
+      );
     }
     client.timeMs = Math.max(client.timeMs, timeMs);
     client.oldest = Math.max(client.oldest, oldest);
     this.#dropBelow(client, client.oldest);
-    client.done.insert(indexOf(client.done, sequence), [sequence, result]);
+    const index = indexOf(client.sequences, sequence);
+    if (client.sequences.at(index) === sequence) return; // a replay over a snapshot
+    client.sequences.insert(index, sequence);
+    if (result !== null) (client.results ??= new Map()).set(sequence, result);
     this.#count(RECORD_BYTES + (result?.length ?? 0));
   }
 
@@ -106,10 +122,14 @@ export class DeduplicationTable {
 
   /** Yields one record per request. The table may change meanwhile. */
   *records(): Generator<[string, ClientRecord]> {
-    for (const [name, { oldest, timeMs, done }] of [...this.#clients]) {
-      for (const one of Array.from({ length: done.size }, (_, at) => done.at(at)!)) {
-        yield [name, { oldest, timeMs, done: [one] }];
-      }
+    for (const [name, { oldest, timeMs, sequences, results }] of [...this.#clients]) {
+      yield* sequences.slice(0, sequences.size).map((
+        sequence,
+      ): [string, ClientRecord] => [name, {
+        oldest,
+        timeMs,
+        done: [[sequence, results?.get(sequence) ?? null]],
+      }]);
     }
     for (let cursor = 0; cursor < END_CURSOR && this.#named !== undefined;) {
       const table = this.#named;
@@ -133,9 +153,11 @@ export class DeduplicationTable {
     this.#count(-this.bytes);
   }
 
-  #dropBelow({ done }: Client, sequence: number): void {
-    while (done.size > 0 && done.at(0)![0] < sequence) {
-      this.#count(-RECORD_BYTES - (done.shift()[1]?.length ?? 0));
+  #dropBelow({ sequences, results }: Client, end: number): void {
+    while (sequences.size > 0 && sequences.at(0)! < end) {
+      const sequence = sequences.shift();
+      this.#count(-RECORD_BYTES - (results?.get(sequence)?.length ?? 0));
+      results?.delete(sequence);
     }
   }
 
@@ -146,11 +168,11 @@ export class DeduplicationTable {
 }
 
 /** A binary search that tries the last record first. */
-function indexOf(done: Client["done"], sequence: number): number {
+function indexOf(sequences: Queue<number>, sequence: number): number {
   let low = 0;
-  let high = done.size;
+  let high = sequences.size;
   for (let at = high - 1; low < high; at = (low + high) >> 1) {
-    if (done.at(at)![0] < sequence) low = at + 1;
+    if (sequences.at(at)! < sequence) low = at + 1;
     else high = at;
   }
   return low;

@@ -65,7 +65,7 @@ export class Executor<Caller> {
     if (type === "scan") return this.#scan(input, now);
     if (type === "claim" || type === "unclaim") return this.#claim(input, now);
     if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);
-    if (this.#respondToRetry(request, caller)) return;
+    if (!this.#tail.isFirstSeen(request) && this.#respondToRetry(request, caller)) return;
     if (this.queues.blocks(key, request)) return this.#enqueue(key, input);
     if (type === "reserve") {
       if (argument > 0) this.queues.reserve(key, request, argument, now.monotonicMs);

@@ -13,7 +13,7 @@ import { type ClientRequest, Executor, type Limits } from "./executor.ts";
 import { LogTail } from "./log_tail.ts";
 import type { Append, Assignment, ReplicaResponse, SnapshotStart } from "./messages.ts";
 import { done, REFUSED, type Result } from "./operation.ts";
-import { Queue } from "./queue.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import type { Replica } from "./replica.ts";
 import { Replicator, type ReplicatorEffect } from "./replicator.ts";
 

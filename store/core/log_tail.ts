@@ -10,12 +10,20 @@ interface PendingKey {
   readonly value: Value;
 }
 
-/** The end of a leader's log: appends changes, and shows the state that they will produce. */
+/**
+ * The end of a leader's log: appends changes, and shows the state that they will produce. Changes
+ * are indexed only when something asks for them, which plain writes never do.
+ */
 export class LogTail {
   readonly replica: Replica;
   readonly #epoch: number;
   readonly #keys = new Map<string, PendingKey>();
-  readonly #requests = new Map<string, Map<number, Change>>();
+  readonly #requests = new Map<string, Change>();
+  /** The highest sequence number of each client that is in the log or was seen here. */
+  readonly #highest = new Map<string, number>();
+  /** The positions up to which changes are indexed. */
+  #keysIndex = 0;
+  #requestsIndex = 0;
   /** Logical time minus the leader's monotonic time. */
   readonly #timeOffsetMs: number;
 
@@ -24,10 +32,13 @@ export class LogTail {
     this.replica = replica;
     this.#epoch = epoch;
     this.#timeOffsetMs = (log.at(log.lastIndex)?.timeMs ?? replica.timeMs) - Math.floor(nowMs);
-    for (const change of log.after(log.commitIndex, Infinity)) this.#index(change);
+    for (const { request } of log.after(log.commitIndex, Infinity)) {
+      if (request) this.isFirstSeen(request);
+    }
   }
 
   get hasPendingKeys(): boolean {
+    this.#indexKeys();
     return this.#keys.size > 0;
   }
 
@@ -37,17 +48,36 @@ export class LogTail {
 
   /** The state of a key after all changes. It may be revealed once {@link pendingIndex} is committed. */
   get(key: string): Value {
-    return this.#keys.get(key)?.value ?? this.replica.entries.get(key);
+    this.#indexKeys();
+    return this.#indexed(key);
   }
 
   /** The position of a key's last uncommitted change, or 0. */
   pendingIndex(key: string): number {
+    this.#indexKeys();
     return this.#keys.get(key)?.index ?? 0;
+  }
+
+  /** Notes a request. Returns true if it cannot be a retry, so that no lookup is needed. */
+  isFirstSeen(request: RequestId): boolean {
+    const client = request[0];
+    if (isNamed(client)) return false;
+    if (
+      request[1] <=
+        (this.#highest.get(client) ?? this.replica.deduplication.highestSequence(client))
+    ) return false;
+    this.#highest.set(client, request[1]);
+    return true;
   }
 
   /** The uncommitted change of a request. */
   changeOf(request: RequestId): Change | undefined {
-    return this.#requests.get(request[0])?.get(request[1]);
+    const { log } = this.replica;
+    for (let at = Math.max(this.#requestsIndex, log.commitIndex); at < log.lastIndex;) {
+      const change = log.at(this.#requestsIndex = ++at)!;
+      if (change.request !== undefined) this.#requests.set(keyOf(change.request), change);
+    }
+    return this.#requests.get(keyOf(request));
   }
 
   append(
@@ -67,43 +97,57 @@ export class LogTail {
       result,
     };
     this.replica.put(change);
-    this.#index(change);
     return change;
   }
 
   commit(index: number): void {
     const { log } = this.replica;
-    for (let position = log.commitIndex + 1; position <= index; position++) {
+    const end = Math.min(index, Math.max(this.#keysIndex, this.#requestsIndex));
+    for (let position = log.commitIndex + 1; position <= end; position++) {
       const { writes, request } = log.at(position)!;
       for (const write of writes) {
-        if (this.pendingIndex(write[0]) === position) this.#keys.delete(write[0]);
+        if (this.#keys.get(write[0])?.index === position) this.#keys.delete(write[0]);
       }
-      if (request === undefined) continue;
-      if (isNamed(request[0])) this.#requests.delete(request[0]);
-      else this.#requests.get(request[0])?.delete(request[1]);
+      if (request !== undefined && position <= this.#requestsIndex) {
+        this.#requests.delete(keyOf(request));
+      }
     }
     this.replica.commit(index);
   }
 
-  /** Drops the indexes of clients that have nothing pending. */
+  /** Forgets the clients that have nothing pending. */
   compact(): void {
-    for (const [client, { size }] of this.#requests) if (size === 0) this.#requests.delete(client);
+    const { log, deduplication } = this.replica;
+    for (const [client, sequence] of this.#highest) {
+      if (log.commitIndex === log.lastIndex || sequence <= deduplication.highestSequence(client)) {
+        this.#highest.delete(client);
+      }
+    }
   }
 
-  #index(change: Change): void {
-    const { position, writes, request } = change;
-    for (const write of writes) {
-      const key = write[0], text = write[1], expiresAtMs = write.length > 2 ? write[2]! : Infinity;
-      const value: Value = text === KEEP_VALUE
-        ? { ...this.get(key), expiresAtMs }
-        : text === null
-        ? ABSENT
-        : { type: "value", text, position, expiresAtMs };
-      this.#keys.set(key, { index: position, value });
-    }
-    if (request === undefined) return;
-    let changes = this.#requests.get(request[0]);
-    if (changes === undefined) this.#requests.set(request[0], changes = new Map());
-    changes.set(request[1], change);
+  #indexed(key: string): Value {
+    return this.#keys.get(key)?.value ?? this.replica.entries.get(key);
   }
+
+  #indexKeys(): void {
+    const { log } = this.replica;
+    for (let at = Math.max(this.#keysIndex, log.commitIndex); at < log.lastIndex;) {
+      const { position, writes } = log.at(this.#keysIndex = ++at)!;
+      for (const write of writes) {
+        const key = write[0],
+          text = write[1],
+          expiresAtMs = write.length > 2 ? write[2]! : Infinity;
+        const value: Value = text === KEEP_VALUE
+          ? { ...this.#indexed(key), expiresAtMs }
+          : text === null
+          ? ABSENT
+          : { type: "value", text, position, expiresAtMs };
+        this.#keys.set(key, { index: position, value });
+      }
+    }
+  }
+}
+
+function keyOf(request: RequestId): string {
+  return `${request[1]} ${request[0]}`;
 }

@@ -86,9 +86,14 @@ export class Replica {
     this.persist?.(["done", end]);
   }
 
-  /** Learns from a client that a change is committed. Logs that share a change share all before it. */
-  learnCommit({ position, epoch }: Mark): void {
-    if (this.isComplete && this.log.epochAt(position) === epoch) this.commit(position);
+  /** Learns from a client that a change is committed, and returns whether it is applied here. Logs that share a change share all before it. */
+  learnCommit({ position, epoch }: Mark): boolean {
+    const { log } = this;
+    if (!this.isComplete || log.epochAt(Math.max(position, log.commitIndex)) !== epoch) {
+      return false;
+    }
+    this.commit(position);
+    return true;
   }
 
   /** Performs a transition, for the first time or in a replay. */

@@ -4,7 +4,7 @@ import { readU32, writeU32 } from "../../kit/pure/little_endian.ts";
 /** Before each record: its owner and its size. */
 const HEADER_BYTES = 8;
 const FREED = 0x7fffffff;
-const MIN_SEGMENT_BYTES = 256;
+const MIN_SEGMENT_BYTES = 1_024;
 const MAX_SEGMENT_BYTES = 64 * 1024;
 /** A record above this size gets a segment of its own, and is never moved. */
 const MAX_SHARED_BYTES = 8 * 1024;
@@ -30,6 +30,8 @@ export function offsetOf(address: Address): number {
  */
 export class Arena {
   readonly #segments: (Segment | undefined)[] = [];
+  /** Of each segment. A read is one cache miss shorter this way. */
+  readonly #memories: (Buffer | undefined)[] = [];
   readonly #freeNumbers: number[] = [];
   readonly #moved: (owner: number, address: Address) => void;
   #head = -1;
@@ -46,7 +48,7 @@ export class Arena {
   }
 
   memoryOf(address: Address): Buffer {
-    return this.#segments[address / MAX_SEGMENT_BYTES | 0]!.memory;
+    return this.#memories[address / MAX_SEGMENT_BYTES | 0]!;
   }
 
   allocate(owner: number, bytes: number): Address {
@@ -86,7 +88,7 @@ export class Arena {
       const head = previous < 0 ? undefined : this.#segments[previous];
       // Strictly less: the address of an empty record must lie inside its segment.
       if (head !== undefined && head.end + size < head.memory.length) return previous;
-      const wanted = Math.max(MIN_SEGMENT_BYTES, 2 * size + 1, Math.ceil(this.#liveBytes / 8));
+      const wanted = Math.max(MIN_SEGMENT_BYTES, 2 * size + 1, Math.ceil(this.#liveBytes / 2));
       this.#head = this.#addSegment(Math.min(wanted, MAX_SEGMENT_BYTES));
       if (head !== undefined) this.#compactIfSparse(previous);
     }
@@ -94,7 +96,8 @@ export class Arena {
 
   #addSegment(bytes: number): number {
     const number = this.#freeNumbers.pop() ?? this.#segments.length;
-    this.#segments[number] = { memory: Buffer.allocUnsafeSlow(bytes), end: 0, liveBytes: 0 };
+    const memory = this.#memories[number] = Buffer.allocUnsafeSlow(bytes);
+    this.#segments[number] = { memory, end: 0, liveBytes: 0 };
     return number;
   }
 
@@ -109,7 +112,7 @@ export class Arena {
       memory.copy(this.memoryOf(address), offsetOf(address), at + HEADER_BYTES, at + size);
       this.#moved(owner, address);
     }
-    this.#segments[number] = undefined;
+    this.#segments[number] = this.#memories[number] = undefined;
     this.#freeNumbers.push(number);
   }
 }

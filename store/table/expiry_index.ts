@@ -15,6 +15,7 @@ export class ExpiryIndex {
   }
 
   set(slot: number, expiresAtMs: number): void {
+    if (expiresAtMs === Infinity && this.earliestMs === Infinity) return;
     if (slot >= this.#times.length) {
       if (expiresAtMs === Infinity) return;
       this.#resize(Math.ceil(slot * 1.5) + 4);

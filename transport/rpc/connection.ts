@@ -1,4 +1,5 @@
 import type { Clock } from "../../kit/clock.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import { NotServedError } from "../protocols/greeting.ts";
 import type { Conn } from "../transport.ts";
 import { type Codec, Reader, Writer } from "./encoding.ts";
@@ -56,7 +57,8 @@ export class Connection {
   readonly #methods = new Map<string, MethodState>();
   readonly #sentNames = new Map<string, number>();
   readonly #receivedNames: string[] = [];
-  readonly #pending = new Map<number, Callback<unknown>>();
+  /** The calls from the oldest in flight to the last. */
+  readonly #pending = new Queue<Callback<unknown> | undefined>();
   /** The last call id at each recent tick. */
   readonly #tickIds: number[] = [];
   #lastId = 0;
@@ -83,7 +85,10 @@ export class Connection {
     if (this.isClosed) {
       return queueMicrotask(() => callback?.reject(this.#error("is disconnected")));
     }
-    if (callback !== undefined) this.#pending.set(++this.#lastId, callback);
+    if (callback !== undefined) {
+      this.#lastId++;
+      this.#pending.push(callback);
+    }
     this.#writer.symbols = this.#stateOf(method).sent;
     this.#send(
       REQUEST,
@@ -108,7 +113,7 @@ export class Connection {
     this.#cancelTick();
     this.#conn.then((conn) => conn.abort(), () => {});
     for (const listener of this.closeListeners) listener(cause);
-    for (const id of this.#pending.keys()) this.#take(id)!.reject(cause);
+    while (this.#pending.size > 0) this.#take(this.#oldestId)!.reject(cause);
   }
 
   #send<T>(kind: number, id: number, name: string, codec: Codec<T> | undefined, value: T): void {
@@ -174,7 +179,8 @@ export class Connection {
     this.#quietTicks++;
     if (this.#tickIds.push(this.#lastId) < TICKS_PER_TIMEOUT) return;
     const overdueId = this.#tickIds.shift()!;
-    for (const id of this.#pending.keys()) {
+    while (this.#pending.size > 0) {
+      const id = this.#oldestId;
       if (id > overdueId) return;
       const error = this.#error(`did not respond within ${timeoutMs} ms`);
       // Later calls must not wait behind a stream whose other end has vanished.
@@ -192,9 +198,15 @@ export class Connection {
     return state;
   }
 
+  get #oldestId(): number {
+    return this.#lastId - this.#pending.size + 1;
+  }
+
   #take(id: number): Callback<unknown> | undefined {
-    const callback = this.#pending.get(id);
-    this.#pending.delete(id);
+    const pending = this.#pending;
+    const callback = pending.at(id - this.#oldestId);
+    if (callback !== undefined) pending.set(id - this.#oldestId, undefined);
+    while (pending.size > 0 && pending.at(0) === undefined) pending.shift();
     return callback;
   }
 

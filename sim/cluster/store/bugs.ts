@@ -243,8 +243,8 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     "own-write-unseen",
     "A follower does not apply its member's acknowledged write.",
     "client/own_writes",
-    "replica?.learnCommit(committed);",
-    "",
+    "replica?.learnCommit(committed) !== true",
+    "false",
   ),
   bug(
     "update-without-turns",
