@@ -5,12 +5,12 @@ import { systemClock } from "../../kit/clock.ts";
 import { memoryNetwork } from "../../transport/memory.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
-import { Rpc } from "./json_rpc.ts";
+import { JsonRpc } from "./json_rpc.ts";
 import { frameOf, Frames } from "./frames.ts";
 import { SecretError, secured } from "../../transport/rpc/secret.ts";
 
-function member(transport: Transport, answer: (question: unknown) => Promise<unknown>): Rpc {
-  const asking = new Rpc({ transport, clock: systemClock(), handle: answer });
+function member(transport: Transport, answer: (question: unknown) => Promise<unknown>): JsonRpc {
+  const asking = new JsonRpc({ transport, clock: systemClock(), handle: answer });
   transport.serve({ packet: () => {}, connection: (conn) => void asking.serve(conn) });
   return asking;
 }
