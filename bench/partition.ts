@@ -1,8 +1,8 @@
+// deno-lint-ignore-file no-console
 /**
- * Measures planning in CPU time, which other programs on the machine disturb least, and writes `bench/RESULTS-partition.md`:
+ * Measures planning in CPU time, which other programs on the machine disturb least, and prints tables:
  * `node bench/partition.ts`. By the clock: `deno bench -A bench/partition_bench.ts`.
  */
-import { writeFileSync } from "node:fs";
 import process from "node:process";
 import { partitioner, plan } from "../coordination/placement/mod.ts";
 
@@ -22,9 +22,7 @@ function cpuMs(work: () => void): readonly [first: number, best: number] {
 const lines = [
   "# Partitions: measurements",
   "",
-  `Written by \`node bench/partition.ts\` on ${
-    new Date().toISOString().slice(0, 10)
-  }: do not edit.`,
+  `Measured by \`node bench/partition.ts\` on ${new Date().toISOString().slice(0, 10)}.`,
   "",
   `Node ${process.version}, ${process.arch}. CPU time of all threads; of ${ROUNDS} rounds the best, and the first, in which code is still compiled.`,
   "",
@@ -57,4 +55,4 @@ for (const hash of ["xxh64", "md5"] as const) {
   });
   lines.push(`| ${hash} | ${(KEYS / best / 1_000).toFixed(1)} million |`);
 }
-writeFileSync(new URL("RESULTS-partition.md", import.meta.url), `${lines.join("\n")}\n`);
+console.log(lines.join("\n"));

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console
 /**
- * Compares placement with other implementations and writes `bench/RESULTS.md`:
+ * Compares placement with other implementations and prints tables:
  * `deno task bench:peers [--peer COMMAND [--peer-name TEXT]] [--rounds N]`.
  *
  * Ours is measured on Deno, Bun and Node, beside the npm packages hashring and consistent-hash, and beside an outside peer that
@@ -262,11 +262,10 @@ try {
   loads = "unknown";
 }
 
-await Deno.writeTextFile(
-  `${root}bench/RESULTS.md`,
+console.log(
   `# Placement: measurements
 
-Written by \`${command}\` on ${date}: do not edit.
+Measured by \`${command}\` on ${date}.
 
 - Machine: ${machine()}; load average at the end ${loads}.
 - ${versions.join(", ")}; npm hashring 3.2.0, consistent-hash 1.2.2.
@@ -346,4 +345,4 @@ ${evenAddLines.join("\n")}
   } bytes (target ≤ 13,650).
 `,
 );
-console.log(`${met} targets met, ${missed} missed; see bench/RESULTS.md`);
+console.log(`${met} targets met, ${missed} missed`);

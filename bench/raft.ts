@@ -1,8 +1,9 @@
 // deno-lint-ignore-file no-console
 /**
- * Measures Raft beside hashicorp/raft and writes `bench/RESULTS-raft.md`:
+ * Measures Raft beside hashicorp/raft and prints tables:
  * `deno task bench:raft [--peer NAME=COMMAND]… [--no-go] [--only REGEX] [--rounds N] [--trials N] [--seconds S] [--awake]
  * [--no-record]`. With `--awake` loops of the lowest priority keep the cores from falling asleep between commands.
+ * `--no-record` omits the final tables.
  *
  * The contenders are `bench/go`, which is built first, and the programs given with `--peer`, the first of which is held to the targets.
  * All speak `bench/raft/line_protocol.ts`, and all are asked in turn.
@@ -138,8 +139,7 @@ const results: RowResult[] = [];
 
 const typed = Deno.args.map((arg) => /^[\w./=:-]+$/.test(arg) ? arg : JSON.stringify(arg));
 if (!values["no-record"]) {
-  await Deno.writeTextFile(
-    `${root}bench/RESULTS-raft.md`,
+  console.log(
     render({
       results,
       contenders: contenders.map(({ name }) => name),
@@ -160,7 +160,6 @@ if (!values["no-record"]) {
         }`,
     }),
   );
-  console.log("written: bench/RESULTS-raft.md");
 }
 if (results.some(({ cells }) => [...cells.values()].some(({ voids }) => voids.length > 0))) {
   Deno.exit(1);

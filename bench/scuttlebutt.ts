@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task bench:scuttlebutt [traffic|swim|spread|crash|churn]…`: whole clusters of Scuttlebutt in virtual time, next to the model and,
- * for traffic, next to SWIM. Writes each row into `bench/RESULTS-scuttlebutt.md` as soon as it is there. One of a thousand nodes takes
+ * for traffic, next to SWIM. Prints each row when it is measured. One of a thousand nodes takes
  * minutes of a core, and 2 GB; all others take seconds.
  */
 import { churn, crashMs, spreadRounds, traffic } from "../gossip/scuttlebutt/_harness_scale.ts";
@@ -27,8 +27,6 @@ const CLUSTERS = [
   [1000, 1400, 6],
   [1000, 16_384, 6],
 ] as const;
-/** From this heading on the file is kept as it is: what other commands printed. */
-const OTHERS = "# Scuttlebutt, by other commands";
 /** Keys that change in a round, in the whole cluster. */
 const KEYS = [0, 1, 10, 50] as const;
 
@@ -155,7 +153,6 @@ const churns: Section = {
 help(import.meta.url);
 const sections = [traffics, swims, spreads, crashes, churns];
 const wanted = new Set(Deno.args);
-const file = new URL("RESULTS-scuttlebutt.md", import.meta.url);
 for (const { name, title, note, head, jobs } of sections) {
   if (wanted.size > 0 && !wanted.has(name)) continue;
   const line = (cells: Row): string => `| ${cells.join(" | ")} |`;
@@ -167,27 +164,6 @@ for (const { name, title, note, head, jobs } of sections) {
     line(head.map(() => "---:")),
   ];
   console.log(lines.join("\n"));
-  for (const job of jobs) {
-    const rows = job().map(line);
-    console.log(rows.join("\n"));
-    lines.push(...rows);
-    // Each as soon as it is there: others may be measured at the same time, by processes of their own.
-    const before = await Deno.readTextFile(file).catch(() => "");
-    await Deno.writeTextFile(file, withPart(before, title, lines.join("\n")));
-  }
+  for (const job of jobs) console.log(job().map(line).join("\n"));
   console.log();
-}
-
-/** The file with one section in place of its older one; all else stays, and what other commands printed comes last. */
-function withPart(before: string, title: string, part: string): string {
-  const about =
-    `Deno, ${Deno.build.arch}, virtual time, seed ${SEED}. Written by \`deno task bench:scuttlebutt\`.`;
-  const end = before.includes(OTHERS) ? before.indexOf(OTHERS) : before.length;
-  const old = before.slice(0, end).split(/^(?=## )/m).slice(1);
-  const parts = sections.flatMap(({ title: each }) =>
-    each === title ? [part] : old.filter((one) => one.startsWith(`## ${each}\n`))
-  );
-  const tables = parts.map((one) => `${one.trimEnd()}\n`).join("\n");
-  const others = before.slice(end);
-  return `# Scuttlebutt, measured\n\n${about}\n\n${tables}${others === "" ? "" : `\n${others}`}`;
 }

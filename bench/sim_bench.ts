@@ -1,14 +1,13 @@
 // deno-lint-ignore-file no-console
 /**
- * Measures the simulator, the spread of news in it, what campaigns play and how they find planted bugs, and writes
- * `bench/RESULTS-sim.md`: `node --max-old-space-size=12000 bench/sim_bench.ts [--sections speed,spread,campaign,planted]
- * [--protocols swim,scuttlebutt,raft] [--most NODES] [--seeds N] [--rounds N] [--resume FILE]`. What is not measured stays in the file as it was. Run it
+ * Measures the simulator, the spread of news in it, what campaigns play and how they find planted bugs, and prints
+ * tables: `node --max-old-space-size=12000 bench/sim_bench.ts [--sections speed,spread,campaign,planted]
+ * [--protocols swim,scuttlebutt,raft] [--most NODES] [--seeds N] [--rounds N] [--resume FILE]`. Run it
  * on a quiet machine; times of speed and spread are those of one core.
  *
  * Worlds of thousands of nodes cannot be formed by joins: n nodes hold n² records. So the spread is measured with one table of records
  * for all of them, which a patched copy of the protocol shares (`sharing`); nobody dies in these runs, and all else is as it ships.
  */
-import { readFile, writeFile } from "node:fs/promises";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { availableParallelism } from "node:os";
@@ -292,16 +291,6 @@ async function plantedSection(
   ].join("\n").trimEnd();
 }
 
-/** The sections of a file, by title. */
-function sectionsOf(text: string): Map<string, string> {
-  const sections = new Map<string, string>();
-  for (const section of text.split(/^## /m).slice(1)) {
-    const end = section.indexOf("\n");
-    sections.set(section.slice(0, end), section.slice(end).trim());
-  }
-  return sections;
-}
-
 if (import.meta.main) {
   const { values } = parseArgs({
     options: {
@@ -313,11 +302,8 @@ if (import.meta.main) {
       protocols: { type: "string", default: [...protocols.keys()].join(",") },
     },
   });
-  const file = new URL("RESULTS-sim.md", import.meta.url);
   const { deno } = process.versions;
   const runtime = deno === undefined ? `Node ${process.version}` : `Deno ${deno}`;
-  const measuredNow = new Map<string, string>();
-  // In the order in which they stand in the file.
   const measures = new Map<string, () => string | Promise<string>>([
     [TITLES.speed, speedSection],
     [TITLES.spread, () => spreadSection(Number(values.most))],
@@ -345,17 +331,7 @@ if (import.meta.main) {
   for (const [title, measure] of measures) {
     if (!wanted.has(title)) continue;
     const measured = await measure();
-    console.log(measured);
     const made = `${runtime}, ${process.arch}, ${new Date().toISOString().slice(0, 10)}.`;
-    measuredNow.set(title, `${made}\n\n${measured}`);
+    console.log(`## ${title}\n\n${made}\n\n${measured}\n`);
   }
-  // Read only now: another run may have measured another section meanwhile.
-  const sections = sectionsOf(await readFile(file, "utf8").catch(() => ""));
-  for (const [title, section] of measuredNow) sections.set(title, section);
-  const text = [...measures.keys()].filter((title) => sections.has(title))
-    .map((title) => `## ${title}\n\n${sections.get(title)}\n`).join("\n");
-  await writeFile(
-    file,
-    `# The simulator, measured\n\nWritten by \`bench/sim_bench.ts\`.\n\n${text}`,
-  );
 }

@@ -72,7 +72,7 @@ export function summaryOf(found: readonly Caught[]): readonly string[] {
   ];
 }
 
-/** A hunt as a table for `bench/RESULTS-sim.md`. */
+/** A hunt as a Markdown table. */
 export function markdownOf(bugs: readonly PlantedBug[], found: readonly Caught[]): string {
   const lines = [
     "| planted bug | what is wrong | median seeds | rounds | told by |",

@@ -77,6 +77,11 @@ describe("alert rules and dashboards", { skip }, () => {
       input_series: ["a", "b"].flatMap((member, i) => {
         const shown = new Map<string, string>(healthy);
         if (alert) shown.set(faults[alert]![0], faults[alert]![1 + i] ?? faults[alert]![1]);
+        if (shown.get("has_majority") === "0+0x20") {
+          // A member without a majority counts all others as down.
+          shown.set("members_down", "1+0x20");
+          shown.set("partitions_under_replicated", "64+0x20");
+        }
         return [...shown].map(([series, values]) => {
           const [name, labels = "}"] = series.split("{");
           return { series: `clusterkit_${name}{job="shop",instance="${member}",${labels}`, values };

@@ -1,4 +1,4 @@
-/** Writes `bench/RESULTS-raft.md`. */
+/** Renders the results as Markdown. */
 import type { Measured, Row, Target } from "./rows.ts";
 
 /** What one contender's measurements of a row came to. */
@@ -163,7 +163,7 @@ export function render(run: Run): string {
   );
   return `# Raft: measurements
 
-Written by \`${run.command}\` on ${run.date}: do not edit.
+Measured by \`${run.command}\` on ${run.date}.
 
 - Machine: ${run.machine}; load average at the beginning and the end ${run.loads}.
 ${versions.join("\n")}

@@ -49,7 +49,7 @@ groups:
 
       - alert: ClusterUnderReplicated
         expr: |
-          max by (job) (clusterkit_partitions_under_replicated) > 0
+          max by (job) (clusterkit_partitions_under_replicated and clusterkit_has_majority == 1) > 0
         for: 10m
         labels:
           severity: warning
@@ -60,7 +60,7 @@ groups:
 
       - alert: ClusterMemberDown
         expr: |
-          max by (job) (clusterkit_members_down) > 0
+          max by (job) (clusterkit_members_down and clusterkit_has_majority == 1) > 0
         for: 5m
         labels:
           severity: warning
@@ -82,7 +82,7 @@ groups:
 
       - alert: ClusterSplit
         expr: |
-          count by (job) (clusterkit_ready == 1) > max by (job) (clusterkit_nodes_total)
+          count by (job) (clusterkit_ready == 1) > max by (job) (clusterkit_nodes_total and clusterkit_has_majority == 1)
         for: 5m
         labels:
           severity: critical
@@ -93,7 +93,7 @@ groups:
 
       - alert: ClusterMovesStuck
         expr: |
-          max by (job) (clusterkit_partitions_moving) > 0
+          max by (job) (clusterkit_partitions_moving and clusterkit_has_majority == 1) > 0
             unless max by (job) (increase(clusterkit_partition_migrations_total[15m])) > 0
         for: 15m
         labels:

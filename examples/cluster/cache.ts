@@ -1,5 +1,5 @@
 /**
- * Pages that take long to make. Whichever member is asked, the leader of a page makes it, once, and keeps it for as long as it leads.
+ * A cache of slow pages. Concurrent misses in the whole cluster render a page once; the least recently used pages are evicted.
  *
  *     deno run -A examples/cluster/cache.ts 8081
  *     deno run -A examples/cluster/cache.ts 8082 127.0.0.1:8081   # and so on: the port, and where others are
@@ -15,30 +15,18 @@ import { Cluster, listen } from "@ck/cluster";
 
 const [port = "8081", seeds = ""] = process.argv.slice(2);
 const cluster = new Cluster({ advertiseAddr: `127.0.0.1:${port}` });
-/** The pages of each partition that this member leads, or led: a new leadership has a new token, and begins with none. */
-const kept = new Map<
-  number,
-  { readonly token: number; readonly pages: Map<string, Promise<string>> }
->();
+const pages = cluster.store<string>("pages", { evict: "lru" });
 
-async function make(id: string): Promise<string> {
+async function render(id: string): Promise<string> {
   await setTimeout(100); // your database, your model
   return `${id}, made by ${cluster.self.name} at ${new Date().toISOString()}`;
 }
 
 const app = new Hono();
-app.route("/", cluster.routes()); // what members say to each other
+app.route("/", cluster.routes()); // traffic between members
 app.get("/pages/:id", async (c) => {
   const id = c.req.param("id");
-  const partition = cluster.partition(id);
-  const token = cluster.leadership(partition)?.token;
-  if (token === undefined) return await cluster.forward(id, c.req.raw);
-  if (kept.get(partition)?.token !== token) kept.set(partition, { token, pages: new Map() });
-  const { pages } = kept.get(partition)!;
-  const page = pages.get(id) ?? make(id);
-  pages.set(id, page);
-  page.catch(() => pages.delete(id)); // the next request tries again
-  return c.text(await page);
+  return c.text(await pages.getOrSet(id, () => render(id), { from: "nearest" }));
 });
 
 const server = await listen({ port: Number(port), fetch: app.fetch });

@@ -13,7 +13,7 @@ export interface HuntOptions {
   readonly rounds?: number;
   /**
    * Seeds of one round at most. Whatever changes in the protocol shifts what seeds do, and a hunt must not end in vain by chance: this is
-   * three times what the slowest bug took when all were last looked for, ten times the next (`bench/RESULTS-sim.md`).
+   * three times what the slowest bug took when all were last looked for, ten times the next (`docs/testing.md`).
    *
    * @default {2000}
    */

@@ -13,7 +13,7 @@ import { idle } from "./idle.ts";
 import { go, ours, outside, type PeerKind, runtimes } from "./kinds.ts";
 import { fromFileUrl } from "./paths.ts";
 import { Ports } from "./ports.ts";
-import { type Outcome, record } from "./record.ts";
+import { type Outcome, report } from "./record.ts";
 import type { Lab, Scenario } from "./scenario.ts";
 import { churn } from "./scenarios/churn.ts";
 import { crash } from "./scenarios/crash.ts";
@@ -58,7 +58,7 @@ const help = `deno task interop [OPTION]...
   --seconds N            how long the churn or the soak goes on, or the idle cluster is measured (180, 60, 60)
   --nodes N              how many nodes idle, or take part in "many" (151, 150)
   --seed N               repeats a run's choices
-  --record               write RESULTS.md`;
+  --record               print a Markdown report at the end`;
 
 async function main(args: string[]): Promise<number> {
   const { values: flags } = parseArgs({
@@ -173,14 +173,16 @@ async function main(args: string[]): Promise<number> {
   Deno.removeSignalListener("SIGTERM", interrupted);
   const failed = outcomes.filter((one) => !one.passed).length;
   if (flags.record) {
-    await record({
-      outcomes,
-      kinds: [...goKinds, ...ourKinds],
-      command: `deno task interop ${
-        args.map((arg, i) => args[i - 1] === "--peer" && arg !== "go" ? outside(arg).name : arg)
-          .join(" ")
-      }`,
-    });
+    console.log(
+      await report({
+        outcomes,
+        kinds: [...goKinds, ...ourKinds],
+        command: `deno task interop ${
+          args.map((arg, i) => args[i - 1] === "--peer" && arg !== "go" ? outside(arg).name : arg)
+            .join(" ")
+        }`,
+      }),
+    );
   }
   say(`interop: ${outcomes.length - failed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;

@@ -1,5 +1,5 @@
 /**
- * Writes down what a run saw.
+ * Renders the results of a run.
  *
  * @module
  */
@@ -15,31 +15,12 @@ export interface Outcome {
   readonly seconds: number;
 }
 
-/** What {@link record} writes. */
+/** What {@link report} renders. */
 export interface Run {
   readonly outcomes: readonly Outcome[];
   readonly kinds: readonly PeerKind[];
   /** As it was typed, without paths. */
   readonly command: string;
-}
-
-const heading = `# What mixed clusters did
-
-Written by \`deno task interop --record\`: the latest run of each. "Go" is \`tests/interop/go\` (hashicorp/memberlist, unmodified, in our own transport), or
-the outside peer that the command names.
-`;
-
-/** Puts a run on top of RESULTS.md, and takes out the former one of the same scenarios and peers. */
-export async function record(run: Run): Promise<void> {
-  const file = new URL("RESULTS.md", import.meta.url);
-  let earlier = "";
-  try {
-    earlier = (await Deno.readTextFile(file)).slice(heading.length);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-  const others = earlier.split(/(?=\n## )/).filter((one) => !one.startsWith(titleOf(run)));
-  await Deno.writeTextFile(file, heading + await section(run) + others.join(""));
 }
 
 function titleOf({ outcomes, kinds }: Run): string {
@@ -48,7 +29,8 @@ function titleOf({ outcomes, kinds }: Run): string {
   return `\n## ${played}, with ${kinds.map(({ name }) => name).join(", ")}\n`;
 }
 
-async function section(run: Run): Promise<string> {
+/** The results, versions and machine as Markdown. */
+export async function report(run: Run): Promise<string> {
   const passed = run.outcomes.filter((one) => one.passed).length;
   const versions = await Promise.all(
     run.kinds.map(async (kind) => `${kind.name}: ${await versionOf(kind)}`),
