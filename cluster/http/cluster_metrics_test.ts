@@ -137,7 +137,7 @@ describe("cluster.metricsRoutes()", () => {
       const registry = new Registry();
       const { a } = await settled(["a"], { registry });
       const page = readFileSync(
-        new URL("../../docs/reference/http-api.md", import.meta.url),
+        new URL("../../docs/reference/metrics.md", import.meta.url),
         "utf8",
       );
       const names = (text: string) => [...new Set(text.match(/clusterkit_\w+/g))].sort();
