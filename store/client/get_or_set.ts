@@ -41,8 +41,7 @@ export class SingleFlight {
   async load(miss: Miss): Promise<string | null> {
     const { key, signal } = miss;
     // An aborted caller stops waiting. Its flight goes on for the others.
-    const wait = <T>(promise: Promise<T>) =>
-      signal === undefined ? promise : abortable(promise, signal);
+    const wait = <T>(promise: Promise<T>) => signal ? abortable(promise, signal) : promise;
     for (;;) {
       signal?.throwIfAborted();
       const flight = this.#flights.get(key);

@@ -6,6 +6,8 @@ export class OwnWrites {
   readonly #data: { replica(partition: number): Replica | undefined };
   /** The last acknowledged write of each partition, while the local replica may lack it. */
   readonly #marks = new Map<number, Mark>();
+  /** Partitions with a write of unknown position, from when the local replica was not in sync. */
+  readonly #unmarked = new Set<number>();
 
   constructor(data: { replica(partition: number): Replica | undefined }) {
     this.#data = data;
@@ -16,7 +18,10 @@ export class OwnWrites {
     // Protocol 1 tells no position. An in-sync replica has the write somewhere in its log.
     if (committed.position === 0) return this.#addUnknown(partition);
     const replica = this.#data.replica(partition);
-    if (replica?.learnCommit(committed) !== true) {
+    // A leader must do its own commits, which also update the index of its log's tail.
+    const awaitsLeader = replica !== undefined && committed.position > replica.log.commitIndex &&
+      replica.followers?.epoch === replica.epoch;
+    if (awaitsLeader || replica?.learnCommit(committed) !== true) {
       this.#require(partition, committed);
     }
   }
@@ -24,6 +29,7 @@ export class OwnWrites {
   /** The local replica, if it is in sync and reflects this member's writes. */
   readable(partition: number): Replica | undefined {
     const replica = this.#data.replica(partition);
+    if (replica !== undefined && this.#unmarked.delete(partition)) this.#addUnknown(partition);
     const mark = this.#marks.get(partition);
     if (replica === undefined || mark === undefined) return replica;
     if (compareMarks(replica.log.markAt(replica.log.commitIndex), mark) < 0) return undefined;
@@ -33,7 +39,8 @@ export class OwnWrites {
 
   #addUnknown(partition: number): void {
     const log = this.#data.replica(partition)?.log;
-    if (log !== undefined) this.#require(partition, log.markAt(log.lastIndex));
+    if (log === undefined) this.#unmarked.add(partition);
+    else this.#require(partition, log.markAt(log.lastIndex));
   }
 
   #require(partition: number, { position, epoch }: Mark): void {

@@ -109,7 +109,11 @@ export class Follower {
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
     if (!budget.admitSnapshot(partition, start.bytes, this.#isUrgent(partition))) return undefined;
     if (local?.id !== start.to) replicas.apply(["make", partition, start.to, stored!, false]);
-    return replicas.get(partition)!.replica.step(start);
+    const target = replicas.get(partition)!;
+    const response = target.replica.step(start);
+    // This member's state may lag, and still list the emptied replica as in sync.
+    target.isInSync &&= target.replica.isComplete;
+    return response;
   }
 
   /** Whether a new replica repairs `minReplicas`, or replaces one on a member that is leaving. */

@@ -40,3 +40,22 @@ describe("a replica that has caught up", () => {
     assertEquals([wanted(4, "behind"), wanted(6, "behind")], [[], []]);
   });
 });
+
+describe("a replica that a snapshot transfer empties", () => {
+  it("is not read, although its member has not heard that it fell behind", () => {
+    const replicas = new Replicas();
+    const record = { number: 3, stored: 2, synced: [{ member: "b~1", added: 1 }], behind: [] };
+    const follower = new Follower({
+      replicas,
+      assignments: { state: { partitions: [record] }, member() {} },
+      budget: { admitSnapshot: () => true },
+      member: () => "b~1",
+    });
+    follower.reconcile(0);
+    const local = replicas.get(0);
+    assertEquals(local.isInSync, true);
+    const from = { position: 9, epoch: 1 };
+    follower.handle(0, { type: "snapshot", to: local.id, epoch: 1, snapshot: [1, 1], from });
+    assertEquals([local.replica.isComplete, local.isInSync], [false, false]);
+  });
+});
