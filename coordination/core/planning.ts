@@ -116,9 +116,11 @@ export function moveOf(
   return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
 }
 
-/** Transfers in progress. */
+/** Transfers in progress. One to a failed disk makes none, and must not hold up a repair. */
 export function running({ members, partitions }: State): readonly Transfer[] {
-  const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
+  const live = new Set(
+    members.flatMap(({ id, session, disk }) => session === undefined || disk === "fails" ? [] : id),
+  );
   return partitions.flatMap(({ leader, synced, behind }, partition) =>
     behind.filter(({ member }) => live.has(member)).map(({ member }) => ({
       partition: partition as Transfer["partition"],

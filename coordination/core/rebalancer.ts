@@ -223,12 +223,23 @@ function requestHandoffs(
 ): void {
   const eligible = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
   const pinned = new Map(state.pinned);
-  state.partitions.forEach(({ leader, next, synced }, partition) => {
+  const readOnly = new Set(
+    state.members.filter((one) =>
+      one.disk === "fails" && canHostReplicas({ ...one, disk: "works" })
+    )
+      .map(({ id }) => id),
+  );
+  state.partitions.forEach(({ leader, next, synced, stored, floor = 1 }, partition) => {
     if (leader === undefined) return;
     const isUrgent = !eligible.has(leader.member);
     if (!mayBalance && !isUrgent) return;
     const fits = (id: MemberId | undefined): id is MemberId =>
       id !== undefined && eligible.has(id) && synced.some(({ member }) => member === id);
+    // A successor that cannot commit serves fewer reads: it never learns the outcome of the last writes.
+    if (
+      stored !== undefined && readOnly.has(leader.member) &&
+      synced.filter(({ member }) => eligible.has(member)).length < floor
+    ) return;
     const planned = replicas[partition]!.map((name) => ids.get(name));
     if (!isUrgent && pinned.get(partition) === leader.member && planned.includes(leader.member)) {
       return;

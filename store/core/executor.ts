@@ -36,7 +36,7 @@ export interface ExecutorOptions<Caller> {
   readonly tail: LogTail;
   readonly limits: Limits;
   readonly leaseMs: number;
-  /** The epoch's first change. Until it is committed, earlier leaders may have committed more than is known. */
+  /** The first change under this lease. */
   readonly firstIndex: number;
   /** Responds once a position is committed. */
   readonly respond: (caller: Caller, result: Result, afterIndex: number) => void;
@@ -48,15 +48,18 @@ export class Executor<Caller> {
   readonly #options: ExecutorOptions<Caller>;
   readonly #tail: LogTail;
   readonly #respond: ExecutorOptions<Caller>["respond"];
+  /** Until this position is committed, earlier leaders may have committed more than is known. */
+  readonly #readyIndex: number;
 
   constructor(options: ExecutorOptions<Caller>) {
     this.#options = options;
     this.#tail = options.tail;
     this.#respond = options.respond;
+    this.#readyIndex = options.tail.replica.followers!.firstIndex ??= options.firstIndex;
   }
 
   get isReady(): boolean {
-    return this.#tail.replica.log.commitIndex >= this.#options.firstIndex;
+    return this.#tail.replica.log.commitIndex >= this.#readyIndex;
   }
 
   execute(input: ClientRequest<Caller>, now: Now): void {
@@ -115,15 +118,18 @@ export class Executor<Caller> {
 
   /** Responds with a value from the end of the log, once it is committed. */
   #reveal(key: string, value: Value, caller: Caller): void {
-    const index = this.#tail.pendingIndex(key);
+    this.#respondToRead(caller, value, this.#tail.pendingIndex(key));
+  }
+
+  #respondToRead(caller: Caller, result: Result, index: number): void {
     if (index > 0 && this.#options.limits.hasDiskFailed) {
       this.#respond(caller, REFUSED.diskFailed, 0);
-    } else this.#respond(caller, value, index);
+    } else this.#respond(caller, result, index);
   }
 
   #scan({ operation, caller }: ClientRequest<Caller>, now: Now): void {
     const tail = this.#tail;
-    if (this.#mayMissKeys) return this.#respond(caller, REFUSED.busy, 0);
+    if (this.#mayMissKeys(operation.key)) return this.#refuseUntilReady(caller);
     const { keys, cursor } = pageOf(tail, operation);
     const entries: [string, string][] = [];
     let afterIndex = 0;
@@ -135,12 +141,21 @@ export class Executor<Caller> {
       }
       if (value.text !== null) entries.push([key, value.text]);
     }
-    this.#respond(caller, { type: "page", entries, cursor }, afterIndex);
+    this.#respondToRead(caller, { type: "page", entries, cursor }, afterIndex);
   }
 
   /** Whether keys that an earlier leader has acknowledged may be in the log only. */
-  get #mayMissKeys(): boolean {
-    return !this.isReady && this.#tail.hasPendingKeys;
+  #mayMissKeys(prefix: string): boolean {
+    const { log } = this.#tail.replica;
+    return !this.isReady && this.#tail.hasPendingKeys &&
+      log.after(log.commitIndex, Infinity).some(({ writes }) =>
+        writes.some(([key]) => key.startsWith(prefix))
+      );
+  }
+
+  #refuseUntilReady(caller: Caller): void {
+    const { hasDiskFailed } = this.#options.limits;
+    this.#respond(caller, hasDiskFailed ? REFUSED.diskFailed : REFUSED.busy, 0);
   }
 
   /** Responds with the key's value, with `done` to the owner of the claim, or as absent to a caller that should ask again. */
@@ -186,8 +201,8 @@ export class Executor<Caller> {
   }
 
   #write({ operation, caller }: ClientRequest<Caller>, now: Now): void {
-    if (operation.type === "clear" && this.#mayMissKeys) {
-      return this.#respond(caller, REFUSED.busy, 0);
+    if (operation.type === "clear" && this.#mayMissKeys(operation.key)) {
+      return this.#refuseUntilReady(caller);
     }
     const outcome = evaluate(this.#tail, operation, now);
     const change = this.append(outcome, operation.request, now);

@@ -33,6 +33,8 @@ export class Progress {
 export class Followers {
   readonly epoch: number;
   all: readonly Progress[] = [];
+  /** The epoch's first change. Once it is committed, the leader knows of every commit. */
+  firstIndex: number | undefined;
   #version = 0;
   #snapshots = 0;
 
