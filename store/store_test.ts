@@ -23,7 +23,7 @@ describe("Store", () => {
     assertEquals(await a!.store("users").get("ada"), undefined);
   });
 
-  it("keeps all that was confirmed when members crash, come and leave", async () => {
+  it("keeps acknowledged writes when members crash, join and leave", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const keys = Array.from({ length: 100 }, (_, i) => `key-${i}`);
     const store = a!.store<number>("numbers");
@@ -49,7 +49,7 @@ describe("Store", () => {
     assertEquals(new Map(entries), new Map(keys.map((key, i) => [key, i])));
   });
 
-  it("loses no increment of many members at once", async () => {
+  it("loses no concurrent update", async () => {
     const { members } = await cluster(["a", "b", "c"]);
     const add = (member: Cluster) =>
       member.store<number>("counts").update("hits", (old = 0) => old + 1);
@@ -57,7 +57,7 @@ describe("Store", () => {
     assertEquals(seen.toSorted((one, other) => one! - other!), seen.map((_, i) => i + 1));
   });
 
-  it("a repeated write with an id does nothing, and hears the first answer", async () => {
+  it("a repeated write with an id does nothing, and returns the first result", async () => {
     const { members: [a, b] } = await cluster(["a", "b"]);
     const add = (member: Cluster, id: string) =>
       member.store<number>("counts").update("hits", (old = 0) => old + 1, { id });
@@ -66,7 +66,7 @@ describe("Store", () => {
     assertEquals(await b!.store("counts").get("hits"), 2);
   });
 
-  it("writes go on when a replica is silent", async () => {
+  it("writes continue when a replica is unreachable", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const store = a!.store<number>("numbers");
     for (let i = 0; i < 20; i++) await store.set(`key-${i}`, i);
@@ -82,7 +82,7 @@ describe("Store", () => {
     assert(b!.health.ready);
   });
 
-  it("who begins to lead sees what others had written", async () => {
+  it("a new leader sees earlier writes", async () => {
     const seen = new Map<string, number>();
     const hooks = {
       async leaderElected({ cluster, signal }: HookEvent) {
@@ -102,7 +102,7 @@ describe("Store", () => {
     assertEquals(lost.filter((key) => !seen.has(key)), []);
   });
 
-  it("refuses what cannot be kept", async () => {
+  it("rejects invalid names, keys and values", async () => {
     const { members: [a] } = await cluster(["a"]);
     const store = a!.store("things");
     assertThrows(() => a!.store(""), TypeError, "its name must have 1 to 200 characters");

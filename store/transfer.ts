@@ -1,11 +1,11 @@
 /** A partition that this member is sending to another one. */
 export interface Transfer {
   readonly partition: number;
-  /** The name of who gets it. */
+  /** The name of the receiving member. */
   readonly to: string;
-  /** What was sent so far. */
+  /** The bytes sent so far. */
   bytes: number;
   entries: number;
-  /** Unknown for data of the application's own. */
+  /** Unknown for the application's own data. */
   readonly totalEntries?: number;
 }

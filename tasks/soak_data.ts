@@ -53,7 +53,7 @@ try {
   console.log(
     `soak:data: ${
       rounds * events.length
-    } passed, 0 failed (${soak.answered} answers, linearizable)`,
+    } passed, 0 failed (${soak.completed} operations, linearizable)`,
   );
 } catch (error) {
   console.error(error, `\nagain: deno task soak:data ${Deno.args.join(" ")}`);

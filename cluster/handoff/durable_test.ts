@@ -29,7 +29,7 @@ const NAMES = ["a", "b", "c"];
 describe("provide with durable data", () => {
   for (const replicas of [1, 2]) {
     it(`keeps it through a restart and a crash of all, with ${replicas} replicas`, async () => {
-      const { world, join, said } = withDisks({ replicas, minReplicas: 1 });
+      const { world, join, errors } = withDisks({ replicas, minReplicas: 1 });
       const rows = new Map(NAMES.map((name) => [name, new Rows()]));
       const start = (name: string) => join(name, { provide: rows.get(name)! });
       const [a, , c] = [await start("a"), await start("b"), await start("c")];
@@ -45,7 +45,7 @@ describe("provide with durable data", () => {
       for (const name of NAMES) world.crash(name);
       const [again] = await Promise.all(NAMES.toReversed().map(start));
       await world.advance(8_000);
-      assertEquals([tablesOf(again!).flat().length, said], [6 * replicas, []]);
+      assertEquals([tablesOf(again!).flat().length, errors], [6 * replicas, []]);
     });
   }
 

@@ -4,13 +4,13 @@
  * @module
  */
 import type { Conn } from "../../transport/transport.ts";
-import { frameOfText, Frames, MOST_BYTES } from "./frames.ts";
+import { frameOfText, Frames, MAX_FRAME_BYTES } from "./frames.ts";
 import type { Outbox } from "../../transport/rpc/outbox.ts";
 
-/** Characters from which on a bundle takes no more. */
-const FULL_LENGTH = 64 * 1024;
+/** A bundle is flushed at this many characters. */
+const MAX_BUNDLE_LENGTH = 64 * 1024;
 
-/** Writes what is said in one turn together. */
+/** Batches the messages of one turn. */
 export class Bundles {
   readonly #outbox: Outbox;
   readonly #defer: (act: () => void) => void;
@@ -21,16 +21,16 @@ export class Bundles {
     this.#defer = defer;
   }
 
-  /** Adds a value under a number above 0. @throws {RangeError} When it is too long to be taken. */
+  /** Adds a value under a number above 0. @throws {RangeError} When it is too large. */
   push(id: number, value: unknown): void {
     const text = value === undefined ? `${-id},0` : `${id},${JSON.stringify(value)}`;
-    if (text.length > MOST_BYTES / 4) {
+    if (text.length > MAX_FRAME_BYTES / 4) {
       this.#flush();
       return this.#outbox.push(frameOfText(0, `[${text}]`));
     }
     if (this.#text === "") this.#defer(() => this.#flush());
     this.#text += (this.#text === "" ? "[" : ",") + text;
-    if (this.#text.length >= FULL_LENGTH) this.#flush();
+    if (this.#text.length >= MAX_BUNDLE_LENGTH) this.#flush();
   }
 
   #flush(): void {
@@ -39,17 +39,17 @@ export class Bundles {
   }
 }
 
-/** Tells each value of a stream, until that ends. @throws {Error} When it breaks, or these are no bundles. */
+/** Calls back for each value until the stream ends. @throws {Error} When it is reset or malformed. */
 export async function readBundles(
   conn: Conn,
-  heard: (id: number, value: unknown) => void,
+  onValue: (id: number, value: unknown) => void,
 ): Promise<void> {
   const frames = new Frames();
   for (let chunk = await conn.read(); chunk !== undefined; chunk = await conn.read()) {
     for (const { value } of frames.push(chunk)) {
       if (!Array.isArray(value)) throw new TypeError("Cannot read a frame as it must be a list");
       for (let at = 0; at < value.length; at += 2) {
-        heard(Math.abs(value[at]), value[at] > 0 ? value[at + 1] : undefined);
+        onValue(Math.abs(value[at]), value[at] > 0 ? value[at + 1] : undefined);
       }
     }
   }

@@ -1,12 +1,12 @@
 /**
- * Numbered JSON values on a stream: four bytes of length, four of the number, the text. No text at all: there is no value.
+ * Numbered JSON values on a stream: four bytes of length, four of the number, the text. An empty payload stands for `undefined`.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 
-/** The longest value that is taken: the longest change fits, however JSON writes it. */
-export const MOST_BYTES: number = 160 * 1024 * 1024;
+/** The largest payload. The largest change fits, even with worst-case JSON escaping. */
+export const MAX_FRAME_BYTES: number = 160 * 1024 * 1024;
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
@@ -16,17 +16,17 @@ export interface Frame {
   readonly value: unknown;
 }
 
-/** Writes one value. @throws {RangeError} When it is too long to be taken. */
+/** Encodes one value. @throws {RangeError} When it is too large. */
 export function frameOf(id: number, value: unknown): Uint8Array {
   return frameOfText(id, value === undefined ? "" : JSON.stringify(value));
 }
 
-/** The same of a value that is JSON already. */
+/** Encodes a value that is JSON already. */
 export function frameOfText(id: number, text: string): Uint8Array {
   const length = Buffer.byteLength(text);
-  if (length > MOST_BYTES) {
+  if (length > MAX_FRAME_BYTES) {
     throw new RangeError(
-      `Cannot send a value as it must have at most ${MOST_BYTES} bytes: current value is ${length}`,
+      `Cannot send a value as it must have at most ${MAX_FRAME_BYTES} bytes: current value is ${length}`,
     );
   }
   const bytes = Buffer.allocUnsafe(8 + length);
@@ -36,38 +36,38 @@ export function frameOfText(id: number, text: string): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Puts values together from the chunks of a stream. */
+/** Reassembles frames from the chunks of a stream. */
 export class Frames {
   #chunks: Uint8Array[] = [];
   #bytes = 0;
 
   /**
-   * Takes the next bytes.
+   * Consumes a chunk.
    *
-   * @returns The values that are whole by now.
-   * @throws {RangeError | SyntaxError} When these are no frames.
+   * @returns The frames that it completes.
+   * @throws {RangeError | SyntaxError} When the bytes are malformed.
    */
   push(chunk: Uint8Array): readonly Frame[] {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
     const frames: Frame[] = [];
-    for (let head = this.#head(); head !== undefined; head = this.#head()) {
-      const bytes = this.#take(8 + head.length);
+    for (let header = this.#header(); header !== undefined; header = this.#header()) {
+      const bytes = this.#take(8 + header.length);
       const text = decoder.decode(bytes.subarray(8));
-      frames.push({ id: head.id, value: text === "" ? undefined : JSON.parse(text) });
+      frames.push({ id: header.id, value: text === "" ? undefined : JSON.parse(text) });
     }
     return frames;
   }
 
-  /** The head of the next frame, once all of the frame is there. */
-  #head(): { readonly length: number; readonly id: number } | undefined {
+  /** The header of the next frame, once that frame is complete. */
+  #header(): { readonly length: number; readonly id: number } | undefined {
     if (this.#bytes < 8) return undefined;
     if (this.#chunks[0]!.length < 8) this.#join();
     const first = this.#chunks[0]!;
     const view = new DataView(first.buffer, first.byteOffset, first.byteLength);
     const length = view.getUint32(0);
-    if (length > MOST_BYTES) {
-      throw new RangeError(`Cannot take a value of ${length} bytes: at most ${MOST_BYTES}`);
+    if (length > MAX_FRAME_BYTES) {
+      throw new RangeError(`Cannot read a value of ${length} bytes: at most ${MAX_FRAME_BYTES}`);
     }
     return this.#bytes < 8 + length ? undefined : { length, id: view.getUint32(4) };
   }

@@ -1,5 +1,5 @@
 /**
- * Questions and answers between members: JSON, over one stream to each that is asked, opened when it is needed.
+ * The RPC of protocol 1: JSON over one lazily dialled stream per peer. The control plane uses it at every level.
  *
  * @module
  */
@@ -11,63 +11,63 @@ import { Outbox } from "../../transport/rpc/outbox.ts";
 
 /** Options of {@link JsonRpc}. */
 export interface JsonRpcOptions {
-  /** Carries the streams; served and closed by who made it. */
+  /** Its owner serves and closes it. */
   readonly transport: Pick<Transport, "dial">;
   readonly clock: Clock;
-  /** Answers what others ask. What it throws is told to nobody: the other side hears that there is no answer. */
-  readonly handle: (question: unknown, from: string) => unknown;
-  /** All that is said until it calls back travels as one. @default {queueMicrotask} */
+  /** Handles a request. If it throws, the caller gets a `NoResponseError` without the cause. */
+  readonly handle: (request: unknown, from: string) => unknown;
+  /** Everything that is sent until it calls back leaves in one frame. @default {queueMicrotask} */
   readonly defer?: (act: () => void) => void;
 }
 
 /** Options of {@link JsonRpc.request}. */
-export interface AskOptions {
-  /** How long an answer may take, dialling included. */
+export interface RequestOptions {
+  /** How long a response may take, dialling included. */
   readonly timeoutMs: number;
 }
 
-/** A stream that nobody used for so long is closed. */
+/** An idle stream is closed after this time. */
 const IDLE_MS = 60_000;
 
-/** Asks other members, and answers them. */
+/** Sends and serves requests. */
 export class JsonRpc {
   readonly #options: JsonRpcOptions;
   readonly #streams = new Map<string, Stream>();
   readonly #accepted = new Set<Conn>();
-  #closed = false;
+  #isClosed = false;
 
   constructor(options: JsonRpcOptions) {
     this.#options = options;
   }
 
   /**
-   * Asks the member at an address.
+   * Sends a request to the member at an address.
    *
-   * @throws {UnreachableError} When nobody is there. The question was not heard.
-   * @throws {NoResponseError} When no answer came.
+   * @throws {UnreachableError} When the request was not delivered.
+   * @throws {NoResponseError} When no response arrived.
    */
-  request(addr: string, question: unknown, { timeoutMs }: AskOptions): Promise<unknown> {
-    if (this.#closed) {
-      return Promise.reject(new NoResponseError("Cannot ask as this member is closed"));
+  request(addr: string, request: unknown, { timeoutMs }: RequestOptions): Promise<unknown> {
+    if (this.#isClosed) {
+      return Promise.reject(new NoResponseError("Cannot send a request as this member is closed"));
     }
     let stream = this.#streams.get(addr);
     if (stream === undefined) {
-      const made = new Stream(this.#options, addr, () => {
-        if (this.#streams.get(addr) === made) this.#streams.delete(addr);
+      const created = new Stream(this.#options, addr, () => {
+        if (this.#streams.get(addr) === created) this.#streams.delete(addr);
       });
-      this.#streams.set(addr, stream = made);
+      this.#streams.set(addr, stream = created);
     }
-    return stream.ask(question, timeoutMs);
+    return stream.request(request, timeoutMs);
   }
 
-  /** Answers what comes on a stream that another member opened. */
+  /** Serves the requests on a stream that another member opened. */
   async serve(conn: Conn): Promise<void> {
-    if (this.#closed) return conn.abort();
+    if (this.#isClosed) return conn.abort();
     this.#accepted.add(conn);
     try {
       const outbox = new Outbox(Promise.resolve(conn), () => {}); // reading fails, too
       const bundles = new Bundles(outbox, this.#options.defer);
-      await readBundles(conn, (id, question) => void this.#answer(bundles, id, question, conn));
+      await readBundles(conn, (id, request) => void this.#respond(bundles, id, request, conn));
       await conn.close();
     } catch {
       conn.abort();
@@ -76,9 +76,9 @@ export class JsonRpc {
     }
   }
 
-  async #answer(bundles: Bundles, id: number, question: unknown, conn: Conn): Promise<void> {
+  async #respond(bundles: Bundles, id: number, request: unknown, conn: Conn): Promise<void> {
     try {
-      bundles.push(id, await this.#options.handle(question, conn.remoteAddr));
+      bundles.push(id, await this.#options.handle(request, conn.remoteAddr));
     } catch {
       bundles.push(id, undefined);
     }
@@ -86,14 +86,14 @@ export class JsonRpc {
 
   /** Ends all streams. Idempotent. */
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     for (const stream of [...this.#streams.values()]) stream.end(new NoResponseError("closed"));
     for (const conn of this.#accepted) conn.abort();
   }
 }
 
 interface Pending {
-  readonly askedMs: number;
+  readonly sentMs: number;
   readonly timeoutMs: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -103,48 +103,48 @@ interface Pending {
 class Stream {
   readonly #addr: string;
   readonly #clock: Clock;
-  readonly #ended: () => void;
+  readonly #onClose: () => void;
   readonly #pending = new Map<number, Pending>();
   readonly #conn: Promise<Conn>;
   readonly #bundles: Bundles;
   #lastId = 0;
-  #over = false;
+  #isClosed = false;
   #usedMs: number;
-  /** The last question that had been asked when something was heard. */
-  #heardUpTo = 0;
-  /** One timer serves all questions, and the end of an idle stream. */
+  /** The last request id at the time of the latest response. */
+  #lastIdAtResponse = 0;
+  /** One timer serves all request timeouts and the idle timeout. */
   #dueMs = Infinity;
   #cancel: () => void = () => {};
 
-  constructor({ transport, clock, defer }: JsonRpcOptions, addr: string, ended: () => void) {
+  constructor({ transport, clock, defer }: JsonRpcOptions, addr: string, onClose: () => void) {
     this.#addr = addr;
     this.#clock = clock;
-    this.#ended = ended;
+    this.#onClose = onClose;
     this.#usedMs = clock.now();
     this.#conn = transport.dial(addr);
     this.#bundles = new Bundles(new Outbox(this.#conn, (error) => this.end(error)), defer);
     this.#conn.then((conn) => this.#read(conn), (error) => this.end(error));
   }
 
-  ask(question: unknown, timeoutMs: number): Promise<unknown> {
+  request(request: unknown, timeoutMs: number): Promise<unknown> {
     const id = ++this.#lastId;
-    const askedMs = this.#usedMs = this.#clock.now();
+    const sentMs = this.#usedMs = this.#clock.now();
     return new Promise((resolve, reject) => {
-      this.#bundles.push(id, question);
-      this.#pending.set(id, { askedMs, timeoutMs, resolve, reject });
-      if (askedMs + timeoutMs < this.#dueMs) this.#lookAt(askedMs + timeoutMs);
+      this.#bundles.push(id, request);
+      this.#pending.set(id, { sentMs, timeoutMs, resolve, reject });
+      if (sentMs + timeoutMs < this.#dueMs) this.#scheduleCheck(sentMs + timeoutMs);
     });
   }
 
   async #read(conn: Conn): Promise<void> {
-    if (this.#over) return conn.abort();
+    if (this.#isClosed) return conn.abort();
     try {
       await readBundles(conn, (id, value) => {
-        this.#heardUpTo = this.#lastId;
+        this.#lastIdAtResponse = this.#lastId;
         const pending = this.#pending.get(id);
         this.#pending.delete(id);
         if (value !== undefined) pending?.resolve(value);
-        else pending?.reject(new NoResponseError(`${this.#addr} has no answer`));
+        else pending?.reject(new NoResponseError(`${this.#addr} could not handle the request`));
       });
       this.end(new ConnResetError(`${this.#addr} closed the stream`));
     } catch (error) {
@@ -152,41 +152,41 @@ class Stream {
     }
   }
 
-  #lookAt(dueMs: number): void {
+  #scheduleCheck(dueMs: number): void {
     this.#cancel();
     this.#dueMs = dueMs;
-    this.#cancel = this.#clock.setTimer(Math.max(1, dueMs - this.#clock.now()), () => this.#look());
+    this.#cancel = this.#clock.setTimer(Math.max(1, dueMs - this.#clock.now()), () => this.#checkTimeouts());
   }
 
-  #look(): void {
+  #checkTimeouts(): void {
     const nowMs = this.#clock.now();
     let dueMs = Infinity;
-    for (const [id, { askedMs, timeoutMs, reject }] of this.#pending) {
-      if (nowMs < askedMs + timeoutMs) {
-        dueMs = Math.min(dueMs, askedMs + timeoutMs);
+    for (const [id, { sentMs, timeoutMs, reject }] of this.#pending) {
+      if (nowMs < sentMs + timeoutMs) {
+        dueMs = Math.min(dueMs, sentMs + timeoutMs);
         continue;
       }
-      const error = new NoResponseError(`${this.#addr} did not answer within ${timeoutMs} ms`);
-      // What comes next shall not wait behind a stream whose other end vanished.
-      if (this.#heardUpTo < id) return this.end(error);
+      const error = new NoResponseError(`${this.#addr} did not respond within ${timeoutMs} ms`);
+      // Later requests must not wait behind a stream whose other end vanished.
+      if (this.#lastIdAtResponse < id) return this.end(error);
       this.#pending.delete(id);
       reject(error);
     }
     if (dueMs === Infinity) dueMs = this.#usedMs + IDLE_MS;
-    if (dueMs > nowMs) this.#lookAt(dueMs);
+    if (dueMs > nowMs) this.#scheduleCheck(dueMs);
     else this.end(new NoResponseError("idle"));
   }
 
   end(error: unknown): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#cancel();
-    this.#ended();
+    this.#onClose();
     this.#conn.then((conn) => conn.abort(), () => {});
     for (const { reject } of [...this.#pending.values()]) {
       reject(
         error instanceof ConnResetError
-          ? new NoResponseError(`${this.#addr} ended the stream`, { cause: error })
+          ? new NoResponseError(`${this.#addr} reset the stream`, { cause: error })
           : error,
       );
     }

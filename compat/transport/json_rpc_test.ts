@@ -9,16 +9,16 @@ import { JsonRpc } from "./json_rpc.ts";
 import { frameOf, Frames } from "./frames.ts";
 import { SecretError, secured } from "../../transport/rpc/secret.ts";
 
-function member(transport: Transport, answer: (question: unknown) => Promise<unknown>): JsonRpc {
-  const asking = new JsonRpc({ transport, clock: systemClock(), handle: answer });
-  transport.serve({ packet: () => {}, connection: (conn) => void asking.serve(conn) });
-  return asking;
+function member(transport: Transport, respond: (request: unknown) => Promise<unknown>): JsonRpc {
+  const rpc = new JsonRpc({ transport, clock: systemClock(), handle: respond });
+  transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
+  return rpc;
 }
 
 const limits = { timeoutMs: 60_000 };
 
 describe("Frames", () => {
-  it("gives values back, wherever the bytes are cut", () => {
+  it("decodes values at any chunk boundaries", () => {
     fc.assert(fc.property(fc.array(fc.jsonValue()), fc.array(fc.nat(30)), (values, cuts) => {
       const frames = values.map((value, id) => frameOf(id, value));
       const bytes = Uint8Array.from(frames.flatMap((frame) => [...frame]));
@@ -34,10 +34,10 @@ describe("Frames", () => {
   });
 
   it("refuses a value that is too long before its bytes come", () => {
-    const head = new Uint8Array(8).fill(255);
+    const header = new Uint8Array(8).fill(255);
     let refused = false;
     try {
-      new Frames().push(head);
+      new Frames().push(header);
     } catch (error) {
       refused = error instanceof RangeError;
     }
@@ -45,26 +45,26 @@ describe("Frames", () => {
   });
 });
 
-describe("Asking", () => {
-  it("answers come to whom they are meant for, in any order", async () => {
+describe("JsonRpc", () => {
+  it("matches responses to requests in any order", async () => {
     const network = memoryNetwork();
     const gates = [Promise.withResolvers<void>(), Promise.withResolvers<void>()] as const;
     const a = member(network.transport("a:1"), () => Promise.resolve("a"));
-    const b = member(network.transport("b:1"), async (question) => {
-      await gates[question as 0 | 1].promise;
-      return { to: question };
+    const b = member(network.transport("b:1"), async (request) => {
+      await gates[request as 0 | 1].promise;
+      return { to: request };
     });
-    const answers = [a.request("b:1", 0, limits), a.request("b:1", 1, limits)];
+    const responses = [a.request("b:1", 0, limits), a.request("b:1", 1, limits)];
     gates[1].resolve();
-    assertEquals(await answers[1], { to: 1 });
+    assertEquals(await responses[1], { to: 1 });
     gates[0].resolve();
-    assertEquals(await answers[0], { to: 0 });
+    assertEquals(await responses[0], { to: 0 });
     assertEquals(await b.request("a:1", null, limits), "a");
     a.close();
     b.close();
   });
 
-  it("tells an address where nobody is from a member that has no answer, and asks again", async () => {
+  it("distinguishes an unreachable address from a failed handler, and dials again", async () => {
     const network = memoryNetwork();
     const a = member(network.transport("a:1"), () => Promise.resolve(1));
     await assertRejects(() => a.request("b:1", 0, limits), UnreachableError);
@@ -75,7 +75,7 @@ describe("Asking", () => {
     a.close();
   });
 
-  it("what is no frame ends the stream, and nothing else", async () => {
+  it("a malformed frame resets only its stream", async () => {
     const network = memoryNetwork();
     const a = network.transport("a:1");
     const b = member(network.transport("b:1"), () => Promise.resolve(1));
@@ -94,11 +94,11 @@ describe("Asking", () => {
 
 describe("secured()", () => {
   const cases = [
-    ["both know it", "one", "one", true],
-    ["nobody has one", undefined, undefined, true],
-    ["another one", "one", "two", false],
-    ["the dialling one has none", undefined, "one", false],
-    ["only the dialling one has one", "one", undefined, false],
+    ["equal secrets", "one", "one", true],
+    ["no secrets", undefined, undefined, true],
+    ["different secrets", "one", "two", false],
+    ["only the server has a secret", undefined, "one", false],
+    ["only the client has a secret", "one", undefined, false],
   ] as const;
   for (const [what, own, other, opens] of cases) {
     it(`${what}: ${opens ? "opens" : "refuses, and says why"}`, async () => {

@@ -1,8 +1,8 @@
-/** A member with a store, as far as tests and benchmarks use it from another process. */
+/** A member with a store, which tests and benchmarks control from another process. */
 import { setTimeout } from "node:timers/promises";
 import { Cluster, raft, type RaftCoordinationOptions } from "../../cluster/mod.ts";
 
-/** How it starts. */
+/** Options of `join`. */
 export interface MemberStart extends RaftCoordinationOptions {
   readonly port: number;
   readonly seeds: readonly number[];
@@ -14,7 +14,7 @@ export interface MemberStart extends RaftCoordinationOptions {
 
 const silent = () => {};
 const lost: number[] = [];
-/** Once it has joined. */
+/** Set by `join`. */
 export let cluster: Cluster;
 
 export const member = {
@@ -32,7 +32,7 @@ export const member = {
     });
     cluster.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
   },
-  /** Waits until so many members live and lead their shares, and no copy is missing. */
+  /** Waits until `count` members are live and lead their shares, and no replica is missing. */
   async settled(count: number, withinMs: number = 90_000) {
     const isSettled = ({ members, partitions, health }: Cluster) =>
       health.status === "healthy" && health.ready && members.length === count &&

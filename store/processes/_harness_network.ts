@@ -6,48 +6,48 @@
 import { execFileSync } from "node:child_process";
 import process from "node:process";
 
-/** Members are known by their ports. */
+/** Members are identified by their ports. */
 export class SplitNetwork implements Disposable {
   readonly #hub: string = `ck-soak-${process.pid}`;
-  readonly #made: Set<string> = new Set();
+  readonly #namespaces: Set<string> = new Set();
 
   constructor() {
     this.#add(this.#hub);
-    for (const side of ["most", "few"]) ip(`-n ${this.#hub} link add name ${side} up type bridge`);
+    for (const side of ["majority", "minority"]) ip(`-n ${this.#hub} link add name ${side} up type bridge`);
   }
 
   hostOf(port: number): string {
     return `10.77.${port >> 8}.${port & 255}`;
   }
 
-  /** What must stand before a command, for it to run on the machine of a member. */
+  /** The prefix that runs a command in a member's namespace. */
   prefixOf(port: number): readonly string[] {
     const name = `${this.#hub}-${port}`;
-    if (!this.#made.has(name)) {
+    if (!this.#namespaces.has(name)) {
       this.#add(name);
       ip(`-n ${this.#hub} link add name m${port} up type veth peer name eth0 netns ${name}`);
       ip(`-n ${name} address add ${this.hostOf(port)}/8 dev eth0`);
       for (const device of ["lo", "eth0"]) ip(`-n ${name} link set ${device} up`);
-      this.move([port], "most");
+      this.move([port], "majority");
     }
     return ["ip", "netns", "exec", name];
   }
 
-  /** Packets between the sides are dropped without a word. */
-  move(ports: readonly number[], side: "most" | "few"): void {
+  /** Packets between the sides are silently dropped. */
+  move(ports: readonly number[], side: "majority" | "minority"): void {
     for (const port of ports) ip(`-n ${this.#hub} link set m${port} master ${side}`);
   }
 
   [Symbol.dispose](): void {
-    for (const name of this.#made) ip(`netns delete ${name}`);
+    for (const name of this.#namespaces) ip(`netns delete ${name}`);
   }
 
   #add(name: string): void {
     ip(`netns add ${name}`);
-    this.#made.add(name);
+    this.#namespaces.add(name);
   }
 }
 
-function ip(words: string): void {
-  execFileSync("ip", words.split(" "));
+function ip(args: string): void {
+  execFileSync("ip", args.split(" "));
 }

@@ -16,7 +16,7 @@ import type { member } from "./_harness_member.ts";
 import type { SplitNetwork } from "./_harness_network.ts";
 import { Remote } from "./_harness_remote.ts";
 
-/** What may happen. Whoever is killed, closed or paused comes back. */
+/** A fault or membership change. Killed, closed and paused members return. */
 export type Event =
   | "join"
   | "leave"
@@ -50,15 +50,15 @@ export class Soak implements AsyncDisposable {
   readonly #random: Prng;
   readonly #recorder = new Recorder();
   readonly #processes = new Map<number, Member>();
-  /** Those that clients use. */
+  /** The members that clients call. */
   readonly #serving = new Map<number, Member>();
   readonly #keys = new Set<string>();
   #seeds: readonly number[] = [];
   #clients: readonly Promise<void>[] = [];
   #starts = 0;
-  #asked = 0;
-  #isOver = false;
-  answered: number = 0;
+  #writes = 0;
+  #isStopped = false;
+  completed: number = 0;
 
   constructor(options: SoakOptions) {
     this.#options = options;
@@ -73,7 +73,7 @@ export class Soak implements AsyncDisposable {
     await this.#settle();
   }
 
-  /** Lets something happen, and waits until all is well again. */
+  /** Injects an event, and waits until the cluster is healthy. */
   async play(event: Event): Promise<void> {
     const all = [...this.#processes.keys()];
     if (event === "join") await this.#start((await freePorts(1))[0]!);
@@ -95,33 +95,33 @@ export class Soak implements AsyncDisposable {
     await this.#settle();
   }
 
-  /** Reads every key once more. @throws {Error} When what clients were told cannot be explained. */
+  /** Reads every key once more. @throws {Error} When the history is not linearizable. */
   async check(): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await Promise.all(this.#clients);
-    const before = this.answered;
+    const before = this.completed;
     for (const key of this.#keys) await this.#operate(CLIENTS, "leaseRead", key);
-    if (this.answered - before < this.#keys.size) throw new Error("Some keys cannot be read");
+    if (this.completed - before < this.#keys.size) throw new Error("Some keys cannot be read");
     const { verdict, violations } = checkLinearizable(operationsOf(this.#recorder.events));
     if (violations[0] !== undefined) throw new Error(describeViolation(violations[0]));
     if (verdict !== "linearizable") throw new Error(`The history is ${verdict}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await Promise.all([...this.#processes.values()].map((one) => one.kill()));
     await Promise.all(this.#clients);
   }
 
-  /** Cuts up to two off, until the others have taken them for down. Clients go on calling both sides. */
+  /** Isolates up to two members until they are marked down. Clients keep calling both sides. */
   async #split(all: readonly number[]): Promise<void> {
     const { network, leaseMs } = this.#options;
-    const few = [...new Set([this.#oneOf(all), ...all.length < 5 ? [] : [this.#oneOf(all)]])];
-    network!.move(few, "few");
-    const witness = this.#processes.get(all.find((port) => !few.includes(port))!)!;
-    await witness.call("down", few);
+    const minority = [...new Set([this.#oneOf(all), ...all.length < 5 ? [] : [this.#oneOf(all)]])];
+    network!.move(minority, "minority");
+    const witness = this.#processes.get(all.find((port) => !minority.includes(port))!)!;
+    await witness.call("down", minority);
     await setTimeout(4 * leaseMs * this.#random());
-    network!.move(few, "most");
+    network!.move(minority, "majority");
   }
 
   async #start(port: number): Promise<void> {
@@ -160,16 +160,16 @@ export class Soak implements AsyncDisposable {
 
   async #progress(): Promise<void> {
     const untilMs = performance.now() + 90_000;
-    for (const goal = this.answered + 100; this.answered < goal; await setTimeout(20)) {
-      if (performance.now() > untilMs) throw new Error("The clients get no answers");
+    for (const goal = this.completed + 100; this.completed < goal; await setTimeout(20)) {
+      if (performance.now() > untilMs) throw new Error("The clients get no responses");
     }
   }
 
-  /** Keys come and go, so that a loss is not hidden by the next write. */
+  /** The keys rotate, so that a loss is not hidden by the next write. */
   async #work(client: number): Promise<void> {
-    for (; !this.#isOver; await setTimeout(5 + 20 * this.#random())) {
+    for (; !this.#isStopped; await setTimeout(5 + 20 * this.#random())) {
       if (this.#serving.size === 0) continue;
-      const key = `key-${Math.floor(this.#asked / 20 + 6 * this.#random())}`;
+      const key = `key-${Math.floor(this.#writes / 20 + 6 * this.#random())}`;
       this.#keys.add(key);
       await this.#operate(client, this.#oneOf(["leaseRead", "write", "append", "append"]), key);
     }
@@ -177,14 +177,14 @@ export class Soak implements AsyncDisposable {
 
   async #operate(client: number, kind: "leaseRead" | "write" | "append", key: string) {
     const one = this.#oneOf([...this.#serving.values()]);
-    const text = kind === "leaseRead" ? null : `${++this.#asked} `;
+    const text = kind === "leaseRead" ? null : `${++this.#writes} `;
     const recording = this.#recorder.invoke(client, kind, key, text, performance.now());
     try {
       const result = await (text === null
         ? one.call("get", key)
         : one.call(kind === "write" ? "set" : "append", key, text));
       recording.ok(performance.now(), result ?? null);
-      this.answered++;
+      this.completed++;
     } catch (error) {
       const isCertain = (error as { readonly outcome?: string }).outcome === "not-done";
       recording[isCertain ? "fail" : "unknown"](performance.now());

@@ -7,7 +7,7 @@ import { Soak } from "./_harness_soak.ts";
 
 describe("stores in processes", needs("net", "read", "write", "env", "sys", "run"), () => {
   // `deno task soak:data` has all the other events.
-  it("M97: kill -9 of all members under writes loses nothing", { timeout: 300_000 }, async () => {
+  it("kill -9 of all members under writes loses nothing", { timeout: 300_000 }, async () => {
     const directory = await mkdtemp(`${tmpdir()}/soak-`);
     try {
       const commands = [thisRuntime()];

@@ -11,26 +11,26 @@ import {
 } from "../../cluster/mod.ts";
 import { RaftStrategy } from "../../coordination/raft/mod.ts";
 
-/** Members in virtual time, each name with a simulated disk. `said` collects errors in the log, and lost partitions. */
+/** Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and lost partitions. */
 export function withDisks(options: Partial<ClusterOptions> = {}): {
   world: MemoryCoordination;
   disks: Map<string, PersistentStorage>;
-  said: string[];
+  errors: string[];
   join: (name: string, more?: Partial<ClusterOptions>) => Promise<Cluster>;
 } {
   const world = memory();
   const random = new Streams(1).named("disks");
   const disks = new Map<string, PersistentStorage>();
-  const said: string[] = [];
-  const inside = backendOf(world)!;
+  const errors: string[] = [];
+  const backend = backendOf(world)!;
   const onDisks = coordination("raft", {
     durable: true,
     load: () =>
-      Promise.resolve((around) =>
-        new RaftStrategy({ ...around, leaseMs: 2_500, stores: disks.get(around.name)! })
+      Promise.resolve((context) =>
+        new RaftStrategy({ ...context, leaseMs: 2_500, stores: disks.get(context.name)! })
       ),
     simulatedHost: (name) => ({
-      ...inside.simulatedHost!(name),
+      ...backend.simulatedHost!(name),
       openDisk: disks.get(name!)!.data.opener(random),
     }),
   });
@@ -39,17 +39,17 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
     debug: silent,
     info: silent,
     warn: silent,
-    error: (text: string) => said.push(text),
+    error: (text: string) => errors.push(text),
   };
   const join = async (name: string, more: Partial<ClusterOptions> = {}) => {
     if (!disks.has(name)) disks.set(name, new PersistentStorage());
     const all = { name, coordination: onDisks, partitions: 6, logger, ...options, ...more };
     const cluster = await Cluster.join(all);
-    cluster.addEventListener("partitionLost", () => said.push("partitionLost"));
+    cluster.addEventListener("partitionLost", () => errors.push("partitionLost"));
     return cluster;
   };
-  return { world, disks, said, join };
+  return { world, disks, errors, join };
 }
 
 export const runtimeOf = (cluster: Cluster): MemberRuntime =>
-  internalsOf(cluster, "look").running("look");
+  internalsOf(cluster, "inspect").running("inspect");

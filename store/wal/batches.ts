@@ -1,11 +1,11 @@
 /**
- * The bytes of logs and snapshots: batches, one behind the other.
+ * The format of logs and snapshots: a sequence of batches.
  *
  * ```txt
  * ff 63 6b 64 | length of the text | CRC-32 | JSON in UTF-8      numbers: 4 bytes, big-endian
  * ```
  *
- * The checksum covers the length and the text, and begins with the batch's offset: a batch counts only where it was written. UTF-8 has no
+ * The checksum covers the length and the text, and is seeded with the offset, so a batch is valid only where it was written. UTF-8 has no
  * byte `ff`, so no value can look like a batch.
  *
  * @module
@@ -18,34 +18,34 @@ import type { OpenFile } from "../../kit/files/file_system.ts";
 export const LATEST_FORMAT = 2;
 
 /** The first batch of every file; the others are lists of records. A snapshot ends with another one of these. */
-export interface FileHead {
+export interface FileHeader {
   readonly format: number;
-  /** In a log: where the log before it ends. At the end of a snapshot: how far its own log had come by then. */
+  /** In a log: the length of the previous log. At the end of a snapshot: the length of its log at that time. */
   readonly logBytes: number;
 }
 
 const MAGIC = 0xff636b64;
-const HEAD_BYTES = 12;
+const HEADER_BYTES = 12;
 const WINDOW_BYTES = 1024 * 1024;
 
-/** A batch of JSON, for an offset. */
-export function batchOf(text: string, offset: number): Uint8Array {
+/** Encodes JSON as the batch at an offset. */
+export function encodeBatch(text: string, offset: number): Uint8Array {
   const length = Buffer.byteLength(text);
-  const bytes = Buffer.allocUnsafe(HEAD_BYTES + length);
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + length);
   bytes.writeUInt32BE(MAGIC, 0);
   bytes.writeUInt32BE(length, 4);
-  bytes.write(text, HEAD_BYTES);
+  bytes.write(text, HEADER_BYTES);
   bytes.writeUInt32BE(checksumOf(bytes, offset), 8);
   return bytes;
 }
 
-/** The text of a {@link FileHead}. */
-export function headOf(format: number, logBytes: number): string {
-  return JSON.stringify({ format, logBytes } satisfies FileHead);
+/** The text of a {@link FileHeader}. */
+export function encodeHeader(format: number, logBytes: number): string {
+  return JSON.stringify({ format, logBytes } satisfies FileHeader);
 }
 
 function checksumOf(batch: Uint8Array, offset: number): number {
-  return crc32(batch.subarray(HEAD_BYTES), crc32(batch.subarray(0, 8), offset % 2 ** 31));
+  return crc32(batch.subarray(HEADER_BYTES), crc32(batch.subarray(0, 8), offset % 2 ** 31));
 }
 
 /** Reads the batches of a file of any length. */
@@ -54,9 +54,9 @@ export class BatchReader {
   readonly #sizeBytes: number;
   #window = Buffer.alloc(0);
   #windowOffset = 0;
-  /** Where the last good batch ends. */
+  /** Where the last valid batch ends. */
   offset: number = 0;
-  /** That batch. */
+  /** The last valid batch. */
   last: Uint8Array = new Uint8Array();
 
   constructor(file: OpenFile, sizeBytes: number) {
@@ -64,17 +64,17 @@ export class BatchReader {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** What the next batch holds; `undefined`: there is no good one here. */
+  /** Decodes the next batch; `undefined` if there is no valid one at this offset. */
   async next(): Promise<unknown> {
     const batch = await this.#batchAt(this.offset);
     if (batch === undefined) return undefined;
     this.offset += batch.length;
     this.last = batch;
-    return JSON.parse(batch.toString("utf8", HEAD_BYTES));
+    return JSON.parse(batch.toString("utf8", HEADER_BYTES));
   }
 
-  /** Whether a good batch lies further on. Each is synced before the next is written, so a crash cannot leave that. */
-  async goesOn(): Promise<boolean> {
+  /** Whether a valid batch follows. That proves corruption, not a torn write, as each batch is synced before the next. */
+  async hasLaterBatch(): Promise<boolean> {
     for (let from = this.offset + 1; from < this.#sizeBytes; from += WINDOW_BYTES) {
       const bytes = await this.#read(from, WINDOW_BYTES);
       for (let at = bytes.indexOf(0xff); at >= 0; at = bytes.indexOf(0xff, at + 1)) {
@@ -85,10 +85,10 @@ export class BatchReader {
   }
 
   async #batchAt(offset: number): Promise<Buffer | undefined> {
-    if (offset + HEAD_BYTES > this.#sizeBytes) return undefined;
-    const head = await this.#read(offset, HEAD_BYTES);
-    const length = HEAD_BYTES + head.readUInt32BE(4);
-    if (head.readUInt32BE(0) !== MAGIC || offset + length > this.#sizeBytes) return undefined;
+    if (offset + HEADER_BYTES > this.#sizeBytes) return undefined;
+    const header = await this.#read(offset, HEADER_BYTES);
+    const length = HEADER_BYTES + header.readUInt32BE(4);
+    if (header.readUInt32BE(0) !== MAGIC || offset + length > this.#sizeBytes) return undefined;
     const batch = await this.#read(offset, length);
     return batch.readUInt32BE(8) === checksumOf(batch, offset) ? batch : undefined;
   }

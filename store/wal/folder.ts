@@ -1,37 +1,37 @@
 /**
- * The files of a journal. `snapshot-N` has all that was before `log-N`; then come `log-N`, `log-N+1`, …. The first log has no snapshot.
+ * The files of a journal. `snapshot-N` covers everything before `log-N`; then come `log-N`, `log-N+1`, …. The first log has no snapshot.
  *
  * @module
  */
 import type { FileSystem } from "../../kit/files/file_system.ts";
-import { BatchReader, type FileHead, LATEST_FORMAT } from "./batches.ts";
+import { BatchReader, type FileHeader, LATEST_FORMAT } from "./batches.ts";
 
-/** Where a journal lies. */
+/** The location of a journal. */
 export interface Folder {
   readonly files: FileSystem;
   readonly directory: string;
 }
 
-/** Where a journal goes on. */
+/** The position at which a journal resumes. */
 export interface Recovered {
-  /** Of the last log; 0: there is none. */
+  /** The number of the last log, or 0 if there is none. */
   readonly number: number;
-  /** Where that ends. */
+  /** The end of that log. */
   readonly offset: number;
   readonly format: number;
-  /** Of all files that were read. */
+  /** The size of all files that were read. */
   readonly bytes: number;
 }
 
 const NAME = /^(log|snapshot)-([1-9]\d*)(\.tmp)?$/;
 
-/** Tells every record that was synced, in order. @throws {Error} When a file is damaged, missing, or of a later format. */
+/** Replays every synced record, in order. @throws {Error} When a file is damaged, missing, or of a later format. */
 export async function recover(folder: Folder, apply: (record: never) => void): Promise<Recovered> {
   const { files, directory } = folder;
   const names = await files.list(directory);
   const highest = (kind: string) =>
     names.map((name) => NAME.exec(name))
-      .reduce((most, it) => it?.[1] === kind && !it[3] ? Math.max(most, Number(it[2])) : most, 0);
+      .reduce((max, match) => match?.[1] === kind && !match[3] ? Math.max(max, Number(match[2])) : max, 0);
   const first = highest("snapshot");
   const last = Math.max(first, highest("log"));
   const snapshot = first > 0 ? await replay(folder, `snapshot-${first}`, apply) : undefined;
@@ -46,20 +46,20 @@ export async function recover(folder: Folder, apply: (record: never) => void): P
     if (number === first && log.offset < snapshot!.end!.logBytes) {
       throw damaged(folder, name, "ends too early");
     }
-    if (number > first && log.head.logBytes !== offset) {
+    if (number > first && log.header.logBytes !== offset) {
       throw damaged(folder, `log-${number - 1}`, "ends too early");
     }
     offset = log.offset;
-    format = log.head.format;
+    format = log.header.format;
     bytes += offset;
   }
   await files.syncDirectory(directory);
-  await clearBelow(folder, first);
+  await removeObsolete(folder, first);
   return { number: last, offset, format, bytes };
 }
 
-/** Removes what a snapshot has replaced, and what was never finished. With `prefix` it is renamed instead, and never read again. */
-export async function clearBelow(
+/** Removes temporary files and those that a snapshot replaces. With `prefix` they are renamed instead, and never read again. */
+export async function removeObsolete(
   { files, directory }: Folder,
   snapshot: number,
   prefix?: string,
@@ -76,16 +76,16 @@ async function replay(
   folder: Folder,
   name: string,
   apply: (record: never) => void,
-): Promise<{ head: FileHead; end: FileHead | undefined; offset: number }> {
+): Promise<{ header: FileHeader; end: FileHeader | undefined; offset: number }> {
   const path = `${folder.directory}/${name}`;
   const file = await folder.files.open(path, "write");
   try {
     const reader = new BatchReader(file, await file.sizeBytes());
-    const head = await reader.next() as FileHead | undefined;
-    if (head === undefined) throw damaged(folder, name, "is damaged at its beginning");
-    if (!(head.format <= LATEST_FORMAT)) {
+    const header = await reader.next() as FileHeader | undefined;
+    if (header === undefined) throw damaged(folder, name, "is damaged at its beginning");
+    if (!(header.format <= LATEST_FORMAT)) {
       throw new Error(
-        `Cannot read ${path} as its format must be at most ${LATEST_FORMAT}: current value is ${head.format}, of a later version`,
+        `Cannot read ${path} as its format must be at most ${LATEST_FORMAT}: current value is ${header.format}, of a later version`,
       );
     }
     let batch = await reader.next();
@@ -93,11 +93,11 @@ async function replay(
       for (const record of batch) apply(record as never);
     }
     const { offset, last } = reader;
-    if (await reader.goesOn()) throw damaged(folder, name, `is damaged at byte ${offset}`);
-    // The process before may have ended before its last sync, or after one that failed.
+    if (await reader.hasLaterBatch()) throw damaged(folder, name, `is damaged at byte ${offset}`);
+    // The previous process may have exited before its last sync, or after one that failed.
     await file.write(last, offset - last.length);
     await file.sync();
-    return { head, end: batch as FileHead | undefined, offset };
+    return { header, end: batch as FileHeader | undefined, offset };
   } finally {
     await file.close();
   }

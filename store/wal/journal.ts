@@ -1,22 +1,22 @@
 /**
- * One log for all partitions of a member: what comes while the disk syncs goes together with the next sync.
+ * The write-ahead log of all partitions of a member, with group commit.
  *
  * @module
  */
 import { abortable } from "@std/async";
 import type { Logger } from "../../kit/logger.ts";
 import { LATEST_FORMAT } from "./batches.ts";
-import { clearBelow, recover, type Recovered } from "./folder.ts";
+import { removeObsolete, recover, type Recovered } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
 import { writeSnapshot } from "./snapshot.ts";
 
-/** What a journal keeps. */
+/** The state that a journal persists. */
 export interface JournalContent<R> {
-  /** Takes a record from the disk. */
+  /** Replays a record. */
   apply(record: R): void;
-  /** Records that can stand for all until now. They are read while it changes. */
+  /** Records that replace all earlier ones. They are read lazily, while the state changes. */
   snapshot(): Iterable<R>;
-  /** How large an image would be, nearly. */
+  /** The estimated size of a snapshot. */
   readonly bytes: number;
 }
 
@@ -35,38 +35,38 @@ interface Batch {
   text: string;
   /** Whether it is the first of a new log. */
   rolls: boolean;
-  /** Of the log that it was written to. */
+  /** The log that it was written to. */
   logNumber: number;
   readonly listeners: (() => void)[];
-  /** Whether somebody may wait for it. */
+  /** Whether a caller may wait for its sync. */
   isUrgent: boolean;
 }
 
-const BATCH_LENGTH = 4 * 1024 * 1024;
+const MAX_BATCH_LENGTH = 4 * 1024 * 1024;
 const TICK_MS = 500;
 const COMPACTION_RETRY_MS = 30_000;
 
-/** Records on a disk. */
+/** A write-ahead log with compaction. */
 export class Journal<R> {
   readonly #options: JournalOptions<R>;
   readonly #log: LogFile;
   readonly #closing = new AbortController();
   readonly #failed = Promise.withResolvers<void>();
   readonly #batches: Batch[] = [];
-  /** The last of them, while it takes more. */
+  /** The last batch, while it accepts records. */
   #open: Batch | undefined;
   #lastUrgent: Batch | undefined;
   #writing: Promise<void> | undefined;
   #compacting: Promise<void> | undefined;
-  /** Whether nobody relies on the last batch. Damage there could not be told from a crash. */
+  /** Whether no acknowledgement depends on the last batch, where corruption looks like a torn write. */
   #isSealed = true;
   #bytes: number;
-  /** What the last snapshot had beyond the estimate. */
+  /** By how much the last snapshot exceeded the estimate. */
   #extraBytes = 0;
-  #compactsFromMs = 0;
+  #nextCompactionMs = 0;
   #archivePrefix: string | undefined;
   #cancelTick: (() => void) | undefined;
-  /** Whether the disk takes no writes. Nothing is dropped: it is tried again twice a second. */
+  /** Whether writes fail. No record is dropped: they are retried twice a second. */
   hasFailed: boolean = false;
 
   private constructor(options: JournalOptions<R>, recovered: Recovered) {
@@ -75,18 +75,18 @@ export class Journal<R> {
     this.#bytes = recovered.bytes;
   }
 
-  /** Tells the content all that is on the disk. @throws {Error} When that is damaged, or cannot be read. */
+  /** Replays the files into the content. @throws {Error} When one is damaged, or cannot be read. */
   static async open<R>(options: JournalOptions<R>): Promise<Journal<R>> {
     return new Journal(options, await recover(options, (record) => options.content.apply(record)));
   }
 
-  /** Adds a record. One that is not urgent goes with the next that is, or within a second. */
+  /** Adds a record. One that is not urgent is written with the next urgent one, or within a second. */
   add(record: R, isUrgent: boolean = true): void {
-    if (this.#open !== undefined && this.#open.text.length > BATCH_LENGTH) this.#open = undefined;
+    if (this.#open !== undefined && this.#open.text.length > MAX_BATCH_LENGTH) this.#open = undefined;
     const batch = this.#batch();
     batch.text += (batch.text === "" ? "" : ",") + JSON.stringify(record);
-    if (isUrgent) this.#urge(batch);
-    else this.#tickSoon();
+    if (isUrgent) this.#requestSync(batch);
+    else this.#scheduleTick();
   }
 
   /** Resolves once all urgent records so far are on the disk; never, if it is closed before. */
@@ -108,15 +108,15 @@ export class Journal<R> {
     if (this.#log.number > 0 || this.#writing !== undefined) this.#roll();
   }
 
-  /** Begins new files with the content of now, and keeps the old ones under other names. */
+  /** Starts new files with the current content, and keeps the old ones under other names. */
   archive(prefix: string): void {
     this.#archivePrefix = prefix;
     this.#compacting ??= this.#compact().finally(() => this.#compacting = undefined);
   }
 
-  /** Writes what is left, if the disk takes it. */
+  /** Flushes the remaining records, if the disk accepts them. */
   async close(): Promise<void> {
-    // Else the next process would take the old files for its own, and delete them one day.
+    // Otherwise the next process would treat the old files as its own, and eventually delete them.
     if (this.#archivePrefix !== undefined) {
       await Promise.race([this.#compacting, this.#failed.promise]);
     }
@@ -148,7 +148,7 @@ export class Journal<R> {
     void Promise.resolve().then(() => batch.listeners.forEach((listener) => listener()));
   }
 
-  #urge(batch: Batch): void {
+  #requestSync(batch: Batch): void {
     if (batch.isUrgent) return;
     batch.isUrgent = true;
     this.#lastUrgent = batch;
@@ -166,7 +166,7 @@ export class Journal<R> {
     });
   }
 
-  /** Writes those that are there now. */
+  /** Writes the batches that are queued now. */
   async #writeBatches(): Promise<void> {
     const { logger, directory, changed } = this.#options;
     const hadFailed = this.hasFailed;
@@ -184,22 +184,22 @@ export class Journal<R> {
         this.#acknowledge(batch);
       }
       this.hasFailed = false;
-      if (hadFailed) logger.info("the disk takes writes again", { directory });
+      if (hadFailed) logger.info("the disk accepts writes again", { directory });
     } catch (error) {
       this.hasFailed = true;
       this.#failed.resolve();
       if (!hadFailed) {
         logger.error(
-          "the disk takes no writes, so this member confirms none: make room on it, and it goes on by itself",
+          "the disk accepts no writes, so this member acknowledges none: free space on it, and writes resume",
           { directory, error },
         );
       }
     }
-    this.#tickSoon();
+    this.#scheduleTick();
     if (this.hasFailed !== hadFailed) changed();
   }
 
-  #tickSoon(): void {
+  #scheduleTick(): void {
     if (this.#closing.signal.aborted) return;
     this.#cancelTick ??= this.#options.clock.setTimer(TICK_MS, () => this.#tick());
   }
@@ -209,7 +209,7 @@ export class Journal<R> {
     this.#cancelTick = undefined;
     if (!this.#isSealed && !this.hasFailed) this.#batch();
     if (this.#batches.length > 0) void this.#write();
-    if (this.hasFailed || clock.now() < this.#compactsFromMs) return;
+    if (this.hasFailed || clock.now() < this.#nextCompactionMs) return;
     if (this.#bytes < 2 * (content.bytes + this.#extraBytes) + slackBytes) return;
     this.#compacting ??= this.#compact().finally(() => this.#compacting = undefined);
   }
@@ -218,9 +218,9 @@ export class Journal<R> {
     const { clock, content, logger, directory } = this.#options;
     const { signal } = this.#closing;
     const syncLog = async () => {
-      this.#urge(this.#batch());
+      this.#requestSync(this.#batch());
       await abortable(this.synced(), signal);
-      // If an upgrade has started another log, that one's head records where this one ends.
+      // If an upgrade has started another log, that one's header records where this one ends.
       return this.#log.number === first.logNumber ? this.#log.offset : 0;
     };
     const first = this.#roll();
@@ -237,12 +237,12 @@ export class Journal<R> {
       });
       this.#bytes = bytes + this.#log.offset;
       this.#extraBytes = Math.max(0, bytes - content.bytes);
-      await clearBelow(this.#options, number, this.#archivePrefix);
+      await removeObsolete(this.#options, number, this.#archivePrefix);
       this.#archivePrefix = undefined;
     } catch (error) {
       if (signal.aborted) return;
-      this.#compactsFromMs = clock.now() + COMPACTION_RETRY_MS;
-      logger.warn("the data was not compacted: that needs room for one more copy of it", {
+      this.#nextCompactionMs = clock.now() + COMPACTION_RETRY_MS;
+      logger.warn("compaction failed: it needs disk space for one more copy of the data", {
         directory,
         error,
       });

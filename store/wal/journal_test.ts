@@ -6,7 +6,7 @@ import { drawnCrash, SimDisk } from "../../sim/disk.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { Replicas } from "../server/replicas.ts";
-import { batchOf } from "./batches.ts";
+import { encodeBatch } from "./batches.ts";
 import { Journal } from "./journal.ts";
 
 const randomOf = (seed: number) => new Streams(seed).named("disk");
@@ -48,7 +48,7 @@ async function open(disk: SimDisk) {
   return { time, journal, replica, errors, write };
 }
 
-async function assertHas(disk: SimDisk, committed: number, what: string): Promise<void> {
+async function assertRecovers(disk: SimDisk, committed: number, what: string): Promise<void> {
   const { replica, write } = await open(disk);
   assert(replica.log.lastIndex >= committed, `${what}: ${replica.log.lastIndex} of ${committed}`);
   await write();
@@ -69,7 +69,7 @@ async function closed(writes: number): Promise<SimDisk> {
 }
 
 describe("Journal", () => {
-  it("keeps what was committed, before whichever step of the disk the power fails", async () => {
+  it("recovers all commits after a power failure at any disk operation", async () => {
     const disk = new SimDisk(randomOf(1));
     const { time, replica, write } = await open(disk);
     const moments: [SimDisk, number][] = [];
@@ -82,11 +82,11 @@ describe("Journal", () => {
     assert(disk.names.some((name) => /snapshot-[3-9]/.test(name)), `${disk.names}`);
     for (const [seed, [moment, committed]] of moments.entries()) {
       moment.crash(drawnCrash(randomOf(seed)));
-      await assertHas(moment, committed, `step ${seed}`);
+      await assertRecovers(moment, committed, `step ${seed}`);
     }
   });
 
-  it("syncs once for all that one turn writes", async () => {
+  it("syncs once for all writes of one turn", async () => {
     const disk = new SimDisk(randomOf(1));
     const { write } = await open(disk);
     await write();
@@ -99,11 +99,11 @@ describe("Journal", () => {
   it("stays as small as its content, however much is written", async () => {
     const disk = await closed(300);
     assert([...disk.files().values()].reduce((sum, { length }) => sum + length, 0) < 8_000);
-    await assertHas(disk, 300, "compacted");
+    await assertRecovers(disk, 300, "compacted");
   });
 
   for (const [type, code] of [["write", "ENOSPC"], ["sync", "EIO"]]) {
-    it(`confirms nothing during ${code}, says so once, and goes on by itself`, async () => {
+    it(`acknowledges nothing during ${code}, logs it once, and recovers`, async () => {
       const disk = new SimDisk(randomOf(2));
       const { time, journal, replica, errors, write } = await open(disk);
       await write();
@@ -115,18 +115,18 @@ describe("Journal", () => {
       await time.advance(1_000);
       assertEquals([replica.log.commitIndex, journal.hasFailed], [2, false]);
       disk.crash(drawnCrash(randomOf(3)));
-      await assertHas(disk, 2, code!);
+      await assertRecovers(disk, 2, code!);
     });
   }
 
-  it("a wrong bit anywhere is refused with the file's name, or does no harm", async () => {
-    const whole = await closed(30);
+  it("reports any harmful bit flip with the file's name", async () => {
+    const intact = await closed(30);
     let refused = 0;
-    for (const [name, bytes] of whole.files()) {
+    for (const [name, bytes] of intact.files()) {
       for (let at = 0; at < bytes.length; at += 11) {
-        const disk = whole.fork();
+        const disk = intact.fork();
         disk.plant(name, bytes.with(at, bytes[at]! ^ 4));
-        await assertHas(disk, 30, `byte ${at}`).catch((error) => {
+        await assertRecovers(disk, 30, `byte ${at}`).catch((error) => {
           if (!error.message.startsWith(`Cannot read the data as ${name}`)) throw error;
           refused++;
         });
@@ -136,21 +136,21 @@ describe("Journal", () => {
   });
 
   it("refuses a folder that lacks a file, and a later format", async () => {
-    const whole = await closed(30);
-    for (const name of whole.names) {
-      const disk = whole.fork();
+    const intact = await closed(30);
+    for (const name of intact.names) {
+      const disk = intact.fork();
       disk.lose(name);
       await assertRejects(() => open(disk), Error, "is missing");
     }
-    whole.plant(whole.names[0]!, batchOf('{"format":3}', 0));
+    intact.plant(intact.names[0]!, encodeBatch('{"format":3}', 0));
     await assertRejects(
-      () => open(whole),
+      () => open(intact),
       Error,
       "its format must be at most 2: current value is 3",
     );
   });
 
-  it("changes its format only on an upgrade, whichever step of a compaction that meets", async () => {
+  it("changes its format only on an upgrade, at any step of a compaction", async () => {
     const formats = (disk) => [...disk.files().values()].map((bytes) => bytes[22] - 48);
     assertEquals(Math.max(...formats(await closed(30))), 1);
     for (let moment = 0; moment < 70; moment++) {
@@ -160,7 +160,7 @@ describe("Journal", () => {
       disk.fault = () => void (steps++ === moment && queueMicrotask(() => journal.upgrade()));
       for (let i = 0; i < 50; i++) await Promise.all([write(), time.advance(200)]);
       assertEquals(Math.max(...formats(disk)), 2);
-      await assertHas(disk, 50, `step ${moment}`);
+      await assertRecovers(disk, 50, `step ${moment}`);
     }
   });
 

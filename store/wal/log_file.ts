@@ -1,26 +1,26 @@
 import type { Clock } from "../../kit/clock.ts";
 import { type OpenFile, writeAtomically } from "../../kit/files/file_system.ts";
 import { InlineSync, MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
-import { batchOf, headOf } from "./batches.ts";
+import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder, Recovered } from "./folder.ts";
 
 /** Options of {@link LogFile}. */
 export interface LogFileOptions extends Folder {
   readonly clock: Clock;
-  /** Zeros written ahead of small batches: a sync that does not change the length of its file is quicker. @default {262144} */
+  /** Preallocation for small batches: a sync that does not change the length of its file is quicker. @default {262144} */
   readonly aheadBytes?: number;
 }
 
-/** The log that is being written. What fails can be called again: it writes the same bytes to the same place. */
+/** The active log file. A failed call can be retried: it writes the same bytes at the same offset. */
 export class LogFile {
   readonly #options: LogFileOptions;
   readonly #inline = new InlineSync(1);
   #file: OpenFile | undefined;
   #sizeBytes = 0;
   number: number;
-  /** Of the files that are started from now on. */
+  /** The format of new files. */
   format: number;
-  /** Up to where it is synced. */
+  /** The end of the synced bytes. */
   offset: number;
 
   constructor(options: LogFileOptions, { number, offset, format }: Recovered) {
@@ -30,21 +30,21 @@ export class LogFile {
     this.offset = offset;
   }
 
-  /** Goes on in the next file. */
+  /** Starts the next file. */
   async roll(): Promise<void> {
     const { files, directory } = this.#options;
-    const bytes = batchOf(headOf(this.format, this.offset), 0);
+    const bytes = encodeBatch(encodeHeader(this.format, this.offset), 0);
     await this.close();
     await writeAtomically(files, directory, { name: `log-${this.number + 1}`, bytes });
     this.number++;
     this.offset = this.#sizeBytes = bytes.length;
   }
 
-  /** Writes and syncs one batch. @returns Its bytes. */
+  /** Writes and syncs one batch. @returns Its size in bytes. */
   async append(text: string): Promise<number> {
     const { files, directory, clock, aheadBytes = 256 * 1024 } = this.#options;
     const file = this.#file ??= await files.open(`${directory}/log-${this.number}`, "write");
-    const bytes = batchOf(text, this.offset);
+    const bytes = encodeBatch(text, this.offset);
     const end = this.offset + bytes.length;
     const isSmall = bytes.length <= MAX_INLINE_BYTES;
     if (isSmall && end > this.#sizeBytes) {

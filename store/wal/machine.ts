@@ -2,7 +2,7 @@ import { lockDirectory } from "../../kit/lock/directory_lock.ts";
 import { nodeFileSystem as files } from "../../kit/files/node_file_system.ts";
 import { Journal, type JournalOptions } from "./journal.ts";
 
-/** Opens a journal in a directory of the machine. @throws {Error} When another process has it, or it is damaged. */
+/** Opens a journal on the real file system. @throws {Error} When another process has locked it, or it is damaged. */
 export async function openJournal<R>(
   directory: string,
   options: Omit<JournalOptions<R>, "files" | "directory">,

@@ -15,18 +15,18 @@ const read = async (of: Cluster, from: "leader" | "nearest" = "leader") => [
   ...new Set(await Promise.all(KEYS.map((key) => of.store("numbers").get(key, { from })))),
 ];
 
-async function three(options: Partial<ClusterOptions> = {}) {
-  const made = withDisks(options);
-  const [a, b, c] = [await made.join("a"), await made.join("b"), await made.join("c")];
-  await made.world.advance(5_000);
+async function threeMembers(options: Partial<ClusterOptions> = {}) {
+  const setup = withDisks(options);
+  const [a, b, c] = [await setup.join("a"), await setup.join("b"), await setup.join("c")];
+  await setup.world.advance(5_000);
   await write(a, 1);
-  return { ...made, a, b, c };
+  return { ...setup, a, b, c };
 }
 
 describe("stores on disks", () => {
   for (const hooks of [{}, { partitionAssigned() {} }]) {
-    it(`outlive a power failure of all, with ${Object.keys(hooks).length} hooks`, async () => {
-      const { world, join, a } = await three({ hooks });
+    it(`survive a power failure of all members, with ${Object.keys(hooks).length} hooks`, async () => {
+      const { world, join, a } = await threeMembers({ hooks });
       const add = (to: Cluster) =>
         to.store<number>("n").update("n", (old = 0) => old + 1, { id: "1" });
       await add(a);
@@ -38,7 +38,7 @@ describe("stores on disks", () => {
 
   for (const role of ["leader", "follower"]) {
     it(`a write is not acknowledged before the ${role} has synced it`, async () => {
-      const { world, a, b, c } = await three({ partitions: 1 });
+      const { world, a, b, c } = await threeMembers({ partitions: 1 });
       const member = [a, b, c].find((one) => one.isLeader("") === (role === "leader"))!;
       await world.advance(1_000);
       const { persistence, clock } = runtimeOf(member);
@@ -50,8 +50,8 @@ describe("stores on disks", () => {
     });
   }
 
-  it("close() keeps a member's replicas, and leave() gives them away", async () => {
-    const { world, join, a, c } = await three({ replicas: 1 });
+  it("close() keeps a member's replicas, and leave() hands them off", async () => {
+    const { world, join, a, c } = await threeMembers({ replicas: 1 });
     const held = () =>
       runtimeOf(a).state.partitions.filter(({ synced }) => nameOf(synced[0]!.member) === "c")
         .length;
@@ -63,18 +63,18 @@ describe("stores on disks", () => {
   });
 
   it("remove() gives up the data of the last replica", async () => {
-    const { world, a, said } = await three({ replicas: 1 });
+    const { world, a, errors } = await threeMembers({ replicas: 1 });
     world.crash("c");
     await world.advance(5_000);
     await a.remove("c");
-    assertEquals([(await read(a)).toSorted(), said.includes("partitionLost")], [
+    assertEquals([(await read(a)).toSorted(), errors.includes("partitionLost")], [
       [1, undefined],
       true,
     ]);
   });
 
   it("a member gets a snapshot if the leader no longer has the changes that it missed", async () => {
-    const { world, join, a, b } = await three({ partitions: 1 });
+    const { world, join, a, b } = await threeMembers({ partitions: 1 });
     world.crash("c");
     await write(a, 2);
     for (const one of [a, b]) runtimeOf(one).data.replica(0)!.log.trim(0, 0, Infinity);
@@ -83,18 +83,18 @@ describe("stores on disks", () => {
     assertEquals([await read(c, "nearest"), runtimeOf(c).data.replica(0)?.snapshot[1]], [[2], 1]);
   });
 
-  it("who comes back gets only what it lacks", async () => {
-    const { world, join, a, said } = await three();
+  it("a restarted member gets only the changes that it missed", async () => {
+    const { world, join, a, errors } = await threeMembers();
     world.crash("c");
     for (const value of [2, 3]) await write(a, value);
     const c = await join("c");
     await world.advance(5_000);
-    const fillings = c.partitions.map(({ id }) => runtimeOf(c).data.replica(id)?.snapshot[1]);
-    assertEquals([await read(c, "nearest"), fillings, said], [[3], [0, 0, 0, 0, 0, 0], []]);
+    const snapshots = c.partitions.map(({ id }) => runtimeOf(c).data.replica(id)?.snapshot[1]);
+    assertEquals([await read(c, "nearest"), snapshots, errors], [[3], [0, 0, 0, 0, 0, 0], []]);
   });
 
   it("writes do not wait for a member that has closed", async () => {
-    const { a, c } = await three();
+    const { a, c } = await threeMembers();
     const { clock } = runtimeOf(a);
     await c.close();
     const sinceMs = clock.now();
@@ -102,8 +102,8 @@ describe("stores on disks", () => {
     assert(clock.now() - sinceMs < 500);
   });
 
-  it("when most close at once, those who stay get what they need to go on", async () => {
-    const { world, join, a, b, c } = await three({ partitions: 12 });
+  it("when a majority closes at once, the remaining members receive the data", async () => {
+    const { world, join, a, b, c } = await threeMembers({ partitions: 12 });
     const [d, e] = [await join("d"), await join("e")];
     const f = await join("f");
     await world.advance(4_000);
@@ -113,16 +113,16 @@ describe("stores on disks", () => {
     await write(f, 2);
   });
 
-  it("the only copy is waited for beyond evictAfterMs", async () => {
-    const { world, join, a, said } = await three({ replicas: 1, evictAfterMs: 10_000 });
+  it("the last replica is awaited beyond evictAfterMs", async () => {
+    const { world, join, a, errors } = await threeMembers({ replicas: 1, evictAfterMs: 10_000 });
     world.crash("c");
     await world.advance(20_000);
     await join("c");
-    assertEquals([await read(a), said], [[1], []]);
+    assertEquals([await read(a), errors], [[1], []]);
   });
 
   it("a member whose data was deleted gets it again", async () => {
-    const { world, disks, join } = await three();
+    const { world, disks, join } = await threeMembers();
     world.crash("c");
     disks.get("c")!.data.empty();
     const c = await join("c");
@@ -131,16 +131,16 @@ describe("stores on disks", () => {
   });
 
   it("the last replica reports the loss when its data was deleted", async () => {
-    const { world, disks, join, said } = await three({ replicas: 1 });
+    const { world, disks, join, errors } = await threeMembers({ replicas: 1 });
     world.crash("c");
     disks.get("c")!.data.empty();
     await join("c");
     await world.advance(8_000);
-    assert(said.includes("partitionLost"));
+    assert(errors.includes("partitionLost"));
   });
 
-  it("the others go on without a full disk, and it catches up when there is room", async () => {
-    const { world, disks, a, c } = await three();
+  it("writes continue without a member whose disk is full, and it catches up later", async () => {
+    const { world, disks, a, c } = await threeMembers();
     disks.get("c")!.data.failure = "ENOSPC";
     await write(c, 2);
     assert(a.health.reasons.join().includes("the disk of c takes no writes"));
@@ -149,7 +149,7 @@ describe("stores on disks", () => {
     assertEquals([await read(c, "nearest"), a.health.status], [[2], "healthy"]);
   });
 
-  it("when all disks are full writes are refused, and reads go on", async () => {
+  it("when all disks are full writes are refused, and reads continue", async () => {
     const { world, disks, join } = withDisks();
     const a = await join("a");
     await write(a, 1);
@@ -161,7 +161,7 @@ describe("stores on disks", () => {
 });
 
 describe("stores in a directory", needs("net", "read", "write", "env", "sys"), () => {
-  it("outlive close(), and another cluster sets them aside", { timeout: 120_000 }, async () => {
+  it("survive close(), and another cluster archives them", { timeout: 120_000 }, async () => {
     const dir = await mkdtemp(`${tmpdir()}/store-`);
     const silent = () => {};
     const logger = { debug: silent, info: silent, warn: silent, error: silent };

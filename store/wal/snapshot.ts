@@ -1,22 +1,22 @@
-import { batchOf, headOf } from "./batches.ts";
+import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder } from "./folder.ts";
 
 /** Options of {@link writeSnapshot}. */
 export interface SnapshotOptions {
-  /** Of the log that began when `records` did. */
+  /** The number of the log that started when `records` was captured. */
   readonly number: number;
   readonly format: number;
   readonly records: Iterable<unknown>;
-  /** Syncs that log, and tells its length. Records that were read late are right only together with it. */
+  /** Syncs that log, and returns its length. The fuzzy snapshot is consistent only together with it. */
   readonly syncLog: () => Promise<number>;
   readonly signal: AbortSignal;
 }
 
-const BATCH_LENGTH = 64 * 1024;
+const MAX_BATCH_LENGTH = 64 * 1024;
 /** Synced in steps, so that the log's syncs never wait behind much of it. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
-/** Writes a snapshot, whole or not at all, while other work goes on. @returns Its bytes. */
+/** Writes a snapshot atomically, in the background. @returns Its size in bytes. */
 export async function writeSnapshot(
   { files, directory }: Folder,
   { number, format, records, syncLog, signal }: SnapshotOptions,
@@ -27,7 +27,7 @@ export async function writeSnapshot(
   let synced = 0;
   const write = async (text: string) => {
     signal.throwIfAborted();
-    const bytes = batchOf(text, offset);
+    const bytes = encodeBatch(text, offset);
     await file.write(bytes, offset);
     offset += bytes.length;
     if (offset - synced < SYNC_BYTES) return;
@@ -35,16 +35,16 @@ export async function writeSnapshot(
     synced = offset;
   };
   try {
-    await write(headOf(format, 0));
+    await write(encodeHeader(format, 0));
     let text = "";
     for (const record of records) {
       text += (text === "" ? "" : ",") + JSON.stringify(record);
-      if (text.length < BATCH_LENGTH) continue;
+      if (text.length < MAX_BATCH_LENGTH) continue;
       await write(`[${text}]`);
       text = "";
     }
     await write(`[${text}]`);
-    await write(headOf(format, await syncLog()));
+    await write(encodeHeader(format, await syncLog()));
     await file.sync();
     await file.close();
     await files.rename(`${path}.tmp`, path);

@@ -3,50 +3,50 @@ import type { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 
 /** The largest packet. */
-const MOST_BYTES = 65_536;
-/** A stream carries packets for so long; then another one does, so that none is trusted that leads nowhere. */
-const STREAM_MS = 10_000;
-/** Streams kept open; most members of a large cluster are met too rarely for one. */
-const MOST_STREAMS = 16;
+const MAX_PACKET_BYTES = 65_536;
+/** Packets to a peer are dropped while its stream is being dialled. */
+const DIAL_TIMEOUT_MS = 10_000;
+/** Streams kept open; most members of a large cluster are contacted too rarely for one. */
+const MAX_STREAMS = 16;
 
 /** A stream to one member. */
-interface Line {
+interface PacketStream {
   readonly conn: Promise<Conn>;
-  /** Whether something is being written: what comes meanwhile is dropped, as packets are. */
-  busy: boolean;
+  /** Packets that are sent during a write are dropped. */
+  isWriting: boolean;
 }
 
 /**
- * A transport for gossip among members. What proves that both ends know the cluster's secret are streams, so packets travel in streams, too.
+ * A transport for gossip among members. Only streams are authenticated with the cluster's secret, so packets travel in streams too.
  *
- * @param failed Told of what keeps a stream from being opened.
+ * @param onDialError Called when a stream cannot be opened.
  */
-export function withPackets(protocols: Protocols, failed: (error: unknown) => void): Transport {
+export function withPackets(protocols: Protocols, onDialError: (error: unknown) => void): Transport {
   const streams = protocols.transport("gossip");
   const packets = protocols.transport("gossip-packets");
-  const lines = new Map<string, Line>();
-  const end = (to: string, line: Line) => {
-    if (lines.get(to) === line) lines.delete(to);
-    line.conn.then((conn) => conn.abort(), () => {});
+  const outgoing = new Map<string, PacketStream>();
+  const end = (to: string, stream: PacketStream) => {
+    if (outgoing.get(to) === stream) outgoing.delete(to);
+    stream.conn.then((conn) => conn.abort(), () => {});
   };
-  const open = (to: string): Line => {
-    const line = { conn: packets.dial(to, { timeoutMs: STREAM_MS }), busy: false };
-    lines.set(to, line);
-    // Nothing comes back but the end.
-    line.conn.then((conn) => conn.read()).catch(failed).finally(() => end(to, line));
-    const [oldest] = lines;
-    if (lines.size > MOST_STREAMS) end(...oldest!);
-    return line;
+  const open = (to: string): PacketStream => {
+    const stream = { conn: packets.dial(to, { timeoutMs: DIAL_TIMEOUT_MS }), isWriting: false };
+    outgoing.set(to, stream);
+    // The peer sends nothing: the read only detects the end of the stream.
+    stream.conn.then((conn) => conn.read()).catch(onDialError).finally(() => end(to, stream));
+    const [oldest] = outgoing;
+    if (outgoing.size > MAX_STREAMS) end(...oldest!);
+    return stream;
   };
   const send = async (to: string, packet: Uint8Array) => {
-    const line = lines.get(to) ?? open(to);
-    if (line.busy) return;
-    line.busy = true;
+    const stream = outgoing.get(to) ?? open(to);
+    if (stream.isWriting) return;
+    stream.isWriting = true;
     try {
-      await (await line.conn).write(encodeFrame(packet));
-      line.busy = false;
+      await (await stream.conn).write(encodeFrame(packet));
+      stream.isWriting = false;
     } catch {
-      end(to, line);
+      end(to, stream);
     }
   };
   const close = async () => {
@@ -62,7 +62,7 @@ export function withPackets(protocols: Protocols, failed: (error: unknown) => vo
       packets.serve({
         packet: () => {},
         connection: async (conn) => {
-          const reader = new FrameReader({ maxFrameBytes: MOST_BYTES });
+          const reader = new FrameReader({ maxFrameBytes: MAX_PACKET_BYTES });
           for (let bytes = await conn.read(); bytes !== undefined; bytes = await conn.read()) {
             for (const packet of reader.push(bytes)) handlers.packet(packet, conn.remoteAddr);
           }
@@ -75,7 +75,7 @@ export function withPackets(protocols: Protocols, failed: (error: unknown) => vo
       try {
         return await streams.dial(to, options);
       } catch (error) {
-        failed(error);
+        onDialError(error);
         throw error;
       }
     },

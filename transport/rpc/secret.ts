@@ -1,8 +1,8 @@
 /**
- * Streams on which both ends have proved that they know the cluster's secret, without showing it.
+ * Mutual challenge-response authentication of streams with the cluster's secret.
  *
- * The one who dials begins with {@link OPEN}, or with {@link SECRET} and 16 random bytes. The other answers {@link YES}, with a secret followed by
- * 16 random bytes of its own and a proof: HMAC-SHA-256 of its role and both numbers. The first then sends its proof. Any other answer is a refusal.
+ * The client starts with {@link NO_SECRET}, or with {@link SECRET} and 16 random bytes. The server responds {@link ACCEPTED}, with a secret followed by
+ * 16 random bytes of its own and a proof: HMAC-SHA-256 of its role and both nonces. The client then sends its proof. Any other status is a refusal.
  *
  * @module
  */
@@ -16,37 +16,37 @@ import {
   UnreachableError,
 } from "../../transport/transport.ts";
 
-const OPEN = 0xd0;
+const NO_SECRET = 0xd0;
 const SECRET = 0xd1;
-const YES = 0;
+const ACCEPTED = 0;
 const NEEDS_SECRET = 2;
-const HAS_NONE = 3;
-const OTHER_SECRET = 4;
+const UNEXPECTED_SECRET = 3;
+const WRONG_SECRET = 4;
 
 const NONCE_BYTES = 16;
 const PROOF_BYTES = 32;
-/** How long the other end may take for each part. */
+/** The timeout of each handshake step. */
 const TIMEOUT_MS = 5_000;
 
 const REASONS: ReadonlyMap<number | undefined, string> = new Map([
   [NEEDS_SECRET, "needs the cluster's secret: give it as 'secret' or CLUSTER_SECRET"],
-  [HAS_NONE, "belongs to a cluster without a secret"],
-  [OTHER_SECRET, "has another secret"],
+  [UNEXPECTED_SECRET, "belongs to a cluster without a secret"],
+  [WRONG_SECRET, "has another secret"],
 ]);
 
-/** The other end did not accept the own secret, or has not proved its own. */
+/** The peer rejected this member's secret, or failed to authenticate. */
 export class SecretError extends UnreachableError {}
 
 /** Options of {@link secured}. */
 export interface SecuredOptions {
   readonly secret: string | undefined;
-  /** Fills bytes with random numbers that nobody can guess. @default {crypto.getRandomValues} */
+  /** Fills bytes with cryptographically secure random numbers. @default {crypto.getRandomValues} */
   readonly fill?: (bytes: Uint8Array<ArrayBuffer>) => void;
   /** Called for a peer with a missing or wrong secret; not for a handshake that is interrupted. */
   readonly refused: (from: string) => void;
 }
 
-/** A transport whose streams are open only between those who know one secret. Without a secret: between all who have none. */
+/** A transport that connects only peers with the same secret, or peers that both have none. */
 export function secured(transport: Transport, options: SecuredOptions): Transport {
   const { secret, refused, fill = (bytes) => void crypto.getRandomValues(bytes) } = options;
   const key = secret === undefined ? undefined : new TextEncoder().encode(secret);
@@ -61,13 +61,13 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
     },
     serve: (handlers: TransportHandlers) =>
       transport.serve({
-        packet: () => {}, // packets prove nothing, and members send none
+        packet: () => {}, // packets are not authenticated, and members send none
         connection: async (conn) => {
           const reader = new Reader(conn);
-          const answer = await accepted(reader, key, nonce);
-          if (answer !== YES) {
+          const status = await serverHandshake(reader, key, nonce);
+          if (status !== ACCEPTED) {
             refused(conn.remoteAddr);
-            await conn.write(Uint8Array.of(answer));
+            await conn.write(Uint8Array.of(status));
             return await conn.close();
           }
           return handlers.connection(reader.rest());
@@ -78,13 +78,13 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
       const conn = await transport.dial(to, dialOptions);
       const reader = new Reader(conn);
       try {
-        const answer = await proved(reader, key, nonce);
-        if (answer === YES) return reader.rest();
-        throw new SecretError(to, `${to} ${REASONS.get(answer) ?? "is no member of a cluster"}`);
+        const status = await clientHandshake(reader, key, nonce);
+        if (status === ACCEPTED) return reader.rest();
+        throw new SecretError(to, `${to} ${REASONS.get(status) ?? "is not a cluster member"}`);
       } catch (error) {
         conn.abort(error);
         if (error instanceof UnreachableError) throw error;
-        throw new UnreachableError(to, `${to} ended the stream before it was open`, {
+        throw new UnreachableError(to, `${to} ended the stream during the handshake`, {
           cause: error,
         });
       }
@@ -96,47 +96,47 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
 
 type Nonce = () => Uint8Array<ArrayBuffer>;
 
-/** The part of the one who dials. @returns The answer of the other end, or that this one refuses. */
-async function proved(reader: Reader, key: Uint8Array | undefined, nonce: Nonce): Promise<number> {
+/** @returns The server's status, or `WRONG_SECRET` if its proof is invalid. */
+async function clientHandshake(reader: Reader, key: Uint8Array | undefined, nonce: Nonce): Promise<number> {
   const { conn } = reader;
   if (key === undefined) {
-    await conn.write(Uint8Array.of(OPEN));
+    await conn.write(Uint8Array.of(NO_SECRET));
     return (await reader.take(1))[0]!;
   }
   const own = nonce();
   await conn.write(Uint8Array.of(SECRET, ...own));
-  const [answer] = await reader.take(1);
-  if (answer !== YES) return answer!;
+  const [status] = await reader.take(1);
+  if (status !== ACCEPTED) return status!;
   const other = await reader.take(NONCE_BYTES);
   if (!equal(await reader.take(PROOF_BYTES), proof(key, "accepts", own, other))) {
     // A blank proof reveals nothing, and lets the other end tell a wrong secret from a peer that shuts down.
     await conn.write(new Uint8Array(PROOF_BYTES)).then(() => reader.take(1)).catch(() => {});
-    return OTHER_SECRET;
+    return WRONG_SECRET;
   }
   await conn.write(proof(key, "dials", own, other));
-  return YES;
+  return ACCEPTED;
 }
 
-/** The part of the one who is dialled. */
-async function accepted(
+/** @returns The status. The caller sends a refusal. */
+async function serverHandshake(
   reader: Reader,
   key: Uint8Array | undefined,
   nonce: Nonce,
 ): Promise<number> {
   const { conn } = reader;
   const [kind] = await reader.take(1);
-  if (kind !== OPEN && kind !== SECRET) throw new Error("This stream is no member's");
+  if (kind !== NO_SECRET && kind !== SECRET) throw new Error("The peer is not a cluster member");
   if (key === undefined) {
-    if (kind === SECRET) return HAS_NONE;
-    await conn.write(Uint8Array.of(YES));
-    return YES;
+    if (kind === SECRET) return UNEXPECTED_SECRET;
+    await conn.write(Uint8Array.of(ACCEPTED));
+    return ACCEPTED;
   }
-  if (kind === OPEN) return NEEDS_SECRET;
+  if (kind === NO_SECRET) return NEEDS_SECRET;
   const other = await reader.take(NONCE_BYTES);
   const own = nonce();
-  await conn.write(Uint8Array.of(YES, ...own, ...proof(key, "accepts", other, own)));
-  if (!equal(await reader.take(PROOF_BYTES), proof(key, "dials", other, own))) return OTHER_SECRET;
-  return YES;
+  await conn.write(Uint8Array.of(ACCEPTED, ...own, ...proof(key, "accepts", other, own)));
+  if (!equal(await reader.take(PROOF_BYTES), proof(key, "dials", other, own))) return WRONG_SECRET;
+  return ACCEPTED;
 }
 
 function proof(
@@ -149,14 +149,14 @@ function proof(
   return Uint8Array.from(digest.digest());
 }
 
-/** Compares in equal time, whatever differs. */
+/** Compares in constant time. */
 function equal(a: Uint8Array, b: Uint8Array): boolean {
   let difference = a.length ^ b.length;
   for (let i = 0; i < b.length; i++) difference |= (a[i] ?? 0) ^ b[i]!;
   return difference === 0;
 }
 
-/** Reads exact numbers of bytes; what came behind them is the stream's. */
+/** Reads exact numbers of bytes, and keeps the surplus for the stream. */
 class Reader {
   readonly conn: Conn;
   #bytes: Uint8Array = new Uint8Array();
@@ -169,7 +169,7 @@ class Reader {
     this.conn.setReadDeadline(TIMEOUT_MS);
     while (this.#bytes.length < count) {
       const more = await this.conn.read();
-      if (more === undefined) throw new Error("The stream ended before it was open");
+      if (more === undefined) throw new Error("The stream ended during the handshake");
       const all = new Uint8Array(this.#bytes.length + more.length);
       all.set(this.#bytes);
       all.set(more, this.#bytes.length);

@@ -3,7 +3,7 @@ import type { Scenario } from "../scenario.ts";
 import { storeBugs } from "../store/bugs.ts";
 import { bursts } from "../store/bursts.ts";
 import { Clients } from "../store/clients.ts";
-import { Confirmed } from "../store/confirmed.ts";
+import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
 
@@ -21,8 +21,8 @@ export const scenario: Scenario = {
       faults,
       bursts(world),
       majorityLoss(world),
-      new Clients(world, (process) => faults.answered(process)),
-      new Confirmed(world),
+      new Clients(world, (process) => faults.onResponse(process)),
+      new CommittedChanges(world),
     ];
   },
   bugs: storeBugs,

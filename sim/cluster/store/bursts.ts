@@ -3,9 +3,9 @@ import { keyIn } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
-/** Writes without a pause while a copy is filled and promoted, which clients alone would hardly ever hit. */
+/** Writes continuously during a replica's snapshot transfer and promotion, which clients alone would hardly ever hit. */
 export function bursts(world: ClusterWorld): Workload {
-  let left = 3;
+  let remaining = 3;
   const write = async (cluster: Cluster, partition: number) => {
     const key = keyIn(partition);
     for (let i = 0; i < 40 && cluster.partitions[partition]!.adding?.live; i++) {
@@ -15,9 +15,9 @@ export function bursts(world: ClusterWorld): Workload {
   return {
     run(process) {
       process.cluster.addEventListener("partitionChange", ({ detail: { after } }) => {
-        if (!after.leader?.self || !after.adding?.live || left === 0 || !world.chance(0.3)) return;
-        left--;
-        queueMicrotask(() => write(process.cluster, after.id).catch(() => {})); // it may end
+        if (!after.leader?.self || !after.adding?.live || remaining === 0 || !world.chance(0.3)) return;
+        remaining--;
+        queueMicrotask(() => write(process.cluster, after.id).catch(() => {})); // the member may stop
       });
     },
   };

@@ -5,32 +5,32 @@ import { filesOn } from "../../../raft/wal/_harness_files.ts";
 import type { FileSystem } from "../../../kit/files/file_system.ts";
 import { drawnCrash, SimDisk } from "../../disk.ts";
 
-/** The disk below the stores of one member. Syncs take time, and what was not synced may be gone or torn at the next start. */
+/** The data disk of one member. Syncs take time, and unsynced writes may be lost or torn at the next start. */
 export class DataDisk {
   #disk: SimDisk | undefined;
   /** The code with which writes (`ENOSPC`) or syncs (`EIO`) fail now. */
   failure: "ENOSPC" | "EIO" | undefined;
 
-  /** Somebody deletes all files. */
+  /** Deletes all files. */
   empty(): void {
     this.#disk = undefined;
   }
 
-  /** For the next process. */
+  /** Opens the disk for the member's next process. */
   opener(random: Prng): OpenDisk {
     return (clock) => {
       const disk = this.#disk ??= new SimDisk(random);
       this.failure = undefined;
       disk.fault = ({ type }) =>
         type === (this.failure === "EIO" ? "sync" : "write") ? this.failure : undefined;
-      if (random() < 0.8) disk.crash(drawnCrash(random)); // else only the process had ended
-      return slowed(filesOn(disk), clock, random() < 0.5 ? 0.25 : 40 * random());
+      if (random() < 0.8) disk.crash(drawnCrash(random)); // otherwise a process crash, not a power failure
+      return withSyncLatency(filesOn(disk), clock, random() < 0.5 ? 0.25 : 40 * random());
     };
   }
 }
 
 /** A process that is killed meanwhile never syncs. */
-function slowed(files: FileSystem, clock: Clock, syncMs: number): FileSystem {
+function withSyncLatency(files: FileSystem, clock: Clock, syncMs: number): FileSystem {
   const wait = () => new Promise<void>((resolve) => void clock.setTimer(syncMs, resolve));
   return {
     ...files,

@@ -3,34 +3,34 @@ import type { Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
-/** What happens to disks, and to all machines at once: just when a write was answered. None of it may lose a partition. */
+/** Injects disk faults and full outages right after a write is acknowledged. None may lose a partition. */
 export class DiskFaults implements Workload {
   readonly #world: ClusterWorld;
-  readonly #forgets: boolean;
+  readonly #hasVolatileData: boolean;
   #isCalm = false;
 
-  /** @param forgets Whether the application has data that goes with its process. */
-  constructor(world: ClusterWorld, forgets: boolean) {
+  /** @param hasVolatileData Whether the application has data that a restart loses. */
+  constructor(world: ClusterWorld, hasVolatileData: boolean) {
     this.#world = world;
-    this.#forgets = forgets;
+    this.#hasVolatileData = hasVolatileData;
   }
 
-  /** A client on this process was answered. */
-  answered(process: Process): void {
+  /** A client on this process has received a response. */
+  onResponse(process: Process): void {
     const world = this.#world;
     if (world.disks === undefined || !world.chance(0.025)) return;
     world.time.at(world.time.nowMs, () => {
-      if (!this.#isCalm && world.living.get(process.addr) === process) this.#disturb(process);
+      if (!this.#isCalm && world.living.get(process.addr) === process) this.#injectFault(process);
     });
   }
 
   committed({ partitions }: State): void {
     const { disks, counts } = this.#world;
-    const byPeople = counts["loses"] ?? counts["empties"] ?? counts["removes"] ??
+    const byOperator = counts["loses"] ?? counts["empties"] ?? counts["removes"] ??
       counts["recovers"];
-    if (disks === undefined || this.#forgets || byPeople !== undefined) return;
+    if (disks === undefined || this.#hasVolatileData || byOperator !== undefined) return;
     const lost = partitions.findIndex(({ lost }) => lost !== undefined);
-    if (lost >= 0) this.#world.fail(`partition ${lost} is lost though all disks are there`);
+    if (lost >= 0) this.#world.fail(`partition ${lost} is lost although all disks are intact`);
   }
 
   calm(): void {
@@ -38,11 +38,11 @@ export class DiskFaults implements Workload {
     for (const { data } of this.#world.disks?.values() ?? []) data.failure = undefined;
   }
 
-  #disturb(process: Process): void {
+  #injectFault(process: Process): void {
     const world = this.#world;
     const { data } = world.disks!.get(process.addr)!;
-    const later = (mostMs: number, act: () => void) =>
-      world.time.at(world.time.nowMs + world.random() * mostMs, act);
+    const later = (maxMs: number, act: () => void) =>
+      world.time.at(world.time.nowMs + world.random() * maxMs, act);
     const draw = world.random();
     if (draw < 0.3) {
       data.failure = world.chance(0.5) ? "ENOSPC" : "EIO";

@@ -8,13 +8,13 @@ import type { Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
-/** Looks into the members after every instant: whatever was confirmed is on every replica that the latest table calls synced. */
-export class Confirmed implements Workload {
+/** Checks after every instant that each in-sync replica of the latest assignment has all committed changes. */
+export class CommittedChanges implements Workload {
   readonly #world: ClusterWorld;
   readonly #replicas = new WeakMap<Process, Replicas>();
   readonly #marks: (Mark | undefined)[] = [];
   #state: State = NO_STATE;
-  #synced: readonly (readonly string[])[] = [];
+  #inSync: readonly (readonly string[])[] = [];
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -27,7 +27,7 @@ export class Confirmed implements Workload {
 
   committed(state: State): void {
     if (state.version <= this.#state.version) return;
-    this.#synced = state.partitions.map(({ synced, stored, chosen, doubt }, partition) => {
+    this.#inSync = state.partitions.map(({ synced, stored, chosen, doubt }, partition) => {
       const before = this.#state.partitions[partition];
       if (before?.stored !== stored || before?.chosen !== chosen) {
         this.#marks[partition] = undefined;
@@ -38,17 +38,17 @@ export class Confirmed implements Workload {
   }
 
   look(): string | undefined {
-    for (let partition = 0; partition < this.#synced.length; partition++) {
-      if (this.#synced[partition]!.length === 0) continue;
+    for (let partition = 0; partition < this.#inSync.length; partition++) {
+      if (this.#inSync[partition]!.length === 0) continue;
       for (const process of this.#world.living.values()) {
-        const replica = this.#syncedCopy(process, partition);
+        const replica = this.#inSyncReplica(process, partition);
         if (replica === undefined) continue;
         const { position = 0, epoch = 0 } = this.#marks[partition] ?? {};
         if (
           !replica.isComplete || replica.log.lastIndex < position ||
           (replica.log.epochAt(position) ?? epoch) !== epoch
         ) {
-          return `${process.name} counts as synced, and lacks confirmed change ${position} of partition ${partition}`;
+          return `${process.name} is listed as in sync, but lacks committed change ${position} of partition ${partition}`;
         }
         if (replica.log.commitIndex > position) {
           this.#marks[partition] = replica.log.markAt(replica.log.commitIndex);
@@ -58,12 +58,12 @@ export class Confirmed implements Workload {
     return undefined;
   }
 
-  /** Replicas that have come equally far are equal. */
+  /** Replicas with the same commit index are equal. */
   finish(): string | undefined {
-    for (const partition of this.#synced.keys()) {
+    for (const partition of this.#inSync.keys()) {
       const texts = new Map<number, string>();
       for (const process of this.#world.living.values()) {
-        const replica = this.#syncedCopy(process, partition);
+        const replica = this.#inSyncReplica(process, partition);
         if (replica === undefined) continue;
         const text = JSON.stringify(
           replica.entries.keys().sort().map((key) => [key, replica.entries.peek(key)]),
@@ -77,13 +77,13 @@ export class Confirmed implements Workload {
     return undefined;
   }
 
-  #syncedCopy(process: Process, partition: number): Replica | undefined {
+  #inSyncReplica(process: Process, partition: number): Replica | undefined {
     const replicas = this.#replicas.get(process);
-    if (this.#world.disks !== undefined && replicas?.journal === undefined) return; // it still reads
-    const held = replicas?.get(partition);
-    return held !== undefined && held.storedSince === this.#state.partitions[partition]!.stored &&
-        this.#synced[partition]!.includes(held.id)
-      ? held.replica
+    if (this.#world.disks !== undefined && replicas?.journal === undefined) return; // it is still replaying its log
+    const local = replicas?.get(partition);
+    return local !== undefined && local.storedSince === this.#state.partitions[partition]!.stored &&
+        this.#inSync[partition]!.includes(local.id)
+      ? local.replica
       : undefined;
   }
 }
