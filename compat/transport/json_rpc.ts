@@ -155,7 +155,10 @@ class Stream {
   #scheduleCheck(dueMs: number): void {
     this.#cancel();
     this.#dueMs = dueMs;
-    this.#cancel = this.#clock.setTimer(Math.max(1, dueMs - this.#clock.now()), () => this.#checkTimeouts());
+    this.#cancel = this.#clock.setTimer(
+      Math.max(1, dueMs - this.#clock.now()),
+      () => this.#checkTimeouts(),
+    );
   }
 
   #checkTimeouts(): void {

@@ -149,10 +149,12 @@ describe("a partition's leader", () => {
       assertEquals(first.exchange("b", other), [{ type: "promote", replica: "b", version: 1 }]);
       first.step({ type: "heartbeat" });
       const second = new TestLeader(own, repairing, 5_000);
-      assertEquals([second.step({ type: "heartbeat" }), second.core.isReady], [[], false]);
+      const isCommitted = () => own.log.commitIndex === own.log.lastIndex;
+      assertEquals([second.step({ type: "heartbeat" }), isCommitted()], [[], false]);
       second.exchange("b", other);
-      assert(second.core.isReady);
-      assert(new TestLeader(own, { ...repairing, version: 2 }, 6_000).core.isReady);
+      assert(isCommitted());
+      new TestLeader(own, { ...repairing, version: 2 }, 6_000);
+      assert(isCommitted());
     });
 
     it("does not mix the chunks of two snapshots", () => {

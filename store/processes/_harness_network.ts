@@ -13,7 +13,9 @@ export class SplitNetwork implements Disposable {
 
   constructor() {
     this.#add(this.#hub);
-    for (const side of ["majority", "minority"]) ip(`-n ${this.#hub} link add name ${side} up type bridge`);
+    for (const side of ["majority", "minority"]) {
+      ip(`-n ${this.#hub} link add name ${side} up type bridge`);
+    }
   }
 
   hostOf(port: number): string {

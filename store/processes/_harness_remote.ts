@@ -23,7 +23,10 @@ export function serveCalls(functions: Functions): void {
     try {
       respond(id, await functions[name]!(...args));
     } catch (error) {
-      respond(id, null, { message: String(error), outcome: (error as { outcome?: string }).outcome });
+      respond(id, null, {
+        message: String(error),
+        outcome: (error as { outcome?: string }).outcome,
+      });
     }
   }).on("close", () => process.exit());
 }

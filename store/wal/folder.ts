@@ -31,7 +31,10 @@ export async function recover(folder: Folder, apply: (record: never) => void): P
   const names = await files.list(directory);
   const highest = (kind: string) =>
     names.map((name) => NAME.exec(name))
-      .reduce((max, match) => match?.[1] === kind && !match[3] ? Math.max(max, Number(match[2])) : max, 0);
+      .reduce(
+        (max, match) => match?.[1] === kind && !match[3] ? Math.max(max, Number(match[2])) : max,
+        0,
+      );
   const first = highest("snapshot");
   const last = Math.max(first, highest("log"));
   const snapshot = first > 0 ? await replay(folder, `snapshot-${first}`, apply) : undefined;

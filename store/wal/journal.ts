@@ -6,7 +6,7 @@
 import { abortable } from "@std/async";
 import type { Logger } from "../../kit/logger.ts";
 import { LATEST_FORMAT } from "./batches.ts";
-import { removeObsolete, recover, type Recovered } from "./folder.ts";
+import { recover, type Recovered, removeObsolete } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
 import { writeSnapshot } from "./snapshot.ts";
 
@@ -82,7 +82,9 @@ export class Journal<R> {
 
   /** Adds a record. One that is not urgent is written with the next urgent one, or within a second. */
   add(record: R, isUrgent: boolean = true): void {
-    if (this.#open !== undefined && this.#open.text.length > MAX_BATCH_LENGTH) this.#open = undefined;
+    if (this.#open !== undefined && this.#open.text.length > MAX_BATCH_LENGTH) {
+      this.#open = undefined;
+    }
     const batch = this.#batch();
     batch.text += (batch.text === "" ? "" : ",") + JSON.stringify(record);
     if (isUrgent) this.#requestSync(batch);

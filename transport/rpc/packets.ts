@@ -21,7 +21,10 @@ interface PacketStream {
  *
  * @param onDialError Called when a stream cannot be opened.
  */
-export function withPackets(protocols: Protocols, onDialError: (error: unknown) => void): Transport {
+export function withPackets(
+  protocols: Protocols,
+  onDialError: (error: unknown) => void,
+): Transport {
   const streams = protocols.transport("gossip");
   const packets = protocols.transport("gossip-packets");
   const outgoing = new Map<string, PacketStream>();

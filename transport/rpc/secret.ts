@@ -97,7 +97,11 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
 type Nonce = () => Uint8Array<ArrayBuffer>;
 
 /** @returns The server's status, or `WRONG_SECRET` if its proof is invalid. */
-async function clientHandshake(reader: Reader, key: Uint8Array | undefined, nonce: Nonce): Promise<number> {
+async function clientHandshake(
+  reader: Reader,
+  key: Uint8Array | undefined,
+  nonce: Nonce,
+): Promise<number> {
   const { conn } = reader;
   if (key === undefined) {
     await conn.write(Uint8Array.of(NO_SECRET));

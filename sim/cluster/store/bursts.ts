@@ -15,7 +15,9 @@ export function bursts(world: ClusterWorld): Workload {
   return {
     run(process) {
       process.cluster.addEventListener("partitionChange", ({ detail: { after } }) => {
-        if (!after.leader?.self || !after.adding?.live || remaining === 0 || !world.chance(0.3)) return;
+        if (!after.leader?.self || !after.adding?.live || remaining === 0 || !world.chance(0.3)) {
+          return;
+        }
         remaining--;
         queueMicrotask(() => write(process.cluster, after.id).catch(() => {})); // the member may stop
       });
