@@ -13,7 +13,12 @@ import { internalsOf } from "../cluster/internals.ts";
 import { hostPort, splitHostPort } from "../kit/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { ServerCertificates } from "../transport/http2/credentials.ts";
-import { clientsAsked, credentialsOf, hold, isAdmitted } from "../transport/http2/node_server.ts";
+import {
+  clientsAsked,
+  credentialsOf,
+  hold,
+  isAdmitted,
+} from "../transport/http2/server_sockets.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
 import type { Listener, ServerTlsOptions } from "../transport/listen.ts";
 import { type MigrationHandler, migrationHandler } from "./handler.ts";
