@@ -208,10 +208,10 @@ describe("Cluster", () => {
     );
     assertEquals(tooLarge.reason, "tooLarge");
     const error = await assertRejects(
-      () => a.setting("date").set({ at: [new Date(0)] }),
+      () => a.setting("url").set({ at: [new URL("http://localhost/")] }),
       TypeError,
     );
-    assert((error as Error).message.includes("the value.at[0] is a Date"), String(error));
+    assert((error as Error).message.includes("the value.at[0] is a URL"), String(error));
   });
 
   it("watch() gives the latest view, and ends with the member", async () => {

@@ -138,18 +138,18 @@ describe("objects: routing", () => {
       fail(name: string) {
         throw Object.assign(new Error("no ☃"), { name });
       }
-      date = () => new Date();
+      weak = () => new WeakMap();
       stop() {}
       secret = 1;
     }
     const env = await new TestCluster(() => new Thing()).start();
     for (const thing of [env.k, await env.owner.get("k")]) {
-      const value = { bytes: new Uint8Array([0, 255]), text: "\ud800☃" };
+      const value = { bytes: new Uint8Array([0, 255]), text: "\ud800☃", at: new Date(1), big: 1n };
       assertEquals(await thing.echo(undefined, value), ["none", value]);
       assertEquals((await assertRejects(() => thing.fail("Mine"), Error, "no ☃")).name, "Mine");
       await assertRejects(() => thing.fail("RangeError"), RangeError);
       await assertRejects(() => thing.weak(), TypeError, "WeakMap");
-      for (const bad of [new WeakMap(), () => {}, NaN, 1n]) {
+      for (const bad of [new WeakMap(), () => {}, NaN, Symbol()]) {
         await assertRejects(() => thing.echo({ bad }), TypeError, ".bad");
       }
       await assertFails(thing.echo("x".repeat(17 << 20)), "tooLarge", "not-done");

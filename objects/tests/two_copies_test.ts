@@ -14,7 +14,8 @@ import { assertFails, TestCluster } from "./_harness.ts";
 import { rawRequest, readUntil } from "./_harness_servers.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-const MODULES = "cluster coordination jobs kit metrics objects shard store transport".split(" ");
+const MODULES =
+  "cluster compat coordination dashboard jobs kit metrics objects shard store transport".split(" ");
 
 describe(
   "a Cluster from another copy of the package",

@@ -9,6 +9,6 @@ const { response } = await forwarded(new Request("http://shop.test/"), {
   leader: () => leader,
   subscribe: () => () => {},
   tls: undefined,
-  patienceMs: 0,
+  timeoutMs: 0,
 });
 console.log(await response.text());
