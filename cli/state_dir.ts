@@ -25,11 +25,16 @@ export function readTextFile(path: string): string {
   }
 }
 
-/** From `--secret-file`, else `CLUSTER_SECRET`, else the file of `up`. @throws {Failure} When there is none. */
+function secretVariable(): string | undefined {
+  return ["CK_SECRET", "CLUSTER_SECRET"].find((name) => process.env[name]);
+}
+
+/** From `--secret-file`, else `CK_SECRET` or `CLUSTER_SECRET`, else the file of `up`. @throws {Failure} When there is none. */
 export function secretOf(invocation: Invocation): string {
   const named = invocation.text("secret-file");
-  if (named === undefined && process.env.CLUSTER_SECRET) {
-    return oneLine(trimSecret(process.env.CLUSTER_SECRET), "CLUSTER_SECRET");
+  const variable = secretVariable();
+  if (named === undefined && variable !== undefined) {
+    return oneLine(trimSecret(process.env[variable]!), variable);
   }
   const path = named ?? pathOf(invocation, "secret");
   if (named === undefined && !existsSync(path)) {
@@ -53,7 +58,8 @@ export function prepareFolder(invocation: Invocation): string {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(join(folder, ".gitignore"), "*\n");
   }
-  if (process.env.CLUSTER_SECRET) return "CLUSTER_SECRET";
+  const variable = secretVariable();
+  if (variable !== undefined) return variable;
   const path = join(folder, "secret");
   if (existsSync(path)) chmodSync(path, 0o600);
   else writeFileSync(path, `${randomBytes(32).toString("hex")}\n`, { mode: 0o600, flag: "wx" });

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Discovery } from "../discovery/discovery.ts";
+import { memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/ip.ts";
 import { harmless, lastResort, type LogFields, type Logger, logtape } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
@@ -29,9 +30,9 @@ import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {
-  /** The unique name. A member that restarts under its name replaces its previous incarnation. @default {`host:port`} of this machine */
+  /** The unique name. A member that restarts under its name replaces its previous incarnation. @default {CK_MEMBER} or its `host:port` */
   readonly name?: string;
-  /** Members of other clusters are refused. @default {"default"} */
+  /** Members of other clusters are refused. @default {CK_CLUSTER_NAME} or "default" */
   readonly clusterName?: string;
   /** The address that other members connect to: `10.0.0.1:8080`, or `:8080` to detect the host. */
   readonly advertiseAddr: string;
@@ -132,10 +133,14 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (backend === undefined) {
     fail("coordination", "must be made by raft(), etcd(), gossip() or memory()", coordination);
   }
-  if (backend.servers !== undefined && options.clusterName === undefined) {
+  const isSimulated = backend.simulatedHost !== undefined;
+  // The members of a test share one environment, which was not meant for them.
+  const variable: typeof memberVariable = (name) => isSimulated ? undefined : memberVariable(name);
+  const clusterName = text("clusterName", options.clusterName) ??
+    text("CK_CLUSTER_NAME", variable("CK_CLUSTER_NAME"));
+  if (backend.servers !== undefined && clusterName === undefined) {
     fail("clusterName", "must be given with etcd(), which others may use, too", undefined);
   }
-  const isSimulated = backend.simulatedHost !== undefined;
   if (!isSimulated) {
     const split = splitHostPort(String(options.advertiseAddr).replace(/^:/, "0.0.0.0:"));
     if (typeof options.advertiseAddr !== "string" || split?.port === undefined) {
@@ -172,14 +177,14 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     1_000,
     2 ** 31,
   );
-  const name = text("name", options.name);
+  const name = text("name", options.name) ?? text("CK_MEMBER", variable("CK_MEMBER"));
   // With its incarnation and bootstrap ID, the name must fit Raft's limit of 255 bytes.
   if (new TextEncoder().encode(name).length > 200) {
     fail("name", "must be at most 200 bytes of UTF-8", name);
   }
   return {
     name,
-    clusterName: text("clusterName", options.clusterName) ?? "default",
+    clusterName: clusterName ?? "default",
     advertiseAddr: options.advertiseAddr,
     coordination,
     discovery,

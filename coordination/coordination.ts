@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { memberVariable } from "../kit/environment.ts";
 import { assertKnown, misuse } from "../kit/pure/options.ts";
 import type { Transport } from "../transport/transport.ts";
 import { ClusterError } from "./errors.ts";
@@ -89,7 +90,7 @@ export interface RaftCoordinationOptions {
    * A persistent directory, one per member. With it, the cluster and its data survive a full
    * restart.
    *
-   * @default {undefined} all in memory
+   * @default {CK_DIR} or none: all in memory
    */
   readonly dir?: string;
   /** After a crash, keys have a new leader within twice this. 500 to 60,000 ms. @default {2500} */
@@ -113,7 +114,7 @@ export interface RaftCoordinationOptions {
  */
 export function raft(options: RaftCoordinationOptions = {}): Coordination {
   assertKnown("coordinate by Raft", options, ["dir", "leaseMs"]);
-  const { dir, leaseMs = 2_500 } = options;
+  const { dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
     throw new TypeError(misuse("coordinate by Raft", "'dir' must be a path", dir));
   }

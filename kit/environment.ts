@@ -13,6 +13,38 @@ export function readVariable(name: string): string | null | undefined {
   }
 }
 
+/** The variables that configure a member. Options take precedence over them. */
+export type MemberVariable =
+  | "CK_LISTEN"
+  | "CK_ADVERTISE"
+  | "CK_CLUSTER_NAME"
+  | "CK_MEMBER"
+  | "CK_DIR"
+  | "CK_SEEDS"
+  | "CK_SECRET";
+
+interface DenoPermissions {
+  readonly permissions: { querySync(permission: object): { readonly state: string } };
+}
+
+/** Whether the process has a Deno permission, without prompting for it. Always true on other runtimes. */
+export function isGranted(permission: Readonly<Record<string, string>>): boolean {
+  const { Deno } = globalThis as { Deno?: DenoPermissions };
+  return Deno === undefined || Deno.permissions.querySync(permission).state === "granted";
+}
+
+/** The value of a member's variable; `undefined` if it is unset, empty or unreadable. Deno does not prompt for it. */
+export function memberVariable(name: MemberVariable): string | undefined {
+  return isGranted({ name: "env", variable: name }) && readVariable(name) || undefined;
+}
+
+/** `CK_SECRET` or `CK_SEEDS`, or else the variable's `CLUSTER_` name, as {@link readVariable} returns it. */
+export function aliasedVariable(suffix: "SECRET" | "SEEDS"): string | null | undefined {
+  // Read first, since the answer to Deno's prompt may grant both.
+  const alias = readVariable(`CLUSTER_${suffix}`);
+  return memberVariable(`CK_${suffix}`) ?? alias;
+}
+
 /** A secret without the line breaks that `echo`, editors and YAML leave around it. Spaces stay: running members use them as part of the key. */
 export function trimSecret(secret: string): string {
   return secret.replace(/^[\r\n]+|[\r\n]+$/g, "");

@@ -4,7 +4,7 @@
  * @module
  */
 import { addressTexts, readAddress } from "../../kit/addresses.ts";
-import { readVariable, trimSecret } from "../../kit/environment.ts";
+import { aliasedVariable, trimSecret } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Backend } from "../../coordination/coordination.ts";
@@ -49,7 +49,7 @@ export function hooksOf({ hooks = {} }: Unchecked, { hold }: Backend): MemberHoo
 
 /** The secret. No message shows it. */
 export function secretOf(
-  { secret = readVariable("CLUSTER_SECRET") || undefined }: Unchecked,
+  { secret = aliasedVariable("SECRET") || undefined }: Unchecked,
 ): string | undefined {
   try {
     return text("secret", typeof secret === "string" ? trimSecret(secret) : secret);
@@ -119,7 +119,7 @@ export function memberOptions(options: MemberOptions): MemberOptions {
 
 /** Parses and normalizes seeds. @throws {TypeError} When one is no `host:port`. */
 export function seedsOf(seeds: readonly string[] | undefined): readonly string[] {
-  const given = seeds ?? [readVariable("CLUSTER_SEEDS") ?? ""];
+  const given = seeds ?? [aliasedVariable("SEEDS") ?? ""];
   if (!Array.isArray(given)) fail("seeds", "must be a list", given);
   const texts = addressTexts(given).filter((text) => text !== "");
   return [
