@@ -206,7 +206,7 @@ export class Rebalancer {
       };
     }
     const idle = transfers.length === 0 && surplus.length === 0 &&
-      state.partitions.every(({ behind }) => behind.length === 0);
+      state.partitions.every(({ behind, next }) => behind.length === 0 && next === undefined);
     return idle && isMoving(state) ? { ...assign(wallMs, []), settled: true } : undefined;
   }
 }
