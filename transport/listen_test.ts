@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { request } from "node:http";
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
@@ -106,5 +107,21 @@ describe("listen()", needs("net"), () => {
     } finally {
       await listener.close();
     }
+  });
+
+  it("aborts the signal of a GET request, and of its copies, when the client leaves", async () => {
+    const seen = Promise.withResolvers();
+    await using listener = await listen({
+      async fetch(request) {
+        const copy = new Request(request);
+        const aborts = [request, copy].map(({ signal }) => once(signal, "abort"));
+        client.destroy();
+        await Promise.all(aborts);
+        seen.resolve([request, copy, new Request(request)].map(({ signal }) => signal.aborted));
+        return new Response();
+      },
+    });
+    const client = request({ host: "127.0.0.1", port: listener.port }).on("error", () => {}).end();
+    assertEquals(await seen.promise, [true, true, true]);
   });
 });

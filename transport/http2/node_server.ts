@@ -28,6 +28,7 @@ import { type DirectHandler, sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
 import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
+import { realRequest } from "./node_request.ts";
 import { BASE_PATH } from "./protocol.ts";
 import { clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
@@ -50,7 +51,7 @@ export async function listenNode(
 ): Promise<Listener> {
   options.signal?.throwIfAborted();
   const respond = getRequestListener(
-    (request, env) => options.fetch(isPeers(env) ? request : plainRequest(request), env),
+    (request, env) => options.fetch(isPeers(env) ? request : realRequest(request, env), env),
     { overrideGlobalObjects: false },
   );
   // It rejects when Node refuses a header, because it sends its error response with the same headers.
@@ -92,17 +93,6 @@ export async function listenNode(
 /** Whether a request goes to the routes of a transport, which read the stream below and not the request. */
 function isPeers(env: { readonly incoming: { readonly url?: string | undefined } }): boolean {
   return env.incoming.url?.startsWith(BASE_PATH) === true;
-}
-
-/**
- * `@hono/node-server` hands out an object that `new Request(request)` does not take, unless it may exchange the global `Request` of the whole
- * process. Middleware that makes another request of the first (Hono's `bodyLimit`, a proxy) needs a real one. It costs about
- * 25 µs of processor time (Node 24).
- */
-function plainRequest(request: Request): Request {
-  const { url, method, headers, body, signal } = request;
-  if (method === "TRACE") return request; // which no `Request` can be made for
-  return new Request(url, { method, headers, signal, body, duplex: "half" } as RequestInit);
 }
 
 type RequestListener = ReturnType<typeof getRequestListener>;
