@@ -1,8 +1,9 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
- * `cluster.store()`. The parts: `memory` and `disk`, beside Redis, which need `redis-server`; `sync`, that example over HTTP; `move`, data
- * goes to a new member under writes; `kill`, how long writes pause.
+ * `cluster.store()`. The parts: `memory`, `disk`, `reads` and `capacity` (a million entries), beside Redis, which need `redis-server`;
+ * `partitions`, 64 against 1,024; `contention` on one key; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
+ * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause.
  *
  * @module
  */
@@ -11,14 +12,24 @@ import { thisRuntime } from "../store/processes/_harness_remote.ts";
 import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import type { Bench, Rows } from "./data/bench.ts";
-import { besideRedis } from "./data/beside_redis.ts";
+import { besideRedis, reads } from "./data/beside_redis.ts";
+import { capacity } from "./data/capacity.ts";
+import { plainRoute } from "./data/http.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
+import { contention, lru, partitions, scale } from "./data/workloads.ts";
 import { median } from "./raft/results.ts";
 
 const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["memory", (bench) => besideRedis(bench, false)],
   ["disk", (bench) => besideRedis(bench, true)],
+  ["reads", reads],
+  ["capacity", capacity],
+  ["partitions", partitions],
+  ["contention", contention],
+  ["lru", lru],
+  ["scale", scale],
+  ["http", plainRoute],
   ["sync", syncExample],
   ["move", move],
   ["kill", kill],

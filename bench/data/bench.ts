@@ -18,13 +18,14 @@ export interface Bench {
 export type Rows = Record<string, Record<string, number>>;
 
 /** Code gets warm, and partitions begin. */
-export const WARM_MS = 8_000;
+export const WARM_MS = 4_000;
 
 /** Members as processes. */
 export class Members implements AsyncDisposable {
   readonly all: Remote<typeof functions>[] = [];
   readonly #command: readonly string[];
   readonly #options: Omit<MemberStart, "port" | "seeds">;
+  readonly #ports: number[] = [];
   #seeds: readonly number[] | undefined;
 
   /** @param options `dir` holds the directories of all, and is removed at the end. */
@@ -41,11 +42,28 @@ export class Members implements AsyncDisposable {
   /** Only starts their processes. @returns Does the rest. */
   async prepare(count: number): Promise<() => Promise<void>> {
     const ports = await freePorts(count);
+    this.#ports.push(...ports);
+    return await this.#spawn(ports);
+  }
+
+  /** Calls all members at once. */
+  each<T>(call: (member: Remote<typeof functions>) => Promise<T>): Promise<T[]> {
+    return Promise.all(this.all.map(call));
+  }
+
+  /** Kills all members, and starts them again. */
+  async restart(): Promise<void> {
+    await Promise.all(this.all.splice(0).map((one) => one.kill()));
+    await (await this.#spawn(this.#ports))();
+  }
+
+  async #spawn(ports: readonly number[]): Promise<() => Promise<void>> {
     const seeds = this.#seeds ??= ports;
     const { dir } = this.#options;
     const program = new URL("./member.ts", import.meta.url);
     const more = ports.map(() => new Remote<typeof functions>(this.#command, program));
     this.all.push(...more);
+    await Promise.all(more.map((one) => one.call("cpuMs")));
     return async () => {
       await Promise.all(
         ports.map((port, i) =>

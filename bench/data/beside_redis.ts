@@ -1,71 +1,78 @@
-import { setTimeout } from "node:timers/promises";
 import { Remote } from "../../store/processes/_harness_remote.ts";
 import { freePorts } from "../../tasks/free_ports.ts";
 import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
-import type { functions } from "./redis_client.ts";
+import type { Done } from "./load.ts";
+import type { functions } from "./model.ts";
+import { startRedis } from "./redis.ts";
 
-/** Three members that call themselves, then three processes that call Redis with two replicas. */
+/** Three members that call themselves, a model of their messages, and three clients of Redis with two replicas. */
 export async function besideRedis(bench: Bench, onDisk: boolean): Promise<Rows> {
-  return { ...await store(bench, onDisk), ...await redis(bench, onDisk) };
+  return {
+    ...await store(bench, onDisk),
+    ...!onDisk && await model(bench),
+    ...await redis(bench, onDisk),
+  };
+}
+
+/** Calls a second with many callers, with eight in each process, and with one in all. */
+async function rates<P>(
+  { callers, ms }: Bench,
+  processes: readonly P[],
+  call: (process: P, callers: number, ms: number) => Promise<Done>,
+): Promise<Rows[string]> {
+  const rate = async (some: readonly P[], callers: number, ms: number) =>
+    (await together(some.map((one) => call(one, callers, ms))))["a second"]!;
+  await rate(processes, callers, WARM_MS);
+  return {
+    [`${3 * callers} callers`]: await rate(processes, callers, ms),
+    "24 callers": await rate(processes, 8, ms),
+    "one caller": await rate(processes.slice(0, 1), 1, ms),
+  };
 }
 
 async function store(bench: Bench, onDisk: boolean): Promise<Rows> {
   await using members = new Members(bench, onDisk ? { dir: await Deno.makeTempDir() } : {});
   await members.add(3);
-  const run = (name: "write" | "read", ms: number) =>
-    together(members.all.map((one) => one.call(name, bench.callers, ms)));
-  await run("write", WARM_MS);
+  return { "`set`": await rates(bench, members.all, (one, ...load) => one.call("write", ...load)) };
+}
+
+async function model(bench: Bench): Promise<Rows> {
+  const ports = await freePorts(3);
+  const program = new URL("./model.ts", import.meta.url);
+  const all = ports.map(() => new Remote<typeof functions>(bench.command, program));
+  try {
+    await Promise.all(all.map((one, i) => one.call("listen", i, ports[i]!)));
+    await Promise.all(all.map((one) => one.call("connect", ports)));
+    return { model: await rates(bench, all, (one, ...load) => one.call("write", ...load)) };
+  } finally {
+    await Promise.all(all.map((one) => one.kill()));
+  }
+}
+
+async function redis(bench: Bench, onDisk: boolean): Promise<Rows> {
+  await using servers = await startRedis(bench, onDisk);
   return {
-    "`set`": await run("write", bench.ms),
-    "`set`, one caller": await together([members.all[0]!.call("write", 1, 1_000)]),
-    ...(!onDisk && { "`get` from the nearest": await run("read", 1_000) }),
+    "Redis: `SET`, `WAIT 2`": await rates(
+      bench,
+      servers.clients,
+      (one, ...load) => one.call("write", ...load),
+    ),
   };
 }
 
-async function redis({ command, callers, ms }: Bench, onDisk: boolean): Promise<Rows> {
-  const directory = await Deno.makeTempDir();
-  const ports = await freePorts(3);
-  const servers = ports.map((port, i) => {
-    Deno.mkdirSync(`${directory}/${port}`);
-    const args = [
-      ...[
-        "--port",
-        String(port),
-        "--bind",
-        "127.0.0.1",
-        "--save",
-        "",
-        "--repl-diskless-sync-delay",
-        "0",
-      ],
-      ...onDisk ? ["--appendonly", "yes", "--appendfsync", "always"] : [],
-      ...i > 0 ? ["--replicaof", "127.0.0.1", String(ports[0])] : [],
-    ];
-    return new Deno.Command("redis-server", { args, cwd: `${directory}/${port}`, stdout: "null" })
-      .spawn();
-  });
-  const program = new URL("./redis_client.ts", import.meta.url);
-  const clients = ports.map(() => new Remote<typeof functions>(command, program));
-  const run = (name: "write" | "writeTogether" | "read", ms: number) =>
-    together(clients.map((one) => one.call(name, callers, ms)));
-  try {
-    await setTimeout(1_000); // they listen by then
-    await Promise.all(
-      clients.map((one, i) => one.call("connect", ports[0]!, ports[1 + i % 2]!, callers)),
-    );
-    await run("write", WARM_MS);
-    return {
-      "Redis: `SET`, `WAIT 2`": await run("write", ms),
-      "Redis: one caller": await together([clients[0]!.call("write", 1, 1_000)]),
-      "Redis: callers share one `WAIT 2`": await run("writeTogether", 1_000),
-      ...(!onDisk && { "Redis: `GET` on a replica": await run("read", 1_000) }),
-    };
-  } finally {
-    for (const server of servers) server.kill("SIGKILL");
-    await Promise.all([
-      ...servers.map(({ status }) => status),
-      ...clients.map((one) => one.kill()),
-    ]);
-    await Deno.remove(directory, { recursive: true });
-  }
+/** Reads from a replica: the member's own, or one of Redis. */
+export async function reads(bench: Bench): Promise<Rows> {
+  await using members = new Members(bench);
+  await members.add(3);
+  await Promise.all(members.all.map((one) => one.call("write", bench.callers, WARM_MS)));
+  const ours = await rates(bench, members.all, (one, ...load) => one.call("read", ...load));
+  await using servers = await startRedis(bench, false);
+  return {
+    "`get` from the nearest": ours,
+    "Redis: `GET` on a replica": await rates(
+      bench,
+      servers.clients,
+      (one, ...load) => one.call("read", ...load),
+    ),
+  };
 }

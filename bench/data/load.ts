@@ -1,19 +1,20 @@
 /** Callers, and what they saw. */
-import process from "node:process";
 import { setImmediate, setTimeout } from "node:timers/promises";
 
 /** What one process did. */
 export interface Done {
+  readonly count: number;
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly mostMs: number;
 }
 
-type Call = (key: string, caller: number) => Promise<unknown>;
+/** `number` is the key's. */
+type Call = (key: string, number: number, caller: number) => Promise<unknown>;
 
 export const VALUE = "x".repeat(100);
-const KEYS = Array.from({ length: 1_000 }, (_, i) => `${process.pid}-${i}`);
+const KEYS = Array.from({ length: 30_000 }, (_, i) => `key:${i}`);
 
 /** Runs callers for so long, each with one call at a time. */
 export async function flatOut(callers: number, ms: number, call: Call): Promise<Done> {
@@ -21,7 +22,8 @@ export async function flatOut(callers: number, ms: number, call: Call): Promise<
   const sinceMs = performance.now();
   await Promise.all(Array.from({ length: callers }, async (_, caller) => {
     for (let i = 1, now = performance.now(); now < sinceMs + ms; i++) {
-      await call(KEYS[(caller * 37 + i) % KEYS.length]!, caller);
+      const number = Math.floor(Math.random() * KEYS.length);
+      await call(KEYS[number]!, number, caller);
       const then = performance.now();
       tookMs.push(then - now);
       now = then;
@@ -41,7 +43,8 @@ export function steadily(perSecond: number, call: Call): () => Promise<Done> {
   const running = (async () => {
     for (; !isOver; await setTimeout(Math.max(1, dueMs() - performance.now()))) {
       for (let due = dueMs(); due <= performance.now(); due = dueMs()) {
-        const answered = call(KEYS[calls.length % KEYS.length]!, 0);
+        const number = calls.length % KEYS.length;
+        const answered = call(KEYS[number]!, number, 0);
         calls.push(answered.then(() => tookMs.push(performance.now() - due)));
       }
     }
@@ -57,5 +60,5 @@ function doneOf(tookMs: readonly number[], sinceMs: number): Done {
   const perSecond = tookMs.length / (performance.now() - sinceMs) * 1_000;
   const sorted = Float32Array.from(tookMs).sort();
   const at = (share: number) => sorted[Math.floor((sorted.length - 1) * share)]!;
-  return { perSecond, p50Ms: at(0.5), p99Ms: at(0.99), mostMs: at(1) };
+  return { count: sorted.length, perSecond, p50Ms: at(0.5), p99Ms: at(0.99), mostMs: at(1) };
 }

@@ -1,73 +1,65 @@
-/** An application beside Redis. */
+/** An application beside Redis. The commands of one turn share a pipeline, and writes share one `WAIT 2`. */
 import { connect } from "node:net";
+import { setImmediate } from "node:timers";
+import { Queue } from "../../kit/pure/queue.ts";
 import { serveCalls } from "../../store/processes/_harness_remote.ts";
 import { flatOut, VALUE } from "./load.ts";
 
-/** Sends commands, and resolves once so many replies came. */
-function client(port: number): (commands: readonly (readonly string[])[]) => Promise<string> {
+interface Batch extends PromiseWithResolvers<string> {
+  text: string;
+  /** The lines of its responses that are still to come. */
+  lines: number;
+}
+
+function encode(...words: readonly string[]): string {
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
+}
+
+/** Returns a function that adds a command, and resolves to the end of its batch's responses. */
+function pipeline(port: number, last?: string): (text: string, lines: number) => Promise<string> {
   const socket = connect(port, "127.0.0.1").setNoDelay(true);
-  let wake = () => {};
-  let text = "";
+  const sent = new Queue<Batch>();
+  let open: Batch | undefined;
   socket.on("data", (chunk) => {
-    text += chunk.toString("latin1");
-    wake();
+    const text = chunk.toString("latin1");
+    for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) {
+      if (--sent.at(0)!.lines === 0) sent.shift().resolve(text.slice(Math.max(0, at - 3), at - 1));
+    }
   });
-  return async (commands) => {
-    text = "";
-    socket.write(
-      commands.map((words) =>
-        `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`
-      ).join(""),
-    );
-    while (replies(text) < commands.length) await new Promise<void>((resolve) => wake = resolve);
-    if (text.startsWith("-")) throw new Error(text);
-    return text;
+  const flush = () => {
+    socket.write(open!.text + (last ?? ""));
+    sent.push(open!);
+    open = undefined;
+  };
+  return (text, lines) => {
+    if (open === undefined) {
+      open = { ...Promise.withResolvers<string>(), text: "", lines: last === undefined ? 0 : 1 };
+      setImmediate(flush);
+    }
+    open.text += text;
+    open.lines += lines;
+    return open.promise;
   };
 }
 
-/** Counts replies: a text has a second line. */
-function replies(text: string): number {
-  return text.split("\r\n").slice(0, -1).filter((line) => /^[+\-:$]/.test(line)).length -
-    (text.startsWith("$") && !text.startsWith("$-1") && text.split("\r\n").length < 3 ? 1 : 0);
-}
-
-let writers: ReturnType<typeof client>[];
-let readers: ReturnType<typeof client>[];
-let gathered: { readonly keys: string[]; readonly written: Promise<void> } | undefined;
-let before: Promise<void> = Promise.resolve();
-
-async function write(connection: number, keys: readonly string[]): Promise<void> {
-  const sets = keys.map((key) => ["SET", key, VALUE]);
-  const answer = await writers[connection]!([...sets, ["WAIT", "2", "20000"]]);
-  if (!answer.endsWith(":2\r\n")) throw new Error(`Not both replicas have it: ${answer}`);
-}
-
-/** All callers share one connection, and those who came during one `WAIT` share the next. */
-function writeTogether(key: string): Promise<void> {
-  if (gathered === undefined) {
-    const keys: string[] = [];
-    const written = before = before.then(() => {
-      gathered = undefined;
-      return write(0, keys);
-    });
-    gathered = { keys, written };
-  }
-  gathered.keys.push(key);
-  return gathered.written;
-}
+let primary: ReturnType<typeof pipeline>;
+let replica: ReturnType<typeof pipeline>;
+const set = (key: string) => primary(encode("SET", key, VALUE), 1);
 
 export const functions = {
-  /** One connection a caller, as `WAIT` blocks its connection. */
-  async connect(port: number, replica: number, callers: number) {
-    writers = Array.from({ length: callers }, () => client(port));
-    readers = Array.from({ length: callers }, () => client(replica));
-    await write(0, ["first"]);
+  async connect(port: number, replicaPort: number) {
+    primary = pipeline(port, encode("WAIT", "2", "20000"));
+    replica = pipeline(replicaPort);
+    if (await set("first") !== ":2") throw new Error("Redis has fewer than two replicas");
   },
-  write: (callers: number, ms: number) =>
-    flatOut(callers, ms, (key, caller) => write(caller, [key])),
-  writeTogether: (callers: number, ms: number) => flatOut(callers, ms, writeTogether),
+  write: (callers: number, ms: number) => flatOut(callers, ms, set),
   read: (callers: number, ms: number) =>
-    flatOut(callers, ms, (key, caller) => readers[caller]!([["GET", key]])),
+    flatOut(callers, ms, () => replica(encode("GET", "first"), 2)),
+  async fill(count: number) {
+    for (let from = 0; from < count; from += 1_000) {
+      await Promise.all(Array.from({ length: 1_000 }, (_, i) => set(`key:${from + i}`)));
+    }
+  },
 };
 
 serveCalls(functions);

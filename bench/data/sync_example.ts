@@ -1,7 +1,7 @@
-import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
+import { httpConnection } from "./http.ts";
 import { flatOut, VALUE } from "./load.ts";
 
 /** `examples/cluster/sync.ts` as three processes, called over HTTP/1.1 by this one: a connection for each caller, a request at a time. */
@@ -13,9 +13,12 @@ export async function syncExample({ command, callers, ms }: Bench): Promise<Rows
   try {
     for (const port of ports) await serving(port);
     await setTimeout(2_000); // the leaders spread
-    const puts = Array.from({ length: 3 * callers }, (_, i) => connection(ports[i % 3]!));
+    const puts = Array.from({ length: 3 * callers }, (_, i) => httpConnection(ports[i % 3]!));
     const run = (path: string, status: number, ms: number) =>
-      together([flatOut(puts.length, ms, (key, caller) => puts[caller]!(path + key, status))]);
+      together([
+        flatOut(puts.length, ms, (key, _, caller) =>
+          puts[caller]!(`PUT ${path}${key}`, status, VALUE)),
+      ]);
     await run("/orders/", 204, WARM_MS);
     return {
       "`PUT /orders/:id`": await run("/orders/", 204, ms),
@@ -33,24 +36,4 @@ async function serving(port: number): Promise<void> {
     if (response?.status === 404) return;
   }
   throw new Error(`Nobody serves port ${port}`);
-}
-
-/** Cheaper than `fetch`, which would take the processors from the members. */
-function connection(port: number): (path: string, status: number) => Promise<void> {
-  let call: PromiseWithResolvers<void> | undefined;
-  let expected = "";
-  const socket = connect(port, "127.0.0.1").setNoDelay(true);
-  socket.on("error", (error) => call?.reject(error));
-  socket.on("data", (chunk) => {
-    const text = chunk.toString("latin1");
-    if (text.startsWith(expected)) call?.resolve();
-    else if (text.startsWith("HTTP/")) call?.reject(new Error(text));
-  });
-  return (path, status) => {
-    expected = `HTTP/1.1 ${status}`;
-    socket.write(
-      `PUT ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${VALUE.length}\r\n\r\n${VALUE}`,
-    );
-    return (call = Promise.withResolvers()).promise;
-  };
 }
