@@ -64,7 +64,7 @@ export function sleep({ sim }: Process, ms: number): Promise<void> {
 }
 
 /** `undefined` before the member starts. */
-export function engineOf({ cluster }: Process): MemberRuntime | undefined {
+export function runtimeOf({ cluster }: Process): MemberRuntime | undefined {
   let found: MemberRuntime | undefined;
   internalsOf(cluster, "look").onStart((runtime) => found = runtime);
   return found;
@@ -72,6 +72,6 @@ export function engineOf({ cluster }: Process): MemberRuntime | undefined {
 
 /** The replica of a partition in a process, unless its snapshot transfer is unfinished. */
 export function replicaOf(process: Process, partition: number): LocalReplica | undefined {
-  const held = engineOf(process)?.persistence.replicas.get(partition);
+  const held = runtimeOf(process)?.persistence.replicas.get(partition);
   return held?.replica.isComplete === true ? held : undefined;
 }

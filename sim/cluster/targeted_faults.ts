@@ -22,7 +22,7 @@ export const TARGETED_FAULTS: readonly WeightedFault[] = [
     world.cut(controller.addr, process.addr);
     world.after(0.25 * leaseMs, () => world.cut(process.addr, controller.addr));
     world.after(0.45 * leaseMs, () => {
-      world.mend(controller.addr, process.addr);
+      world.reconnect(controller.addr, process.addr);
       world.isolate(process);
     });
   }],
@@ -76,7 +76,7 @@ function confirmLate(world: ClusterWorld, process: Process): void {
   const askedMs = wakesMs + 2.5 * world.network.latencyMs();
   world.after(askedMs, () => world.isolate(controller));
   world.after(askedMs + 0.15 * leaseMs, () => {
-    for (const { addr } of world.slots) world.mend(addr, controller.addr);
+    for (const { addr } of world.slots) world.reconnect(addr, controller.addr);
   });
   world.after(askedMs + 0.16 * leaseMs, () => world.heal());
 }

@@ -157,7 +157,7 @@ export class ClusterWorld {
   }
 
   /** Unblocks traffic in one direction. */
-  mend(from: string, to: string): void {
+  reconnect(from: string, to: string): void {
     this.#cut.delete(`${from} ${to}`);
     this.network.changed();
   }

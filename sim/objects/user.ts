@@ -4,7 +4,7 @@ import { GATEWAY_TIMEOUT_MS } from "../../objects/limits.ts";
 import { objects } from "../../objects/objects.ts";
 import { objectsPart } from "../../objects/part.ts";
 import type { Objects, Remote } from "../../objects/types.ts";
-import { engineOf, partitionOf, type Process, sleep, TIMES } from "../cluster/process.ts";
+import { partitionOf, type Process, runtimeOf, sleep, TIMES } from "../cluster/process.ts";
 import type { ClusterWorld } from "../cluster/world.ts";
 import type { Audit, Subscriber } from "./audit.ts";
 import { Client } from "./client.ts";
@@ -174,7 +174,7 @@ export class User implements LedgerHost {
 
   #mayStrand({ key }: Audit): boolean {
     return this.#shared.world.counts["strands"] === undefined &&
-      engineOf(this.#process)!.data.leading(partitionOf(key)) !== undefined;
+      runtimeOf(this.#process)!.data.leading(partitionOf(key)) !== undefined;
   }
 
   /**
@@ -189,7 +189,7 @@ export class User implements LedgerHost {
     world.after(3 * TIMES.leaseMs, () => world.heal());
     for (let writes = 0; writes < 3; writes++) this.#write(audit);
     await this.sleep(0.01);
-    const leading = engineOf(process)!.data.leading(partitionOf(audit.key));
+    const leading = runtimeOf(process)!.data.leading(partitionOf(audit.key));
     process.sim.setWall(TIMES.leaseMs);
     leading?.step({ type: "heartbeat" });
   }
@@ -209,7 +209,7 @@ export class User implements LedgerHost {
       const user = process && this.#shared.users.get(process);
       if (user !== undefined && user.#isRunning && process!.sim.awake) user.#write(audit);
     });
-    world.after(GATEWAY_TIMEOUT_MS * (1.4 + this.#random()), () => world.mend(addr, owner));
+    world.after(GATEWAY_TIMEOUT_MS * (1.4 + this.#random()), () => world.reconnect(addr, owner));
   }
 
   get #isRunning(): boolean {

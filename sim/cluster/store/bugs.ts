@@ -281,4 +281,67 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     "BigInt(content)",
     "Number(content)",
   ),
+  bug(
+    "buffer-as-bytes",
+    "A Buffer is decoded as a plain Uint8Array.",
+    "values",
+    'Buffer.from(content, "base64")',
+    "decodeBase64(content)",
+  ),
+  {
+    name: "entries-miss-own-write",
+    what: "Local reads ignore their member's acknowledged writes.",
+    trips: "entries() misses",
+    patches: [{
+      file: "store/client/own_writes.ts",
+      search: "if (committed.position === 0) return this.#addUnknown(partition);",
+      replace: "if (committed.position >= 0) return;",
+    }],
+  },
+]);
+
+/** The bugs of the member's memory budget. */
+export const budgetBugs: readonly ClusterBug[] = Object.freeze([
+  bug(
+    "budget-ignored",
+    "A member is never full.",
+    "memory/budget",
+    "usage.pinnedBytes >= fullBytes",
+    "false",
+  ),
+  bug(
+    "cache-fills-budget",
+    "Evictable entries make a member refuse writes.",
+    "memory/budget",
+    "usage.pinnedBytes >= fullBytes",
+    "usage.dataBytes >= fullBytes",
+  ),
+  bug(
+    "follower-pressure-ignored",
+    "A leader accepts writes for a follower that is full.",
+    "memory/partition_limits",
+    "reports.some(({ full }) => applies(full))",
+    "false",
+  ),
+  bug(
+    "budget-evicts-nothing",
+    "A cache without `maxBytes` is not evicted at the budget.",
+    "memory/evictor",
+    "usage.dataBytes > maxBytes",
+    "false",
+  ),
+  bug(
+    "full-refuses-deletes",
+    "A full member refuses writes that free memory.",
+    "core/executor",
+    " && grows(this.#tail, writes)",
+    "",
+  ),
+  bug(
+    "locks-without-reserve",
+    "A full member refuses locks.",
+    "memory/partition_limits",
+    "namespace === JOBS && ",
+    "false && ",
+  ),
 ]);

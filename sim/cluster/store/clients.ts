@@ -2,7 +2,7 @@ import { nameOf, type State } from "../../../coordination/core/state.ts";
 import type { Store } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { Losses } from "../losses.ts";
-import { engineOf, keyIn, partitionOf, type Process, sleep, TIMES } from "../process.ts";
+import { keyIn, partitionOf, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import { History, type Invocation } from "./history.ts";
@@ -166,7 +166,7 @@ export class Clients implements Workload {
     const led = this.#keys.filter((key) => process.cluster.isLeader(key));
     const reads = new Map(this.#keys.map((key) => [key, this.#history.invoke("leaseRead", key)]));
     for await (const [key, value] of storeOn(process).entries({ led: true })) {
-      if (engineOf(process)?.leaderships.tokenOf(partitionOf(key)) === undefined) {
+      if (runtimeOf(process)?.leaderships.tokenOf(partitionOf(key)) === undefined) {
         this.#world.fail(
           `entries({ led }) yields ${key} on ${process.name}, which is not its leader`,
         );
@@ -212,6 +212,6 @@ export class Clients implements Workload {
 
 /** According to the member's own table. */
 function isInSync(process: Process, key: string): boolean {
-  const record = engineOf(process)?.state.partitions[partitionOf(key)];
+  const record = runtimeOf(process)?.state.partitions[partitionOf(key)];
   return record?.synced.some(({ member }) => nameOf(member) === process.name) === true;
 }

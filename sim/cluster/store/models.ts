@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
+import { isDeepStrictEqual } from "node:util";
 import type { Cluster } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 
@@ -18,6 +20,8 @@ export interface Turn {
   readonly serial: number;
   expect(holds: boolean, violation: string): void;
   sleep(ms: number): Promise<void>;
+  /** Crashes the client's member, at most once a run. */
+  crash(): void;
 }
 
 /** Creates a model. `keyOf` makes keys of one partition that begin with `prefix`, which no other model uses. */
@@ -99,11 +103,18 @@ const expiry: Model = (keyOf) => {
 
 const listing: Model = (keyOf, prefix) => {
   const written: string[] = [];
-  return async ({ cluster, expect, random, serial }) => {
+  return async ({ cluster, crash, expect, random, serial }) => {
     const [store, key] = [cluster.store("listed"), keyOf(serial)];
-    await store.set(key, 1);
-    if (random() < 0.7) written.push(key);
-    else expect(await store.clear({ prefix: key }) === 1, "clear missed or miscounted a key");
+    // A turn without a write can reach a new leader before its first commit.
+    if (random() < 0.5) {
+      await store.set(key, 1);
+      if (random() < 0.3) {
+        expect(await store.clear({ prefix: key }) === 1, "clear missed or miscounted a key");
+      } else {
+        written.push(key);
+        if (cluster.isLeader(key)) crash(); // the followers do not know of the commit yet
+      }
+    }
     const expected = [...written];
     const keys = await Array.fromAsync(store.list({ prefix }), ([key]) => key);
     expect(
@@ -151,4 +162,41 @@ const limits: Model = (keyOf) => {
   };
 };
 
-export const MODELS: readonly Model[] = [increments, tokens, expiry, listing, computing, limits];
+const valueOf = (serial: number) => ({
+  date: new Date(serial),
+  map: new Map([[BigInt(serial), new Set([`${serial}`])]]),
+  bytes: Uint8Array.of(serial),
+  buffer: Buffer.from(`${serial}`),
+  resemblesTag: { $bytes: serial },
+});
+
+/** Every type survives replication, transfers and restarts, and `entries()` shows the member's own write. */
+const values: Model = (keyOf) => {
+  const written: number[] = [];
+  return async ({ cluster, expect, random, serial }) => {
+    const [store, key] = [cluster.store("typed"), keyOf(serial)];
+    await store.set(key, valueOf(serial));
+    written.push(serial);
+    const { version } = cluster;
+    const isReplica = cluster.isReplica(key);
+    const local = await Array.fromAsync(store.entries(), ([key]) => key);
+    if (isReplica && version === cluster.version) {
+      expect(local.includes(key), "entries() misses an own write");
+    }
+    const earlier = written[Math.floor(random() * written.length)]!;
+    expect(
+      isDeepStrictEqual(await store.get(keyOf(earlier)), valueOf(earlier)),
+      "a value came back changed",
+    );
+  };
+};
+
+export const MODELS: readonly Model[] = [
+  increments,
+  tokens,
+  expiry,
+  listing,
+  computing,
+  limits,
+  values,
+];

@@ -2,8 +2,9 @@ import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import { Losses } from "../losses.ts";
-import { engineOf, keyIn, type Process, sleep, TIMES } from "../process.ts";
+import { keyIn, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
+import { restart } from "../targeted_faults.ts";
 import type { ClusterWorld } from "../world.ts";
 import { LIMIT_BYTES, type Model, MODELS } from "./models.ts";
 
@@ -22,6 +23,7 @@ export class Operations implements Workload {
   #serial = 0;
   #isCalm = false;
   #isOver = false;
+  #hasCrashed = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -59,6 +61,7 @@ export class Operations implements Workload {
         expect,
         serial: ++this.#serial,
         sleep: (ms) => sleep(process, ms),
+        crash: () => this.#crash(process),
       }).catch((error) => {
         if (error.name !== "ClusterError" && error.name !== "StoppedError") throw error;
       });
@@ -78,12 +81,21 @@ export class Operations implements Workload {
       await checkClockJump(processes);
   }
 
+  #crash(process: Process): void {
+    if (this.#hasCrashed || this.#isCalm || this.#world.living.get(process.addr) !== process) {
+      return;
+    }
+    this.#hasCrashed = true;
+    this.#world.say(`crashes ${process.name} right after a commit`);
+    restart(this.#world, process);
+  }
+
   /** Does what health tells an operator to do: synchronizes the clock, and lifts the limit. */
   #repair(process: Process): void {
     const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
       process.sim.wallMs();
     if (behindMs > SKEW_MS) process.sim.setWall(behindMs);
-    const runtime = engineOf(process)!;
+    const runtime = runtimeOf(process)!;
     if (!runtime.state.stores?.some(({ name }) => name === "limited")) return;
     runtime.propose({ type: "configureStore", name: "limited", evict: false }).catch(() => {});
   }
@@ -131,7 +143,7 @@ async function checkMemory(processes: readonly Process[]): Promise<string | unde
   const { name } =
     processes.find((process) =>
       ["last cache", "unread"].some((store) =>
-        engineOf(process)!.data.replicas.usage.bytesOf(storeNamespace(store)) > 0
+        runtimeOf(process)!.data.replicas.usage.bytesOf(storeNamespace(store)) > 0
       )
     ) ?? {};
   return name && `${name} keeps an entry that has expired or exceeds its cache`;

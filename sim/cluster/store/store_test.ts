@@ -4,12 +4,13 @@ import { describe, it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
 import { patched } from "../../planted/patch.ts";
 import { playCluster } from "../play.ts";
+import { scenario as budget } from "../scenarios/budget.ts";
 import { scenario as operations } from "../scenarios/operations.ts";
 import { scenario } from "../scenarios/store.ts";
-import { operationBugs, storeBugs } from "./bugs.ts";
+import { budgetBugs, operationBugs, storeBugs } from "./bugs.ts";
 
 describe("simulated stores", () => {
-  it("keep what was confirmed", { timeout: 300_000 }, async () => {
+  it("keep acknowledged writes", { timeout: 300_000 }, async () => {
     const { violation, counts } = await playCluster(2, { scenario });
     assertEquals(violation, undefined, "deno task sim:cluster --scenario store --seed 2");
     assert(counts["checked"]! > 0);
@@ -21,8 +22,18 @@ describe("simulated stores", () => {
     assert(counts["checked"]! > 0);
   });
 
+  it("stay within the memory budget", { timeout: 300_000 }, async () => {
+    const { violation, counts } = await playCluster(2, { scenario: budget });
+    assertEquals(violation, undefined, "deno task sim:cluster --scenario budget --seed 2");
+    assert(counts["refused"]! > 0);
+  });
+
   it("have planted bugs that fit the sources", needs("read"), async () => {
-    for (const patch of [...storeBugs, ...operationBugs].flatMap(({ patches }) => patches)) {
+    for (
+      const patch of [...storeBugs, ...operationBugs, ...budgetBugs].flatMap(({ patches }) =>
+        patches
+      )
+    ) {
       const source = await readFile(
         new URL(`../../../${patch.file}`, import.meta.url),
         "utf8",

@@ -1,0 +1,187 @@
+import type { State } from "../../../coordination/core/state.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { exclusive } from "../../../objects/mod.ts";
+import { Losses } from "../losses.ts";
+import {
+  keyIn,
+  partitionOf,
+  PARTITIONS,
+  type Process,
+  runtimeOf,
+  sleep,
+  TIMES,
+} from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+
+/** The smallest `maxDataBytes`. Half of the members have 1.5 times as much. */
+const BUDGET_BYTES = 65_536;
+const VALUE_BYTES = 4_000;
+/** Repairs may take a member to 150 % of its budget, and writes in flight add to that. */
+const MAX_SHARE = 2;
+const SKEW_MS = 2_000;
+
+const valueOf = (key: string) => key.padEnd(VALUE_BYTES, ".");
+const keptOn = ({ cluster }: Process) => cluster.store<string>("kept");
+const cacheOn = ({ cluster }: Process) => cluster.store<string>("cache", { evict: "lru" });
+const replicasOf = (process: Process) => runtimeOf(process)!.data.replicas;
+const isFull = (error: unknown) => (error as { readonly reason?: string })?.reason === "full";
+
+/** Fills the members' memory budgets. Memory stays bounded, and only caches and expired entries are lost. */
+export class Budget implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #losses: Losses;
+  /** Acknowledged keys without a TTL. */
+  readonly #kept = new Set<string>();
+  /** How often each partition was lost. */
+  readonly #lossCounts: number[] = Array(PARTITIONS).fill(0);
+  readonly #running = new Set<Process>();
+  #serial = 0;
+  #isCalm = false;
+  #isOver = false;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#losses = new Losses(world.living);
+  }
+
+  options(): { maxDataBytes: number } {
+    return { maxDataBytes: BUDGET_BYTES * (this.#world.chance(0.5) ? 1 : 1.5) };
+  }
+
+  committed(state: State): void {
+    for (const partition of this.#losses.committed(state)) {
+      this.#lossCounts[partition]!++;
+      for (const key of this.#kept) if (partitionOf(key) === partition) this.#kept.delete(key);
+    }
+  }
+
+  killed(process: Process): void {
+    this.#running.delete(process);
+  }
+
+  look(): string | undefined {
+    for (const process of this.#running) {
+      const { usage, maxBytes } = replicasOf(process);
+      if (usage.pinnedBytes > MAX_SHARE * maxBytes) {
+        return `${process.name} holds ${usage.pinnedBytes} bytes with a budget of ${maxBytes}`;
+      }
+    }
+    return undefined;
+  }
+
+  async run(process: Process, random: Prng): Promise<void> {
+    this.#running.add(process);
+    if (process.sim.awake) process.sim.setWall(-random() * SKEW_MS);
+    for (;;) {
+      await sleep(process, this.#isCalm ? TIMES.leaseMs : random() ** 2 * 400);
+      if (process.closing || this.#isOver) return;
+      await (this.#isCalm ? this.#repair(process) : this.#operate(process, random)).catch(
+        (error) => {
+          if (isFull(error)) this.#world.fail(`a read or delete failed: ${error.message}`);
+          else if (error.name !== "ClusterError" && error.name !== "StoppedError") throw error;
+        },
+      );
+    }
+  }
+
+  calm(): void {
+    this.#isCalm = true;
+  }
+
+  async finish(): Promise<string | undefined> {
+    this.#isOver = true;
+    const processes = [...this.#world.living.values()];
+    const first = processes[0]!;
+    await sleep(first, 2 * TIMES.leaseMs);
+    await keptOn(first).clear();
+    await sleep(first, TIMES.leaseMs);
+    return await checkEviction(processes) ?? await checkRefusal(processes);
+  }
+
+  async #operate(process: Process, random: Prng): Promise<void> {
+    const draw = random();
+    const kept = [...this.#kept];
+    const key = draw < 0.3 && kept.length > 0
+      ? kept[Math.floor(random() * kept.length)]!
+      : `${++this.#serial}`;
+    const lossCount = this.#lossCounts[partitionOf(key)];
+    const isIntact = () => lossCount === this.#lossCounts[partitionOf(key)];
+    const expect = (holds: boolean, violation: string) => {
+      this.#world.count("operations");
+      if (!isIntact()) return;
+      this.#world.count("checked");
+      if (!holds) this.#world.fail(`${violation} on ${process.name}`);
+    };
+    if (this.#kept.has(key)) {
+      if (draw < 0.1) this.#kept.delete(key);
+      const value = await (draw < 0.1 ? keptOn(process).take(key) : keptOn(process).get(key));
+      const isTaken = draw >= 0.1 && !this.#kept.has(key);
+      // Once calm, the store is cleared.
+      return expect(value === valueOf(key) || isTaken || this.#isCalm, `entry ${key} was lost`);
+    }
+    const store = draw < 0.55 ? cacheOn(process) : keptOn(process);
+    const isKept = draw >= 0.7;
+    const ttlMs = isKept || draw < 0.55 ? Infinity : 2_000 * random() + 1;
+    const error = await store.set(key, valueOf(key), { ttlMs }).catch((error) => error);
+    if (error !== undefined && !isFull(error)) throw error;
+    if (error !== undefined) this.#world.count("refused");
+    else if (isKept && isIntact()) this.#kept.add(key);
+    const value = await store.get(key);
+    if (error?.outcome === "not-done") expect(value === undefined, "a refused write is stored");
+    else expect((value ?? valueOf(key)) === valueOf(key), "a read has a wrong value");
+  }
+
+  /** Does what health tells an operator to do: deletes data, and synchronizes the clock. */
+  async #repair(process: Process): Promise<void> {
+    const { sim } = process;
+    const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
+      sim.wallMs();
+    if (behindMs > SKEW_MS) sim.setWall(behindMs);
+    if (replicasOf(process).usage.pinnedBytes > BUDGET_BYTES / 2) await keptOn(process).clear();
+  }
+}
+
+/** A cache takes any amount, and is evicted down to each member's budget. */
+async function checkEviction(processes: readonly Process[]): Promise<string | undefined> {
+  const first = processes[0]!;
+  for (let i = 0; i < 15 * processes.length; i++) {
+    await cacheOn(first).set(keyIn(i % PARTITIONS, `last ${i}/`), valueOf(""));
+  }
+  await sleep(first, 2 * TIMES.leaseMs);
+  const above = processes.find((one) => replicasOf(one).usage.dataBytes > replicasOf(one).maxBytes);
+  return above && `the cache keeps ${above.name} above its budget`;
+}
+
+/** Writes to one partition are refused once its first replica is full, not earlier or much later. The rest goes on. */
+async function checkRefusal(processes: readonly Process[]): Promise<string | undefined> {
+  const first = processes[0]!;
+  const store = keptOn(first);
+  const fullest = () =>
+    Math.max(
+      ...processes.map(replicasOf).map(({ usage, maxBytes }) => usage.pinnedBytes / maxBytes),
+    );
+  const keys: string[] = [];
+  for (;;) {
+    const key = keyIn(0, `last ${keys.length}/`);
+    const error = await store.set(key, valueOf(key)).catch((error) => error);
+    if (isFull(error)) break;
+    if (error !== undefined) throw error;
+    if (fullest() > 1.25) return "writes go on although a replica is full";
+    keys.push(key);
+    await sleep(first, 200); // for the commit index and the pressure report to arrive
+  }
+  if (fullest() < 1) return `a write was refused at ${fullest()} of the budget`;
+  if (!first.cluster.health.reasons.some((reason) => reason.includes("memory budget"))) {
+    return "health does not name the full budget";
+  }
+  await Promise.all(
+    Array.from({ length: 8 }, (_, i) => exclusive(first.cluster, `${i}`, () => {})),
+  );
+  for (const key of keys) {
+    if (await store.take(key) !== valueOf(key)) return `a full member lost ${key}`;
+  }
+  await sleep(first, TIMES.leaseMs);
+  await store.set(keys[0]!, valueOf(""));
+  return undefined;
+}
