@@ -49,7 +49,7 @@ export class QuorumError extends ClusterError {
   /** The results of the calls that had settled. */
   readonly results: readonly (MemberAnswer<unknown> | MemberFailure)[];
 
-  /** Creates the error. Without results nobody was called. */
+  /** Creates the error. Empty results mean that no member was called. */
   constructor(message: string, results: QuorumError["results"]) {
     super("noMajority", message, { outcome: results.length === 0 ? "not-done" : "unknown" });
     this.results = Object.freeze(results);

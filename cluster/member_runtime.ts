@@ -16,7 +16,7 @@ import { confirmedView, downMembers } from "./observe/confirmed.ts";
 import type { ClusterEvent } from "./observe/event_map.ts";
 import { EventFeed, type LocalView } from "./observe/events.ts";
 import { type ClusterHealth, healthOf } from "./observe/health.ts";
-import { type AssignmentCall, Assignments } from "./handoff/assignments.ts";
+import { type AssignmentCall, HandoffCoordinator } from "./handoff/assignments.ts";
 import { Leaderships } from "../coordination/leaderships.ts";
 import { Calls } from "../kit/calls.ts";
 import { isPageRequest, PAGE } from "./handoff/entries.ts";
@@ -65,7 +65,7 @@ export class MemberRuntime implements DataContext {
   readonly #events = new EventFeed();
   readonly strategy: Strategy;
   readonly leaderships: Leaderships;
-  readonly assignments: Assignments;
+  readonly assignments: HandoffCoordinator;
   readonly data: DataPlane;
   readonly sender: PartitionSender;
   readonly calls: Calls = new Calls();
@@ -137,7 +137,7 @@ export class MemberRuntime implements DataContext {
       untilMs: () => this.strategy.leaseExpiresMs,
       release: (tokens) => this.#send({ type: "release", member: this.strategy.member, tokens }),
     });
-    this.assignments = new Assignments({
+    this.assignments = new HandoffCoordinator({
       clock,
       logger,
       member: () => this.strategy.member,

@@ -47,7 +47,7 @@ export function jobServiceOf(context: DataContext): JobService {
 }
 
 /** A lock that this member holds. */
-export interface Lock extends Pick<HeldGrant, "held"> {
+export interface HeldLock extends Pick<HeldGrant, "held"> {
   readonly release: () => void;
 }
 
@@ -141,7 +141,7 @@ export class JobService {
     name: string,
     signal: AbortSignal | undefined,
     ifAvailable = false,
-  ): Promise<Lock | undefined> {
+  ): Promise<HeldLock | undefined> {
     signal?.throwIfAborted();
     if (this.#isDraining) throw new StoppedError("take a lock");
     if (ifAvailable) {
@@ -213,7 +213,7 @@ export class JobService {
     return null;
   }
 
-  #take(partition: number, id: number, grant: AnyGrant, isInline = false): Lock {
+  #take(partition: number, id: number, grant: AnyGrant, isInline = false): HeldLock {
     const hold = this.#grants.take(partition, grant);
     this.#locks.set(id, hold);
     this.#locksByName.set(grant.name, hold);

@@ -17,7 +17,7 @@ import {
   type TestEtcd,
 } from "../coordination/etcd/client/_harness.ts";
 import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
-import { Gateway } from "../coordination/etcd/client/gateway.ts";
+import { EtcdGateway } from "../coordination/etcd/client/gateway.ts";
 import { help, understood, usage } from "./usage.ts";
 
 interface Trial {
@@ -184,7 +184,7 @@ async function loss({ etcd, members, all }: Trial, lose: () => Promise<void>): P
 }
 
 async function fill({ endpoints }: TestEtcd): Promise<void> {
-  const gateway = new Gateway({ endpoints, timeoutMs: 5_000 });
+  const gateway = new EtcdGateway({ endpoints, timeoutMs: 5_000 });
   const swap = { expected: undefined, value: new Uint8Array(1_000_000), changes: [] };
   for (let count = 0; count < 100; count++) {
     const error = await gateway.swap(

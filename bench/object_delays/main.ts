@@ -1,6 +1,6 @@
 /**
  * `deno task bench:object-delays`: what clients of objects wait for during moves, after a sleep, beside a slow client and in a storm of connections. Three processes with
- * directories, on the runtime that runs this; one of them is the gate of all clients. Takes about 45 s, and needs 11,000 open files.
+ * directories, on the runtime that runs this; one of them is the gateway of all clients. Takes about 45 s, and needs 11,000 open files.
  */
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -67,7 +67,7 @@ export async function streams({ runtime }: Run): Promise<void> {
   };
   await up(32 * MIB);
   await down(32 * MIB);
-  head("", "MiB a second", "more in use at the gate, MiB", "more resident, MiB");
+  head("", "MiB a second", "more in use at the gateway, MiB", "more resident, MiB");
   for (const [name, carry] of Object.entries({ up, down })) {
     looks.length = 0;
     await look();

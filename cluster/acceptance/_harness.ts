@@ -110,7 +110,7 @@ export class Machines {
     }
   }
 
-  /** Cuts some off from the others; nobody: heals. */
+  /** Partitions the named members from the rest. Without names, heals the network. */
   split(names = ""): void {
     const side = [...names].map(addrOf);
     this.network.reaches = (from, to) => side.includes(from) === side.includes(to);

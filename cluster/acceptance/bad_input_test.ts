@@ -20,9 +20,9 @@ function outsider(machines: Machines) {
   const transport = new Protocols(
     secured(machines.network.transport(addrOf("z"), sim), { secret: undefined, refused: () => {} }),
   ).transport("cluster");
-  const asking = new JsonRpc({ transport, clock: sim.clock, handle: () => Promise.resolve() });
+  const rpc = new JsonRpc({ transport, clock: sim.clock, handle: () => Promise.resolve() });
   const ask = (question: unknown) =>
-    machines.time.during(asking.request(addrOf("a"), question, { timeoutMs: 500 }))
+    machines.time.during(rpc.request(addrOf("a"), question, { timeoutMs: 500 }))
       .then((answer) => (answer as { readonly type: string }).type, () => "no answer");
   return { transport, ask };
 }

@@ -35,16 +35,16 @@ describe("after a lost majority", () => {
     assertEquals([member.setting("flag").value, await member.store("kept").get("key")], [2, 1]);
   });
 
-  it("a transfer waits while nobody may lead", async () => {
-    let founder: string | undefined;
+  it("a transfer waits while no member may lead", async () => {
+    let bootstrapper: string | undefined;
     const { coordination, members } = await afterLostMajority((name, line) => {
-      if (line === "bootstrapped a cluster") founder = name;
+      if (line === "bootstrapped a cluster") bootstrapper = name;
     });
-    for (let i = 0; i < 200 && founder === undefined; i++) await coordination.advance(100);
-    const member = members.get(founder!)!;
+    for (let i = 0; i < 200 && bootstrapper === undefined; i++) await coordination.advance(100);
+    const member = members.get(bootstrapper!)!;
     const { version } = member;
     assertEquals(member.leader("key"), undefined);
-    await member.transferLeadership("key", founder!);
-    assertEquals([member.leader("key")?.name, member.version - version < 50], [founder, true]);
+    await member.transferLeadership("key", bootstrapper!);
+    assertEquals([member.leader("key")?.name, member.version - version < 50], [bootstrapper, true]);
   });
 });

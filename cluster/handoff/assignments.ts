@@ -39,8 +39,8 @@ export interface AssignmentCall {
   readonly signal: AbortSignal;
 }
 
-/** Options of {@link Assignments}. */
-export interface AssignmentsOptions {
+/** Options of {@link HandoffCoordinator}. */
+export interface HandoffCoordinatorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** This member's incarnation. */
@@ -55,8 +55,8 @@ export interface AssignmentsOptions {
 const SLOW_MS = 30_000;
 
 /** The replica assignments of one member. */
-export class Assignments {
-  readonly #options: AssignmentsOptions;
+export class HandoffCoordinator {
+  readonly #options: HandoffCoordinatorOptions;
   readonly #queue = new HookQueue<AssignmentTask>();
   readonly #aborts = new Map<number, AbortController>();
   /** Partitions assigned to this process, whether loaded or loading. */
@@ -70,7 +70,7 @@ export class Assignments {
   #closed = false;
   #cancel: () => void = () => {};
 
-  constructor(options: AssignmentsOptions) {
+  constructor(options: HandoffCoordinatorOptions) {
     this.#options = options;
   }
 

@@ -4,7 +4,7 @@ import { systemClock } from "../../kit/clock.ts";
 import { Log } from "../../coordination/core/_harness.ts";
 import type { Copied, PartitionChange } from "../../coordination/core/commands.ts";
 import { memberOf } from "../../coordination/core/state.ts";
-import { Assignments } from "./assignments.ts";
+import { HandoffCoordinator } from "./assignments.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -14,7 +14,7 @@ class Scene {
   /** The sources of each call of b's hook. */
   readonly calls: string[] = [];
   readonly reports: Copied[] = [];
-  readonly #holdings = new Assignments({
+  readonly #holdings = new HandoffCoordinator({
     clock: systemClock(),
     logger: silent,
     member: () => "b~1",
@@ -68,7 +68,7 @@ class Scene {
   }
 }
 
-describe("Assignments", () => {
+describe("HandoffCoordinator", () => {
   it("never starts a partition empty while its in-sync replicas are down", async () => {
     using scene = new Scene();
     scene.silence("a~1");

@@ -31,7 +31,7 @@ export async function settled(
 /** A server on loopback. */
 export interface Served extends AsyncDisposable {
   readonly addr: string;
-  /** Hangs up on everybody. */
+  /** Closes all connections. */
   cut(): void;
   close(): Promise<void>;
 }

@@ -10,7 +10,7 @@ import { type ApiOptions, limitsOf } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
 import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
-import type { Streams } from "./streams.ts";
+import type { WatchStreams } from "./streams.ts";
 
 export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
   const { cluster, counts } = context;
@@ -59,10 +59,12 @@ export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
 
 /** The routes for clients, loaded on first use. */
 function forClients(maxStreams: number): Readonly<Record<string, Read>> {
-  let streams: Promise<Streams> | undefined;
+  let streams: Promise<WatchStreams> | undefined;
   const read = (name: "topology" | "watch" | "events"): Read => async (c, context) => {
     if (context.cluster.partitions.length === 0) return notJoined(c);
-    streams ??= import("./streams.ts").then(({ Streams }) => new Streams(context, maxStreams));
+    streams ??= import("./streams.ts").then(({ WatchStreams }) =>
+      new WatchStreams(context, maxStreams)
+    );
     return (await streams)[name](c);
   };
   return {

@@ -26,7 +26,7 @@ const sse = (data: unknown) => encoder.encode(`data: ${JSON.stringify(data)}\n\n
 type Sink = ReadableStreamDefaultController<Uint8Array>;
 
 /** The open streams of a member that has joined. */
-export class Streams {
+export class WatchStreams {
   readonly #context: HttpContext;
   readonly #runtime: RuntimeContext;
   readonly #maxStreams: number;

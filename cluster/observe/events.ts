@@ -18,7 +18,7 @@ import type {
   EventContext,
   PartitionMove,
 } from "./event_map.ts";
-import { History, isBootstrapMember } from "./history.ts";
+import { EventHistory, isBootstrapMember } from "./history.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
 import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
 
@@ -39,7 +39,7 @@ type EmitMembership = (
 
 /** The events of one member. States may be skipped, as when a snapshot is installed. */
 export class EventFeed {
-  readonly history: History = new History();
+  readonly history: EventHistory = new EventHistory();
   #previous: LocalView | undefined;
   /** The cause of the rebalance whose start was emitted and whose end was not. */
   #running: ChangeCause | undefined;

@@ -21,7 +21,7 @@ const CLOCK_SKEW_MS = 1_000;
 const UNKNOWN = cause("unknown");
 
 /** What one member remembers of earlier states. */
-export class History {
+export class EventHistory {
   #state: State = NO_STATE;
   #latestCause = UNKNOWN;
   readonly #partitions = new Map<string, MemberPartitions>();

@@ -25,7 +25,7 @@ interface Entry {
 }
 
 /** Keeps a bounded number of lines, and nothing of the views that the events came with. */
-export class Journal {
+export class EventJournal {
   readonly #entries: Entry[] = [];
   /** The changes of the last entry, whose text is formatted lazily. */
   #run: Run | undefined;

@@ -10,7 +10,7 @@ import { stringKey } from "../../shard/key.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import type { ClusterEvent } from "../observe/event_map.ts";
 import type { ClusterView } from "../../coordination/view.ts";
-import { Journal } from "./journal.ts";
+import { EventJournal } from "./journal.ts";
 
 /** The RPC topic. */
 export const STATUS: Method<StatusRequest, unknown> = jsonMethod("status", "control");
@@ -27,7 +27,7 @@ export class Reporter {
   readonly runtime: MemberRuntime;
   /** Whether all members go through the same versions. */
   readonly hasConsensus: boolean;
-  readonly journal: Journal = new Journal();
+  readonly journal: EventJournal = new EventJournal();
   /** The version of the first state that this member saw; 0 before that. */
   firstVersion: number = 0;
   readonly #name: () => string;

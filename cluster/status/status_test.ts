@@ -7,7 +7,7 @@ import { backendOf, gossip } from "../../coordination/coordination.ts";
 import { internalsOf } from "../internals.ts";
 import type { JoinOptions } from "../join.ts";
 import { inMemory, memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
-import { Journal } from "./journal.ts";
+import { EventJournal } from "./journal.ts";
 import { monitorOf } from "./monitor.ts";
 
 async function three(options: JoinOptions = {}, world: MemoryCoordination = memory()) {
@@ -225,9 +225,9 @@ describe("GET /plan", () => {
   });
 });
 
-describe("Journal", () => {
+describe("EventJournal", () => {
   it("keeps the last 200 lines, and makes one of many changes of partitions", () => {
-    const journal = new Journal();
+    const journal = new EventJournal();
     for (let i = 0; i < 300; i++) {
       journal.add(
         {

@@ -6,7 +6,7 @@
 import { Calls } from "../../kit/calls.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { type Instant, Lease } from "../core/lease.ts";
+import { type Instant, SessionLease } from "../core/lease.ts";
 import type { MemberId, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
@@ -32,11 +32,11 @@ type SessionOptions = StrategyOptions & { readonly leaseMs: number };
 type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 
 /** The successive sessions of one process. */
-export class Session {
+export class MemberSession {
   readonly #options: SessionOptions;
   readonly #identity: Membership;
   readonly #controller: ControllerClient;
-  readonly #lease: Lease;
+  readonly #lease: SessionLease;
   readonly #started = Promise.withResolvers<void>();
   /** Random id of this process. */
   readonly start: string;
@@ -55,7 +55,7 @@ export class Session {
     this.#identity = identity;
     this.#controller = controller;
     this.start = Math.floor(options.random() * 2 ** 52).toString(36);
-    this.#lease = new Lease(options.leaseMs);
+    this.#lease = new SessionLease(options.leaseMs);
     this.#started.promise.catch(() => {});
   }
 

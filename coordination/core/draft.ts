@@ -23,7 +23,7 @@ type Changes =
   };
 
 /** A copy-on-write draft of the next state. */
-export class Draft {
+export class StateDraft {
   readonly #before: State;
   readonly #number: number;
   readonly #members: Map<MemberId, MemberRecord>;

@@ -11,7 +11,7 @@ export interface Instant {
 const USABLE_FRACTION = 0.9;
 
 /** A member's lease. It runs from when the renewal was sent, on whichever clock advances more. */
-export class Lease {
+export class SessionLease {
   readonly #usableMs: number;
   #session = 0;
   #monotonicMs = -Infinity;

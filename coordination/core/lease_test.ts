@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { Lease } from "./lease.ts";
+import { SessionLease } from "./lease.ts";
 import { ExpiryTracker } from "./session_expiry.ts";
 
 const at = (ms: number, wallMs = ms) => ({ monotonicMs: ms, wallMs });
 
-describe("Lease", () => {
+describe("SessionLease", () => {
   it("is valid for 90 % of its duration, from when the request was sent", () => {
-    const lease = new Lease(1_000);
+    const lease = new SessionLease(1_000);
     assertEquals(lease.holds(at(0)), false);
     lease.renewed(7, at(100));
     assertEquals([lease.session, lease.untilMs], [7, 1_000]);
@@ -15,13 +15,13 @@ describe("Lease", () => {
   });
 
   it("ends during a sleep that follows a step back of the wall clock", () => {
-    const lease = new Lease(1_000);
+    const lease = new SessionLease(1_000);
     lease.renewed(7, at(0));
     assertEquals([lease.holds(at(10, -9_000)), lease.holds(at(10, -7_000))], [true, false]);
   });
 
   it("ignores responses to older requests and for older sessions", () => {
-    const lease = new Lease(1_000);
+    const lease = new SessionLease(1_000);
     lease.renewed(7, at(500));
     lease.renewed(7, at(100));
     lease.renewed(6, at(900));
@@ -29,7 +29,7 @@ describe("Lease", () => {
   });
 
   it("expires by whichever clock advances more", () => {
-    const lease = new Lease(1_000);
+    const lease = new SessionLease(1_000);
     lease.renewed(7, at(0, 50_000));
     assertEquals(lease.holds(at(10, 51_000)), false); // the machine slept
     assertEquals(lease.holds(at(10, 40_000)), true);

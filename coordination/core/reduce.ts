@@ -16,7 +16,7 @@ import {
   tooLarge,
 } from "./commands.ts";
 import { compareNames } from "../../kit/pure/names.ts";
-import { Draft } from "./draft.ts";
+import { StateDraft } from "./draft.ts";
 import { end, join, lowerMinInSync, open, release } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
@@ -33,14 +33,14 @@ export interface Reduced {
 export function reduce(state: State, command: Command, index: number): Reduced {
   if (command.type === "found") return bootstrap(state, command, index);
   const number = state.base + index;
-  const draft = new Draft(state, number);
+  const draft = new StateDraft(state, number);
   const outcome = state.cluster === "" || !permits(state, command)
     ? outdated
     : applied(draft, command);
   return { state: outcome.done ? draft.finish() : state, outcome };
 }
 
-function applied(draft: Draft, command: Exclude<Command, BootstrapCommand>): Outcome {
+function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>): Outcome {
   const done: Outcome = { done: true, number: draft.number };
   switch (command.type) {
     case "join":
@@ -179,7 +179,7 @@ const MAX_SETTINGS_LENGTH = 8 * 1024 * 1024;
 /** Size of the deduplication table for settings. */
 const MAX_DEDUPLICATION_RECORDS = 1_024;
 
-function set(draft: Draft, { name, text, on, id }: SetSetting): Outcome | undefined {
+function set(draft: StateDraft, { name, text, on, id }: SetSetting): Outcome | undefined {
   const { settings, writers = [] } = draft.before;
   if (writers.some(([writer, sequence]) => writer === id?.[0] && sequence >= id[1])) {
     return undefined;
@@ -204,7 +204,7 @@ function set(draft: Draft, { name, text, on, id }: SetSetting): Outcome | undefi
   return undefined;
 }
 
-function assigned(draft: Draft, command: Assign): Outcome | undefined {
+function assigned(draft: StateDraft, command: Assign): Outcome | undefined {
   const { placed = [], pin } = command;
   if (!assign(draft, command) && placed.length === 0) return outdated;
   for (const { awaitsShare: _, ...member } of placed.flatMap((id) => draft.member(id) ?? [])) {

@@ -13,12 +13,12 @@ import {
   outdated,
   type Release,
 } from "./commands.ts";
-import type { Draft } from "./draft.ts";
+import type { StateDraft } from "./draft.ts";
 import { incarnationOf, nameOf } from "./state.ts";
 import { levelOf, supports } from "./levels.ts";
 
 /** A new incarnation replaces one that is down. It inherits the name, but no replicas. */
-export function join(draft: Draft, { member, profile }: Join): Outcome | undefined {
+export function join(draft: StateDraft, { member, profile }: Join): Outcome | undefined {
   if (!supports(profile, levelOf(draft.before))) return outdated;
   const before = draft.named(nameOf(member));
   if (before?.id === member) return undefined;
@@ -37,7 +37,7 @@ export function join(draft: Draft, { member, profile }: Join): Outcome | undefin
 }
 
 /** A member has at most one session, so a second process with its name cannot displace it. */
-export function open(draft: Draft, { member, start, profile, atMs }: Open): Outcome {
+export function open(draft: StateDraft, { member, start, profile, atMs }: Open): Outcome {
   const before = draft.member(member);
   if (before === undefined) return gone;
   if (!supports(profile, levelOf(draft.before))) return outdated;
@@ -72,7 +72,7 @@ export function open(draft: Draft, { member, start, profile, atMs }: Open): Outc
 /**
  * Lowers the minimum in-sync replicas after a deliberate removal, or when too few members remain.
  */
-export function lowerMinInSync(draft: Draft, onlyToMembers: boolean): void {
+export function lowerMinInSync(draft: StateDraft, onlyToMembers: boolean): void {
   const { dataMemberCount } = draft;
   draft.partitions.forEach(({ floor = 0, synced }, partition) => {
     const enough = Math.max(1, synced.length, onlyToMembers ? Math.min(floor, dataMemberCount) : 0);
@@ -81,7 +81,7 @@ export function lowerMinInSync(draft: Draft, onlyToMembers: boolean): void {
 }
 
 /** A restarted process without persistence keeps its assignments, but must transfer them again. */
-function resetReplicas(draft: Draft, id: string): void {
+function resetReplicas(draft: StateDraft, id: string): void {
   draft.partitions.forEach((one, partition) => {
     const isOwn = ({ member }: { readonly member: string }) => member === id;
     if (one.data === undefined || ![...one.synced, ...one.behind].some(isOwn)) return;
@@ -96,7 +96,7 @@ function resetReplicas(draft: Draft, id: string): void {
 }
 
 /** Ends a session and frees its leaderships. */
-export function end(draft: Draft, { member, session, atMs, leads }: End): Outcome | undefined {
+export function end(draft: StateDraft, { member, session, atMs, leads }: End): Outcome | undefined {
   const before = draft.member(member);
   if (before?.session?.number !== session) return outdated;
   const { session: over, offlineMs: _, ...rest } = before;
@@ -111,7 +111,7 @@ export function end(draft: Draft, { member, session, atMs, leads }: End): Outcom
 }
 
 /** Passes each released leadership to its designated successor atomically. */
-export function release(draft: Draft, { member, tokens }: Release): Outcome | undefined {
+export function release(draft: StateDraft, { member, tokens }: Release): Outcome | undefined {
   let any = false;
   for (const [partition, token] of tokens) {
     const before = draft.partitions[partition];

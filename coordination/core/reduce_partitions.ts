@@ -1,10 +1,13 @@
 import type { Assign, PartitionChange } from "./commands.ts";
 import { levelOf } from "./levels.ts";
-import type { Draft } from "./draft.ts";
+import type { StateDraft } from "./draft.ts";
 import type { MemberId, PartitionRecord, Replica } from "./state.ts";
 
 /** Applies the assignments that are still valid. @returns Whether any was. */
-export function assign(draft: Draft, { changes, moves, settled, calm, atMs }: Assign): boolean {
+export function assign(
+  draft: StateDraft,
+  { changes, moves, settled, calm, atMs }: Assign,
+): boolean {
   let any = calm === true && draft.allowLeaders();
   for (const change of changes) any = changed(draft, change) || any;
   const { rebalance } = draft;
@@ -29,7 +32,7 @@ export function assign(draft: Draft, { changes, moves, settled, calm, atMs }: As
   return any;
 }
 
-function changed(draft: Draft, change: PartitionChange): boolean {
+function changed(draft: StateDraft, change: PartitionChange): boolean {
   const { partition, on, lead, next, lost, chosen, empty, silent, gone } = change;
   const before = draft.partitions[partition];
   if (before === undefined || before.number !== on) return false;

@@ -10,12 +10,12 @@ import {
   outdated,
   tooLarge,
 } from "./commands.ts";
-import type { Draft } from "./draft.ts";
+import type { StateDraft } from "./draft.ts";
 
 const MAX_STORE_RECORDS = 1_024;
 
 /** Marks partitions as having store data. Skips stale tokens, and fails only if all are stale. */
-export function beginStores(draft: Draft, tokens: BeginStores["tokens"]): Outcome | undefined {
+export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): Outcome | undefined {
   const { minReplicas } = draft;
   let any = false;
   for (const [partition, token] of tokens) {
@@ -34,7 +34,7 @@ export function beginStores(draft: Draft, tokens: BeginStores["tokens"]): Outcom
 
 /** Replaces a store's policy. The default policy needs no record. */
 export function configureStore(
-  draft: Draft,
+  draft: StateDraft,
   { name, evict, maxBytes }: ConfigureStore,
 ): Outcome | undefined {
   const { stores = [] } = draft.before;

@@ -10,7 +10,7 @@ import { coordination } from "../coordination.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import type { MemoryCoordination } from "../memory/memory.ts";
 import { Members } from "./_harness.ts";
-import { EtcdStrategy, Gateway, keysOf } from "./mod.ts";
+import { EtcdGateway, EtcdStrategy, keysOf } from "./mod.ts";
 
 /** The environment of one test cluster. */
 export interface TestBackend {
@@ -40,7 +40,7 @@ export function etcdBackend(endpoints: readonly string[]): TestBackend {
     durable: false,
     load: () =>
       Promise.resolve((strategyOptions) => {
-        const etcd = new Gateway({ endpoints, timeoutMs: 700 });
+        const etcd = new EtcdGateway({ endpoints, timeoutMs: 700 });
         const keys = keysOf("/clusterkit", strategyOptions.clusterName);
         crashes.set(strategyOptions.name, () => {
           etcd.range = etcd.swap = () => Promise.reject<never>(new EtcdError("away", "crashed"));

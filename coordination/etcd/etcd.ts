@@ -95,14 +95,14 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
       .map(({ hostname, port }) => `${hostname}:${port || 2379}`),
     load: async () => {
-      const { EtcdStrategy, Gateway, keysOf } = await import("./mod.ts");
+      const { EtcdStrategy, EtcdGateway, keysOf } = await import("./mod.ts");
       const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
       return (strategyOptions) => {
         const { name, clusterName, logger } = strategyOptions;
         return new EtcdStrategy({
           ...strategyOptions,
           leaseMs,
-          etcd: new Gateway({ ...gateway, notice: (message) => logger.info(message) }),
+          etcd: new EtcdGateway({ ...gateway, notice: (message) => logger.info(message) }),
           keys: keysOf(prefix, clusterName),
           stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
         });
@@ -111,9 +111,9 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   }, {
     // For the client, which imports nothing of etcd.
     [Symbol.for("@ck/cluster follow")]: async (options: FollowOptions) => {
-      const { follow, Gateway, keysOf } = await import("./mod.ts");
+      const { follow, EtcdGateway, keysOf } = await import("./mod.ts");
       const keys = keysOf(prefix, options.clusterName);
-      await follow({ etcd: new Gateway(gateway), keys, leaseMs }, options);
+      await follow({ etcd: new EtcdGateway(gateway), keys, leaseMs }, options);
     },
   });
 }

@@ -10,7 +10,7 @@ import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
-import { Session } from "../controller/session.ts";
+import { MemberSession } from "../controller/session.ts";
 import type { ControllerInfo, Strategy } from "../strategy.ts";
 import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
@@ -19,7 +19,7 @@ import { LocalState } from "./local_state.ts";
 import { EtcdControllerClient, type TermRequest } from "./controller_client.ts";
 import type { EtcdStrategyOptions } from "./strategy_options.ts";
 import type { SurveyRequest } from "./survey.ts";
-import { type Problem, Warnings } from "./warnings.ts";
+import { EtcdWarnings, type Problem } from "./warnings.ts";
 
 type PeerRequest =
   | TermRequest
@@ -38,8 +38,8 @@ export class EtcdStrategy implements Strategy {
   readonly #localState: LocalState;
   readonly #election: Election;
   readonly #controller: EtcdControllerClient;
-  readonly #session: Session;
-  readonly #warnings: Warnings;
+  readonly #session: MemberSession;
+  readonly #warnings: EtcdWarnings;
   #holder: string | undefined;
   #ledSinceMs = 0;
   #lastHealth = "";
@@ -68,8 +68,8 @@ export class EtcdStrategy implements Strategy {
       onUpdate: () => this.#tick(),
     });
     this.#controller = new EtcdControllerClient({ rpc, election, clock, leaseMs });
-    this.#session = new Session(options, localState, this.#controller);
-    this.#warnings = new Warnings(options.logger);
+    this.#session = new MemberSession(options, localState, this.#controller);
+    this.#warnings = new EtcdWarnings(options.logger);
   }
 
   get member(): MemberId {

@@ -13,7 +13,7 @@ import { backendOf } from "../coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { encodeValue } from "../../store/values.ts";
 import { decides, Members, settled } from "./_harness.ts";
-import { Gateway, keysOf } from "./mod.ts";
+import { EtcdGateway, keysOf } from "./mod.ts";
 
 describe("etcd()", () => {
   it("refuses wrong options by name, and shows no password", () => {
@@ -81,7 +81,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
         await rm(dir, { recursive: true });
       }
     });
-  const gatewayOf = ({ endpoints }: TestEtcd) => new Gateway({ endpoints, timeoutMs: 20_000 });
+  const gatewayOf = ({ endpoints }: TestEtcd) => new EtcdGateway({ endpoints, timeoutMs: 20_000 });
   const signal = new AbortController().signal;
 
   test("waits and warns while etcd is unavailable, authenticates, and fails if refused", async () => {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { Gateway } from "./client/gateway.ts";
+export { EtcdGateway } from "./client/gateway.ts";
 export { keysOf } from "./document.ts";
 export { EtcdStrategy } from "./etcd_strategy.ts";
 export { follow } from "./follow.ts";

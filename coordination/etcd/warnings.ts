@@ -14,7 +14,7 @@ const FIRST_MS = 2_000;
 const AGAIN_MS = 30_000;
 
 /** Logs each problem twice a minute, and logs when all are resolved. */
-export class Warnings {
+export class EtcdWarnings {
   readonly #logger: Logger;
   #dueMs = new Map<string, number>();
   #warned = false;

@@ -15,7 +15,7 @@ import {
   type Layout,
   parseAnnouncement,
 } from "./core/announcement.ts";
-import { Roster } from "./core/roster.ts";
+import { MemberRoster } from "./core/roster.ts";
 import { idOf, OWN_SESSION, StateBuilder } from "./core/state.ts";
 import { GossipJoin } from "./join.ts";
 import { JsonRpc } from "../../compat/transport/json_rpc.ts";
@@ -39,7 +39,7 @@ export class GossipStrategy implements Strategy {
   readonly #closing = new AbortController();
   readonly #entry: GossipJoin;
   readonly #rpc: JsonRpc;
-  readonly #roster: Roster;
+  readonly #roster: MemberRoster;
   /** Partitions whose local replica is complete. */
   readonly #whole = new Set<number>();
   #node: Node | undefined;
@@ -63,7 +63,7 @@ export class GossipStrategy implements Strategy {
     rpcTransport.serve({ packet: () => {}, connection: (conn) => void this.#rpc.serve(conn) });
     this.#entry = new GossipJoin(options);
     this.#states = new StateBuilder(name);
-    this.#roster = new Roster(evictAfterMs);
+    this.#roster = new MemberRoster(evictAfterMs);
     this.#layout = { partitions, hash };
   }
 

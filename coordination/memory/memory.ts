@@ -58,7 +58,7 @@ export interface MemoryOptions {
  */
 export function memory(options: MemoryOptions = {}): MemoryCoordination {
   assertKnown("make a cluster in memory", options, ["seed"]);
-  const world = new World(options.seed ?? 1);
+  const world = new MemoryWorld(options.seed ?? 1);
   // Discovery lists the running members, so that any survivors can re-bootstrap.
   const discovery = { source: "memory", discover: () => Promise.resolve(world.addrs) };
   return inWorld("memory", {
@@ -79,10 +79,10 @@ export function memory(options: MemoryOptions = {}): MemoryCoordination {
 
 /** Runs any backend in its own simulated network. */
 export function inMemory(name: string, backend: Backend, seed = 1): MemoryCoordination {
-  return inWorld(name, backend, new World(seed));
+  return inWorld(name, backend, new MemoryWorld(seed));
 }
 
-function inWorld(name: string, backend: Backend, world: World): MemoryCoordination {
+function inWorld(name: string, backend: Backend, world: MemoryWorld): MemoryCoordination {
   return coordination(name, {
     ...backend,
     simulatedHost: (name) => world.place(name),
@@ -104,7 +104,7 @@ function duration(ms: number): number {
 }
 
 /** Virtual time, a network and its hosts. */
-class World {
+class MemoryWorld {
   readonly time: VirtualTime = new VirtualTime();
   readonly #streams: Streams;
   readonly #network: SimNetwork;

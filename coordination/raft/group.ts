@@ -17,8 +17,8 @@ import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
 import { ClusterError } from "../errors.ts";
 
-/** Options of {@link Group}. */
-export interface GroupOptions {
+/** Options of {@link RaftGroup}. */
+export interface RaftGroupOptions {
   readonly cluster: string;
   readonly member: MemberId;
   /** Its Raft id, if it has one from an earlier cluster. */
@@ -45,7 +45,7 @@ const JOIN_GRACE_MS = 5_000;
 const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
 
 /** A member of one cluster. */
-export class Group {
+export class RaftGroup {
   readonly cluster: string;
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
@@ -72,7 +72,7 @@ export class Group {
   }
 
   /** Starts the Raft node. */
-  static async open(options: GroupOptions): Promise<Group> {
+  static async open(options: RaftGroupOptions): Promise<RaftGroup> {
     const {
       cluster,
       member,
@@ -140,7 +140,7 @@ export class Group {
       logger,
       queryReplicas,
     }, { prepare: complete, moved });
-    return new Group(cluster, { node, machine, controller, complete, moved });
+    return new RaftGroup(cluster, { node, machine, controller, complete, moved });
   }
 
   /** The locally applied state. */
@@ -166,11 +166,11 @@ export class Group {
   }
 
   /** The previous voters during joint consensus. */
-  get outgoing(): Group["voters"] {
+  get outgoing(): RaftGroup["voters"] {
     return this.#placed(this.node.status.config.votersOutgoing);
   }
 
-  #placed(ids: readonly string[]): Group["voters"] {
+  #placed(ids: readonly string[]): RaftGroup["voters"] {
     const { config } = this.node.status;
     const addrs = new Map(config.addresses);
     const latest = new Map(this.state.members.map(({ id, addr }) => [id, addr]));
@@ -210,7 +210,7 @@ export class Group {
 async function completeBootstrap(
   node: RaftNode<Outcome>,
   machine: ClusterStateMachine,
-  { cluster, member, strategyOptions }: GroupOptions,
+  { cluster, member, strategyOptions }: RaftGroupOptions,
 ): Promise<void> {
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {

@@ -14,7 +14,7 @@ import {
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
-import { forceSoleVoter, Group, type GroupOptions } from "./group.ts";
+import { forceSoleVoter, RaftGroup, type RaftGroupOptions } from "./group.ts";
 import { raftId } from "./raft_id.ts";
 import type { MemberIdentity, MemberStorage } from "../storage/member_storage.ts";
 import { levelOf } from "../core/levels.ts";
@@ -43,7 +43,7 @@ export class RaftIdentity {
   readonly #options: RaftIdentityOptions;
   #incarnation: number;
   #only: string | undefined;
-  #group: Group | undefined;
+  #group: RaftGroup | undefined;
   /** The Raft id under which the local log was written. */
   #raftId = "";
   /**
@@ -72,7 +72,7 @@ export class RaftIdentity {
     return this.#only;
   }
 
-  get group(): Group | undefined {
+  get group(): RaftGroup | undefined {
     return this.#group;
   }
 
@@ -198,13 +198,13 @@ export class RaftIdentity {
   async #open(
     cluster: string,
     { bootstraps = false, id, peerLevel }: Partial<
-      Pick<GroupOptions, "bootstraps" | "id" | "peerLevel">
+      Pick<RaftGroupOptions, "bootstraps" | "id" | "peerLevel">
     >,
   ): Promise<void> {
     const { stores, profile, leaseMs, groupChanged, led, logger } = this.#options;
     groupChanged();
     this.#raftId = id ?? raftId(this.member, cluster);
-    const group = await Group.open({
+    const group = await RaftGroup.open({
       cluster,
       member: this.member,
       id: this.#raftId,

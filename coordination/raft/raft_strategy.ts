@@ -19,7 +19,7 @@ import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
 import { memberOfRaftId } from "./raft_id.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
-import { Session } from "../controller/session.ts";
+import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { commonLevel } from "../core/levels.ts";
 
@@ -45,7 +45,7 @@ export class RaftStrategy implements Strategy {
   readonly #bootstrapDriver: BootstrapDriver;
   readonly #identity: RaftIdentity;
   readonly #controller: RaftControllerClient;
-  readonly #session: Session;
+  readonly #session: MemberSession;
   /** Resolves once the persisted identity is loaded. */
   readonly #loaded = Promise.withResolvers<void>();
   #ledSinceMs = 0;
@@ -97,7 +97,7 @@ export class RaftStrategy implements Strategy {
       () => this.#identity.group?.controller,
       leaseMs,
     );
-    this.#session = new Session(options, this.#identity, this.#controller);
+    this.#session = new MemberSession(options, this.#identity, this.#controller);
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
       rpc: this.#rpc,

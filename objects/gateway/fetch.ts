@@ -8,7 +8,7 @@ import { type Failure, unavailable } from "../failures.ts";
 import { headersOf, listOf, type Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
 import type { Route } from "./route.ts";
-import { Pending, type Target } from "./pending.ts";
+import { PendingRequest, type Target } from "./pending.ts";
 
 /**
  * A body up to this length is sent with its request; a longer one streams once the handler runs.
@@ -54,7 +54,7 @@ async function bodyOf(request: Request): Promise<Body> {
 
 type Head = Pick<Message<"fetch">, "method" | "url" | "headers" | "address">;
 
-class PendingFetch extends Pending<Response> {
+class PendingFetch extends PendingRequest<Response> {
   readonly #head: Head;
   readonly #body: Body;
 

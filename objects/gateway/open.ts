@@ -8,7 +8,7 @@ import { type Failure, unavailable } from "../failures.ts";
 import { listOf, type Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
 import type { Gateway } from "./gateway.ts";
-import { Pending, type Target } from "./pending.ts";
+import { PendingRequest, type Target } from "./pending.ts";
 import { GatewaySocket, type SocketRoute } from "./socket.ts";
 
 /** Connects a client with an object. @throws {TypeError} When the server cannot upgrade this request. */
@@ -36,7 +36,7 @@ export async function openAt(
   }
 }
 
-class PendingOpen extends Pending<GatewaySocket | Response> {
+class PendingOpen extends PendingRequest<GatewaySocket | Response> {
   readonly #route: SocketRoute;
   readonly #head: Pick<Message<"open">, "resends" | "url" | "headers">;
   #socket: GatewaySocket | undefined;

@@ -2,7 +2,7 @@ import type { Failure } from "../failures.ts";
 import { Bodies } from "../wire/bodies.ts";
 import type { Link, Receiver } from "../wire/link.ts";
 import type { Message } from "../wire/messages.ts";
-import type { Pending } from "./pending.ts";
+import type { PendingRequest } from "./pending.ts";
 import type { GatewaySocket, SocketRegistry } from "./socket.ts";
 
 /** What a connection reports to the route of one partition. */
@@ -13,8 +13,8 @@ export interface RouteListener {
     message: Message<"notMine" | "ready" | "leaving" | "released">,
     from: OwnerConnection,
   ): void;
-  requeue(pending: Pending): void;
-  failed(pending: Pending, reason: Failure, mayHaveRun: boolean): void;
+  requeue(pending: PendingRequest): void;
+  failed(pending: PendingRequest, reason: Failure, mayHaveRun: boolean): void;
   disconnected(hasNoObjects: boolean): void;
 }
 
@@ -30,7 +30,7 @@ export class OwnerConnection implements Receiver {
   readonly link: Link;
   readonly bodies: Bodies;
   /** Requests that await a response, by id. */
-  readonly pending: Map<number, Pending> = new Map();
+  readonly pending: Map<number, PendingRequest> = new Map();
   readonly #gateway: ConnectionHost;
 
   constructor(gateway: ConnectionHost, link: Link) {
@@ -40,7 +40,7 @@ export class OwnerConnection implements Receiver {
     link.receiver = this;
   }
 
-  send(pending: Pending): void {
+  send(pending: PendingRequest): void {
     const { chainStartMs } = pending;
     this.pending.set(pending.id = this.#gateway.nextId(), pending);
     if (chainStartMs === undefined) pending.send(this, 0);
@@ -107,11 +107,11 @@ export class OwnerConnection implements Receiver {
     }
   }
 
-  #routeOf({ target }: Pending | GatewaySocket): RouteListener {
+  #routeOf({ target }: PendingRequest | GatewaySocket): RouteListener {
     return this.#gateway.routes.get(target.partition)!;
   }
 
-  #take(id: number): Pending | undefined {
+  #take(id: number): PendingRequest | undefined {
     const pending = this.pending.get(id);
     this.pending.delete(id);
     return pending;

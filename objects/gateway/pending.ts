@@ -15,7 +15,7 @@ export interface Target {
 }
 
 /** A request at its gateway, until it completes. */
-export abstract class Pending<T = unknown> {
+export abstract class PendingRequest<T = unknown> {
   readonly target: Target;
   readonly promise: Promise<T>;
   /** Submission order, in which queued requests are sent. */
@@ -57,7 +57,7 @@ export abstract class Pending<T = unknown> {
 }
 
 /** The call of a method. */
-export class PendingCall extends Pending {
+export class PendingCall extends PendingRequest {
   readonly #method: string;
   readonly #args: readonly string[];
 

@@ -5,7 +5,7 @@ import type { Failure } from "../failures.ts";
 import { GATEWAY_TIMEOUT_MS, REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
 import type { Message } from "../wire/messages.ts";
 import type { OwnerConnection, RouteListener } from "./owner_connection.ts";
-import type { Pending } from "./pending.ts";
+import type { PendingRequest } from "./pending.ts";
 import type { GatewaySocket, SocketRegistry, SocketRoute } from "./socket.ts";
 import { RequestQueue } from "./request_queue.ts";
 
@@ -65,7 +65,7 @@ export class Route implements RouteListener, SocketRoute {
     return this.owner === owner && this.#isServed;
   }
 
-  submit(pending: Pending): void {
+  submit(pending: PendingRequest): void {
     pending.order = ++this.#submitted;
     if (this.#gateway.isClosed) return pending.fail("notRunning");
     if (this.#phase === "open" && !this.owner!.link.isStalled) {
@@ -77,11 +77,11 @@ export class Route implements RouteListener, SocketRoute {
     else this.failed(pending, "overloaded");
   }
 
-  requeue(pending: Pending): void {
+  requeue(pending: PendingRequest): void {
     this.waiting.requeue(pending);
   }
 
-  cancel(pending: Pending): void {
+  cancel(pending: PendingRequest): void {
     this.waiting.delete(pending);
     this.owner?.abort(pending.id);
   }
@@ -90,7 +90,7 @@ export class Route implements RouteListener, SocketRoute {
     if (this.#phase === "open") this.owner!.link.send(message);
   }
 
-  failed(pending: Pending, reason: Failure, mayHaveRun = false): void {
+  failed(pending: PendingRequest, reason: Failure, mayHaveRun = false): void {
     pending.mayHaveRun ||= mayHaveRun;
     if (reason === "ownerLost" && pending.isIdempotent) return this.waiting.requeue(pending);
     this.#gateway.failures.add(reason);
@@ -196,7 +196,7 @@ export class Route implements RouteListener, SocketRoute {
       (this.#unservedMs >= GATEWAY_TIMEOUT_MS / 2 || this.#gateway.hasJustResumed);
   }
 
-  #flush(predicate?: (pending: Pending) => boolean): void {
+  #flush(predicate?: (pending: PendingRequest) => boolean): void {
     if (this.waiting.size === 0) return;
     for (const pending of this.waiting.take(predicate)) this.owner!.send(pending);
   }

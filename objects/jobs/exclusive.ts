@@ -14,7 +14,7 @@ export interface ExclusiveOptions extends CallOptions {
 }
 
 /**
- * Runs `work` while nobody else in the cluster runs work of this name. First come, first served. The lock ends when `work` does, or when this
+ * Runs `work` under the cluster-wide lock of this name. Callers acquire it in arrival order. The lock ends when `work` does, or when this
  * member loses its lease: then `lock.signal` aborts and a warning is logged. It is not reentrant: a nested call waits forever,
  * with a warning after 5 s. `work` runs in the async context of the caller. `close()` waits for work in progress.
  *

@@ -2,7 +2,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { ObjectSocket, ObjectStorage, Self } from "../types.ts";
 import { assertName } from "../values.ts";
-import { Storage } from "./storage.ts";
+import { ActivationStorage } from "./storage.ts";
 import type { ActiveObject } from "./event.ts";
 import type { ObjectScope, PartitionScope } from "./scope.ts";
 import type { WriteBarrier } from "./write_barrier.ts";
@@ -24,7 +24,7 @@ export class ObjectSelf implements Self {
   readonly #slot: ObjectScope;
   readonly #partition: PartitionScope;
   readonly #activation: SelfHost;
-  #storage: Storage | undefined;
+  #storage: ActivationStorage | undefined;
 
   constructor(slot: ObjectScope, activation: SelfHost) {
     this.#slot = slot;
@@ -40,7 +40,11 @@ export class ObjectSelf implements Self {
 
   get storage(): ObjectStorage {
     this.#assertHasStorage("use the storage");
-    return this.#storage ??= new Storage(this.#slot, this.#activation, this.#partition.data!);
+    return this.#storage ??= new ActivationStorage(
+      this.#slot,
+      this.#activation,
+      this.#partition.data!,
+    );
   }
 
   get sockets(): ReadonlySet<ObjectSocket> {

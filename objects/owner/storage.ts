@@ -19,7 +19,7 @@ export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
 }
 
 /** The data of one activation: the stored entries, overlaid with its own writes. */
-export class Storage implements ObjectStorage {
+export class ActivationStorage implements ObjectStorage {
   readonly #activation: StorageHost;
   readonly #services: OwnerServices;
   readonly #data: PartitionData;

@@ -83,7 +83,7 @@ export class Encoder extends ByteWriter {
   }
 }
 
-class FrameReader extends ByteReader {
+class ObjectMessageReader extends ByteReader {
   fail(what: string): never {
     throw new RangeError(`Cannot read a message as ${what}`);
   }
@@ -147,7 +147,7 @@ export class Decoder {
         this.#missingBytes = end - bytes.length;
         return messages;
       }
-      messages.push(new FrameReader(bytes, at + 4, end).message());
+      messages.push(new ObjectMessageReader(bytes, at + 4, end).message());
       at = end;
     }
   }

@@ -110,7 +110,7 @@ export class Application implements Workload {
               Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= STABLE_MS
       );
       if (other !== undefined) {
-        world.fail(`${name} begins ${partition} anew, and ${other.name} has it`);
+        world.fail(`${name} starts ${partition} empty although ${other.name} has it`);
       }
       data.set(partition, { generation: ++this.#generations, sinceMs: world.time.nowMs });
       return;
@@ -162,7 +162,7 @@ export class Application implements Workload {
 /** A member must not start a partition empty while its own table lists an in-sync replica. */
 function knownHolder({ name, cluster, state }: Process, partition: number): string | undefined {
   const [holder] = state?.version === cluster.version ? state.partitions[partition]!.synced : [];
-  return holder && `${name} begins ${partition} anew, and knows that ${holder.member} has it`;
+  return holder && `${name} starts ${partition} empty, and knows that ${holder.member} has it`;
 }
 
 /**

@@ -41,7 +41,8 @@ export class BootstrapChecker {
       this.#seeds.includes(addr) || nowMs - calmSinceMs >= STABLE_MS
     );
     this.excused ||= within === undefined;
-    return within && `${name} founds ${cluster} beside ${within.state!.cluster} of ${within.name}`;
+    return within &&
+      `${name} bootstraps ${cluster} beside ${within.state!.cluster} of ${within.name}`;
   }
 
   /** @returns The violation, if any. */

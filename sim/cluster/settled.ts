@@ -35,7 +35,7 @@ function unbalanced({ cluster, drained, strategy, state }: Process): string | un
     return `leads ${led} of ${PARTITIONS} partitions`;
   }
   if (!isFair(held, PARTITIONS * Math.min(cluster.config.replicas as number, holders))) {
-    return `holds ${held} copies`;
+    return `holds ${held} replicas`;
   }
   return undefined;
 }

@@ -10,12 +10,12 @@ function bug(
 
 /** Bugs that the scenario `objects` must find. */
 export const objectBugs: readonly ClusterBug[] = [
-  bug("answer-before-saved", "Responses and messages do not wait for the commit.", [
+  bug("response-before-commit", "Responses and messages do not wait for the commit.", [
     "objects/owner/activation.ts",
     "this.#barrier?.isDone === false",
     "false",
   ]),
-  bug("lease-not-looked-at", "An owner runs events without checking its lease.", [
+  bug("lease-unchecked", "An owner runs events without checking its lease.", [
     "objects/owner/owned_partition.ts",
     "this.#options.leaderships.tokenOf(this.partition) === this.token",
     "true",
@@ -25,13 +25,13 @@ export const objectBugs: readonly ClusterBug[] = [
     'if (!isCommitted) this.#failed("elsewhere");',
     "if (!isCommitted && !this.#activation.isGone) this.#committed();",
   ]),
-  bug("turn-in-pieces", "Each write of a turn is a change of its own.", [
+  bug("turn-not-atomic", "Each write of a turn is a change of its own.", [
     "objects/owner/write_barrier.ts",
     "this.#partition.data!.append([...change.sets])",
     "[...change.sets].map((one) => this.#partition.data!.append([one])).pop()!",
   ]),
   bug(
-    "start-before-confirmed",
+    "restart-before-commit",
     "An object restarts while a write of its last activation is in flight.",
     ["objects/owner/slot.ts", "if (this.uncommittedWrites > 0)", "if (false)"],
   ),
@@ -60,7 +60,7 @@ export const objectBugs: readonly ClusterBug[] = [
     "socket.data = message.data;",
     "",
   ]),
-  bug("late-gate-keeps-sockets", "An owner keeps sockets that have missed what it sent.", [
+  bug("late-gateway-keeps-sockets", "An owner keeps sockets that have missed what it sent.", [
     "objects/owner/attached_gateways.ts",
     "if (hasMissed && !announced.resends) socket.lose();",
     "",

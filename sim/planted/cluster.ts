@@ -10,7 +10,7 @@ export interface ClusterBug extends Omit<PlantedBug, "caughtBy"> {
 export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Leases
   {
-    name: "belief-from-the-answer",
+    name: "lease-from-response",
     what: "A member counts its lease from the response, not from the request.",
     patches: [{
       file: "coordination/controller/session.ts",
@@ -19,7 +19,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
-    name: "belief-beyond-the-lease",
+    name: "lease-overrun",
     what: "A member uses its lease after it has expired.",
     patches: [{
       file: "coordination/core/lease.ts",
@@ -51,7 +51,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "renewal-unconfirmed",
-    what: "A controller renews sessions without asking whether it still leads.",
+    what: "A controller renews sessions without verifying its leadership.",
     patches: [{
       file: "coordination/raft/raft_controller.ts",
       search: "await node.verifyLeader({ timeoutMs: leaseMs });",
@@ -60,7 +60,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   // Sessions
   {
-    name: "impatient-controller",
+    name: "session-expired-early",
     what: "A controller ends sessions after a quarter of a lease.",
     patches: [{
       file: "coordination/core/session_expiry.ts",
@@ -96,7 +96,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
-    name: "restart-keeps-copies",
+    name: "restart-stays-in-sync",
     what: "A process that starts without its data counts as in sync.",
     patches: [{
       file: "coordination/core/reduce_members.ts",
@@ -147,7 +147,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   // Bootstrap
   {
-    name: "silence-is-absence",
+    name: "unreachable-seed-ignored",
     what: "A cluster is bootstrapped while a seed is only unreachable.",
     patches: [{
       file: "coordination/core/bootstrap/bootstrap.ts",
@@ -174,7 +174,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
-    name: "everybody-founds",
+    name: "every-member-bootstraps",
     what: "Every member bootstraps, whatever its rank.",
     patches: [{
       file: "coordination/core/bootstrap/bootstrap.ts",
@@ -203,7 +203,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
-    name: "two-beginnings",
+    name: "initialized-twice",
     what: "Two concurrent initializations of a partition both succeed.",
     patches: [{
       file: "coordination/core/draft.ts",
@@ -216,7 +216,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
-    name: "copied-from-the-silent",
+    name: "restarts-empty-while-down",
     what: "A partition restarts empty while its replicas are down.",
     patches: [{
       file: "cluster/handoff/assignments.ts",
@@ -239,7 +239,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
-    name: "no-share-may-hold",
+    name: "weight-zero-assigned",
     what: "A member with weight 0 is assigned partitions.",
     patches: [{
       file: "coordination/core/planning.ts",
@@ -273,7 +273,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Settings
   {
     name: "update-repeated",
-    what: "An update of a setting whose answer was lost happens again.",
+    what: "An update of a setting whose response was lost happens again.",
     patches: [{
       file: "coordination/core/reduce.ts",
       search: "sequence >= id[1]",
@@ -291,7 +291,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   // Events
   {
-    name: "silent-death",
+    name: "down-event-missing",
     what: "No event reports that a member is down.",
     patches: [{
       file: "cluster/observe/events.ts",

@@ -20,8 +20,8 @@ import {
 import { AdaptiveTimeout } from "./adaptive_timeout.ts";
 import { post } from "./post.ts";
 
-/** Options of {@link Gateway}. */
-export interface GatewayOptions {
+/** Options of {@link EtcdGateway}. */
+export interface EtcdGatewayOptions {
   /** Origins of members of one etcd. */
   readonly endpoints: readonly string[];
   readonly username?: string | undefined;
@@ -56,9 +56,9 @@ const BYTES_PER_MS = 1_000;
 const LOGIN_MS = 2_000;
 
 /** Stays with one endpoint for as long as it answers. */
-export class Gateway implements KeyValue {
+export class EtcdGateway implements KeyValue {
   readonly operations: Map<string, Durations> = new Map();
-  readonly #options: GatewayOptions;
+  readonly #options: EtcdGatewayOptions;
   #endpoint: string;
   /** Empty: none is needed. */
   #token: string | undefined;
@@ -67,7 +67,7 @@ export class Gateway implements KeyValue {
   /** With a slow disk only these are slow. */
   readonly #writes: AdaptiveTimeout = new AdaptiveTimeout(8);
 
-  constructor(options: GatewayOptions) {
+  constructor(options: EtcdGatewayOptions) {
     this.#options = options;
     this.#endpoint = options.endpoints[0]!;
   }

@@ -9,12 +9,12 @@ import { SimProcess } from "../../memory/process.ts";
 import { VirtualTime } from "../../memory/virtual_time.ts";
 import { EtcdModel } from "../../../sim/cluster/etcd_model.ts";
 import { eventually, needsEtcd, sideBySide, startEtcd } from "./_harness.ts";
-import { Gateway, type GatewayOptions } from "./gateway.ts";
+import { EtcdGateway, type EtcdGatewayOptions } from "./gateway.ts";
 import { EtcdError, type KeyValue } from "./key_value.ts";
 
 const never = () => new AbortController().signal;
-const gateway = (endpoints: readonly string[], more: Partial<GatewayOptions> = {}) =>
-  new Gateway({ endpoints, timeoutMs: 20_000, ...more });
+const gateway = (endpoints: readonly string[], more: Partial<EtcdGatewayOptions> = {}) =>
+  new EtcdGateway({ endpoints, timeoutMs: 20_000, ...more });
 const read = (etcd: KeyValue, key = "/a/") => etcd.range({ key }, never());
 
 async function failure(call: Promise<unknown>): Promise<string> {
@@ -83,7 +83,7 @@ describe("the model of etcd", () => {
   });
 });
 
-describe("Gateway", needsEtcd(), () => {
+describe("EtcdGateway", needsEtcd(), () => {
   const it = sideBySide();
 
   it("reads, swaps and watches, past an endpoint that is no etcd", async () => {
@@ -149,7 +149,7 @@ describe("Gateway", needsEtcd(), () => {
       tls: { ca: path("ca"), cert: path("node"), key: path("node-key") },
     });
     const good = { ca: pem("ca"), cert: pem("node"), key: pem("node-key") };
-    const by = (tls: GatewayOptions["tls"]) => gateway(etcd.endpoints, { tls });
+    const by = (tls: EtcdGatewayOptions["tls"]) => gateway(etcd.endpoints, { tls });
     let now = { ...good, ca: pem("ca-old-cert") };
     const rotating = by({ certificates: () => now, serverName: "localhost" });
     assertMatch(await failure(read(rotating)), /^refused.*do not trust each other/);

@@ -36,10 +36,10 @@ describe("the history of a cluster in etcd", () => {
         for (const [at, { state }] of all.entries()) {
           assertEquals(compareHistory(state, stored), at <= backup ? "follows" : "lost");
         }
-        const mended = begin({ stored, lost: all.at(-1)!.state, wallMs: NOW_MS - 60_000 });
+        const repaired = begin({ stored, lost: all.at(-1)!.state, wallMs: NOW_MS - 60_000 });
         for (const { state } of [...all, stored]) {
-          assertEquals(compareHistory(state, mended), "follows");
-          assert(mended.state.base > state.version && mended.state.anew);
+          assertEquals(compareHistory(state, repaired), "follows");
+          assert(repaired.state.base > state.version && repaired.state.anew);
         }
       }),
       { seed: 1, numRuns: 200 },
@@ -58,8 +58,8 @@ describe("the history of a cluster in etcd", () => {
       ],
       [true, false, false],
     );
-    const mended = begin({ stored: young, lost: old.state });
-    assertEquals([old, young].map(({ state }) => compareHistory(state, mended)), [
+    const repaired = begin({ stored: young, lost: old.state });
+    assertEquals([old, young].map(({ state }) => compareHistory(state, repaired)), [
       "follows",
       "follows",
     ]);

@@ -19,7 +19,7 @@ interface Remembered {
 }
 
 /** One member's view of the membership. */
-export class Roster {
+export class MemberRoster {
   readonly #evictAfterMs: number;
   #records = new Map<string, Remembered>();
   /** Members that are ignored because their partitioning differs. */

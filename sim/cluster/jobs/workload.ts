@@ -96,7 +96,7 @@ export class JobsWorkload implements Workload {
     if (waiter !== undefined) return `${waiter.name} waits for a lock or a claim`;
     const idle = SINGLETONS.find((name) => ![...this.#holders.get(name) ?? []].some(isRunning)) ??
       [JOB, RETRIED].find((name) => !this.#recovered.has(name));
-    if (idle !== undefined) return `nobody runs ${idle}`;
+    if (idle !== undefined) return `no member runs ${idle}`;
     const [due] = this.#unfinished;
     if (due === undefined || !this.#isGuaranteed(living[0]!, RETRIED)) return undefined;
     return `the run of ${due} was not finished`;

@@ -168,7 +168,7 @@ export const scenario: Scenario = {
       "now: () => key.answeredMs",
       "now: () => clock.now()",
     ]),
-    bug("etcd-backup-believed", "Members adopt a state that is older than their own.", [
+    bug("etcd-backup-adopted", "Members adopt a state that is older than their own.", [
       "core/history.ts",
       'if (known.version > version) return "lost";',
       "",
@@ -178,7 +178,7 @@ export const scenario: Scenario = {
       "return agreeing > 0 &&",
       "return agreeing < 0 &&",
     ]),
-    bug("etcd-silent-watch", "A watch that has stalled is trusted.", [
+    bug("etcd-stalled-watch", "A watch that has stalled is trusted.", [
       "client/mirror.ts",
       "if (await this.#isCurrent({}, signal))",
       "if (!signal.aborted)",

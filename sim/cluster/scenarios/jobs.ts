@@ -18,7 +18,7 @@ export const scenario: Scenario = {
       }],
     },
     {
-      name: "silent-is-dead",
+      name: "unreachable-is-dead",
       what: "A holder that does not answer counts as dead.",
       patches: [{
         file: "jobs/scheduler.ts",
@@ -27,7 +27,7 @@ export const scenario: Scenario = {
       }],
     },
     {
-      name: "holder-not-told",
+      name: "holder-not-notified",
       what: "Work is not aborted when the lease ends.",
       patches: [{
         file: "jobs/grants.ts",
@@ -45,7 +45,7 @@ export const scenario: Scenario = {
       }],
     },
     {
-      name: "duty-elsewhere-not-stored",
+      name: "singleton-grant-not-stored",
       what: "A singleton task on another member than the leader is not stored.",
       patches: [{
         file: "jobs/core/singletons.ts",
@@ -54,7 +54,7 @@ export const scenario: Scenario = {
       }],
     },
     {
-      name: "duty-not-awaited",
+      name: "singleton-not-awaited",
       what: "A leadership moves before its singleton tasks have ended.",
       patches: [{
         file: "jobs/runner.ts",

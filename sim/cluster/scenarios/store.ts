@@ -2,7 +2,7 @@ import { Application } from "../application.ts";
 import type { Scenario } from "../scenario.ts";
 import { storeBugs } from "../store/bugs.ts";
 import { bursts } from "../store/bursts.ts";
-import { Clients } from "../store/clients.ts";
+import { StoreClients } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
@@ -21,7 +21,7 @@ export const scenario: Scenario = {
       faults,
       bursts(world),
       majorityLoss(world),
-      new Clients(world, (process) => faults.onResponse(process)),
+      new StoreClients(world, (process) => faults.onResponse(process)),
       new CommittedChanges(world),
     ];
   },

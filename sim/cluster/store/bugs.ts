@@ -13,14 +13,14 @@ function bug(
 /** The bugs of replication and persistence that the simulator must find. */
 export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
-    "replica-answers-unsynced",
+    "follower-acks-unsynced",
     "A follower acknowledges before its disk has the change.",
     "server/data_plane",
     "journal.afterSync(() => reply.resolve(response))",
     "reply.resolve(response)",
   ),
   bug(
-    "leader-confirms-unsynced",
+    "leader-commits-unsynced",
     "A leader commits before its own disk has the change.",
     "core/replicator",
     "lastIndex, this.syncedIndex)",
@@ -90,14 +90,14 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "undefined",
   ),
   bug(
-    "condition-ignores-unconfirmed",
+    "condition-ignores-uncommitted",
     "An update overlooks an uncommitted write.",
     "core/log_tail",
     "this.#keys.get(key)?.value ?? ",
     "",
   ),
   bug(
-    "whole-before-pieces",
+    "complete-before-chunks",
     "A new replica counts as complete before its chunks have arrived.",
     "core/replica",
     " || this.#chunks.size < this.#chunkCount",

@@ -5,7 +5,7 @@ import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
-import { History, type Invocation } from "./history.ts";
+import { type Invocation, OperationHistory } from "./history.ts";
 
 /** An `update` with an `id`: one operation, however many members send it. */
 interface IdempotentUpdate {
@@ -18,9 +18,9 @@ interface IdempotentUpdate {
 const storeOn = ({ cluster }: Process): Store<string> => cluster.store("texts");
 
 /** A store client on each process. Together they use every call and option, and check its guarantee. */
-export class Clients implements Workload {
+export class StoreClients implements Workload {
   readonly #world: ClusterWorld;
-  readonly #history: History;
+  readonly #history: OperationHistory;
   readonly #losses: Losses;
   readonly #written: (process: Process) => void;
   readonly #updates: IdempotentUpdate[] = [];
@@ -34,7 +34,7 @@ export class Clients implements Workload {
   /** @param written Called after each acknowledged write. */
   constructor(world: ClusterWorld, written: (process: Process) => void = () => {}) {
     this.#world = world;
-    this.#history = new History(() => world.time.nowMs);
+    this.#history = new OperationHistory(() => world.time.nowMs);
     this.#losses = new Losses(world.living);
     this.#written = written;
   }

@@ -16,7 +16,7 @@ export interface Invocation {
 const MAX_STEPS = 20_000_000;
 
 /** The operations of all clients of a store. */
-export class History {
+export class OperationHistory {
   readonly #recorder = new Recorder();
   readonly #nowMs: () => number;
   readonly #retired = new Set<string>();

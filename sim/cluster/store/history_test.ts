@@ -1,10 +1,10 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
-import { History } from "./history.ts";
+import { OperationHistory } from "./history.ts";
 
-describe("History", () => {
+describe("OperationHistory", () => {
   it("reports an exhausted search as a violation", () => {
-    const history = new History(() => 0);
+    const history = new OperationHistory(() => 0);
     for (const value of "123456") {
       history.invoke("write", "key", value).ok();
       history.invoke("leaseRead", "key").ok(value);
@@ -15,7 +15,7 @@ describe("History", () => {
 
   it("exempts only the responses for a lost key that come after the loss", () => {
     const missesWrite = (lostKey: string, isBeforeLoss: boolean) => {
-      const history = new History(() => 0);
+      const history = new OperationHistory(() => 0);
       history.invoke("write", "key", "1").ok();
       const read = history.invoke("leaseRead", "key");
       if (isBeforeLoss) read.ok(null);
