@@ -32,7 +32,7 @@ export function createRuntime(
   { options, addr, simulatedHost, transport, seeds, create, emit }: CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
-  const { hooks, provide, secret, logger } = rest;
+  const { hooks, provide, secret, acceptedSecrets, logger } = rest;
   if (simulatedHost === undefined) warnAboutEnvironment(options(), seeds);
   const name = simulatedHost?.name ?? rest.name ?? addr;
   const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment();
@@ -70,11 +70,16 @@ export function createRuntime(
         name,
         transport: secured((simulatedHost?.transport ?? transport)!, {
           secret,
+          acceptedSecrets,
           refused: (from) => logger.warn("refused a stream without the cluster's secret", { from }),
         }),
         ...(simulatedHost === undefined && {
           newTransport: () =>
-            secured(http2(rest.tls && { tls: rest.tls }), { secret, refused: () => {} }),
+            secured(http2(rest.tls && { tls: rest.tls }), {
+              secret,
+              acceptedSecrets,
+              refused: () => {},
+            }),
         }),
         profile: () => ({ ...profileOf(options(), addr, false), ...persistence.profile }),
         seeds: simulatedHost?.seeds ?? seeds,

@@ -25,6 +25,7 @@ import {
   secretOf,
   text,
 } from "./start/option_checks.ts";
+import { acceptedSecretsOf } from "./start/accepted_secrets.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 
@@ -80,6 +81,12 @@ export interface ClusterOptions extends MemberOptions {
   readonly provide?: DataProvider;
   /** Authenticates members. Line breaks around it are dropped. @default {CLUSTER_SECRET} or none: anyone who reaches the port can join */
   readonly secret?: string;
+  /**
+   * Up to 8 more secrets that members and HTTP callers may present, to rotate `secret` without downtime.
+   *
+   * @default {CK_ACCEPTED_SECRETS} one a line, or none
+   */
+  readonly acceptedSecrets?: readonly string[];
   /** Mutual TLS between members. */
   readonly tls?: ClientTlsOptions;
   /** The log destination; `false` disables logging. @default {logtape()} and warnings on the console while LogTape is not configured */
@@ -112,6 +119,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   listeners: true,
   provide: true,
   secret: true,
+  acceptedSecrets: true,
   tls: true,
   logger: true,
   registry: true,
@@ -208,6 +216,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     listeners: listenersOf(options),
     provide,
     secret: secretOf(options),
+    acceptedSecrets: acceptedSecretsOf(options, secretOf(options)),
     tls,
     logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isSimulated)),
     registry: options.registry,

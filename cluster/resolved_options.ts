@@ -44,6 +44,7 @@ export interface ResolvedOptions {
   readonly listeners: ClusterListeners;
   readonly provide: DataProvider | undefined;
   readonly secret: string | undefined;
+  readonly acceptedSecrets: readonly string[];
   readonly tls: ClientTlsOptions | undefined;
   readonly logger: Logger;
   readonly registry: Registry | undefined;
@@ -93,7 +94,7 @@ export function configOf(
   },
 ): Readonly<Record<string, unknown>> {
   const { coordination, tls, secret, logger: _, registry: __, hooks, provide, ...others } = options;
-  const { member, discovery, listeners, ...rest } = others;
+  const { member, discovery, listeners, acceptedSecrets, ...rest } = others;
   return Object.freeze({
     ...rest,
     weight: 1,
@@ -110,5 +111,6 @@ export function configOf(
     provide: provide !== undefined,
     tls: tls !== undefined,
     secret: secret !== undefined,
+    acceptedSecrets: acceptedSecrets.length,
   });
 }

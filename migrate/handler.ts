@@ -80,7 +80,7 @@ export function migrationHandler(
       throw new ConnectError("this member does not serve now", Code.Unavailable);
     }
     const { migration } = transfers;
-    if (hasBearerSecret(requestHeader.get("authorization"), migration.runtime.options.secret!)) {
+    if (hasBearerSecret(requestHeader.get("authorization"), migration.runtime.options)) {
       return transfers;
     }
     migration.warn("refused a migration without the cluster's secret");

@@ -67,13 +67,13 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
 export async function handleAdminRequest(
   c: Context,
   operation: AdminOperation,
-  { cluster, options: { secret }, runtime }: HttpContext,
+  { cluster, options, runtime }: HttpContext,
   limits: Required<ApiOptions>,
 ): Promise<Response> {
-  if (secret === undefined) {
+  if (options.secret === undefined) {
     return c.json({ error: "admin requests need a cluster with a 'secret'" }, 403);
   }
-  if (!hasBearerSecret(c.req.header("authorization"), secret)) {
+  if (!hasBearerSecret(c.req.header("authorization"), options)) {
     return c.json({ error: "give the cluster's secret as 'authorization: Bearer …'" }, 401, {
       "www-authenticate": "Bearer",
     });

@@ -4,6 +4,9 @@
  * The client starts with {@link NO_SECRET}, or with {@link SECRET} and 16 random bytes. The server responds {@link ACCEPTED}, with a secret followed by
  * 16 random bytes of its own and a proof: HMAC-SHA-256 of its role and both nonces. The client then sends its proof. Any other status is a refusal.
  *
+ * Each end proves its primary secret, and accepts a proof of any of its secrets. If the primaries differ, the server confirms the client's proof with
+ * another {@link ACCEPTED}, so that a refusal reaches the caller of `dial`. A peer with one secret never gets that far, and sees nothing new.
+ *
  * @module
  */
 import { nodeCrypto } from "../../kit/node_crypto.ts";
@@ -39,17 +42,21 @@ export class SecretError extends UnreachableError {}
 
 /** Options of {@link secured}. */
 export interface SecuredOptions {
+  /** The primary secret, which this end proves. */
   readonly secret: string | undefined;
+  /** Other secrets that a peer may prove. */
+  readonly acceptedSecrets?: readonly string[];
   /** Fills bytes with cryptographically secure random numbers. @default {crypto.getRandomValues} */
   readonly fill?: (bytes: Uint8Array<ArrayBuffer>) => void;
   /** Called for a peer with a missing or wrong secret; not for a handshake that is interrupted. */
   readonly refused: (from: string) => void;
 }
 
-/** A transport that connects only peers with the same secret, or peers that both have none. */
+/** A transport that connects only peers that accept each other's primary secret, or that both have none. */
 export function secured(transport: Transport, options: SecuredOptions): Transport {
   const { secret, refused, fill = (bytes) => void crypto.getRandomValues(bytes) } = options;
-  const key = secret === undefined ? undefined : new TextEncoder().encode(secret);
+  const keys = (secret === undefined ? [] : [secret, ...options.acceptedSecrets ?? []])
+    .map((one) => new TextEncoder().encode(one));
   const nonce = () => {
     const bytes = new Uint8Array(NONCE_BYTES);
     fill(bytes);
@@ -64,7 +71,7 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
         packet: () => {}, // packets are not authenticated, and members send none
         connection: async (conn) => {
           const reader = new Reader(conn);
-          const status = await serverHandshake(reader, key, nonce);
+          const status = await serverHandshake(reader, keys, nonce);
           if (status !== ACCEPTED) {
             refused(conn.remoteAddr);
             await conn.write(Uint8Array.of(status));
@@ -78,7 +85,7 @@ export function secured(transport: Transport, options: SecuredOptions): Transpor
       const conn = await transport.dial(to, dialOptions);
       const reader = new Reader(conn);
       try {
-        const status = await clientHandshake(reader, key, nonce);
+        const status = await clientHandshake(reader, keys, nonce);
         if (status === ACCEPTED) return reader.rest();
         throw new SecretError(to, `${to} ${REASONS.get(status) ?? "is not a cluster member"}`);
       } catch (error) {
@@ -99,10 +106,11 @@ type Nonce = () => Uint8Array<ArrayBuffer>;
 /** @returns The server's status, or `WRONG_SECRET` if its proof is invalid. */
 async function clientHandshake(
   reader: Reader,
-  key: Uint8Array | undefined,
+  keys: readonly Uint8Array[],
   nonce: Nonce,
 ): Promise<number> {
   const { conn } = reader;
+  const [key] = keys;
   if (key === undefined) {
     await conn.write(Uint8Array.of(NO_SECRET));
     return (await reader.take(1))[0]!;
@@ -112,22 +120,25 @@ async function clientHandshake(
   const [status] = await reader.take(1);
   if (status !== ACCEPTED) return status!;
   const other = await reader.take(NONCE_BYTES);
-  if (!equal(await reader.take(PROOF_BYTES), proof(key, "accepts", own, other))) {
+  const given = await reader.take(PROOF_BYTES);
+  const proven = keys.findIndex((one) => equal(given, proof(one, "accepts", own, other)));
+  if (proven < 0) {
     // A blank proof reveals nothing, and lets the other end tell a wrong secret from a peer that shuts down.
     await conn.write(new Uint8Array(PROOF_BYTES)).then(() => reader.take(1)).catch(() => {});
     return WRONG_SECRET;
   }
   await conn.write(proof(key, "dials", own, other));
-  return ACCEPTED;
+  return proven === 0 ? ACCEPTED : (await reader.take(1))[0]!;
 }
 
 /** @returns The status. The caller sends a refusal. */
 async function serverHandshake(
   reader: Reader,
-  key: Uint8Array | undefined,
+  keys: readonly Uint8Array[],
   nonce: Nonce,
 ): Promise<number> {
   const { conn } = reader;
+  const [key] = keys;
   const [kind] = await reader.take(1);
   if (kind !== NO_SECRET && kind !== SECRET) throw new Error("The peer is not a cluster member");
   if (key === undefined) {
@@ -139,7 +150,10 @@ async function serverHandshake(
   const other = await reader.take(NONCE_BYTES);
   const own = nonce();
   await conn.write(Uint8Array.of(ACCEPTED, ...own, ...proof(key, "accepts", other, own)));
-  if (!equal(await reader.take(PROOF_BYTES), proof(key, "dials", other, own))) return WRONG_SECRET;
+  const given = await reader.take(PROOF_BYTES);
+  const proven = keys.findIndex((one) => equal(given, proof(one, "dials", other, own)));
+  if (proven < 0) return WRONG_SECRET;
+  if (proven > 0) await conn.write(Uint8Array.of(ACCEPTED));
   return ACCEPTED;
 }
 

@@ -42,3 +42,28 @@ describe("reports of refused streams", () => {
     });
   }
 });
+
+describe("several secrets", () => {
+  const lists = [["a"], ["b"], ["a", "a"], ["a", "b"], ["b", "a"], ["c", "a"], ["b", "c", "a"]];
+
+  it("connect exactly the peers that accept each other's primary, and add no byte to the stream", async () => {
+    for (const own of lists) {
+      for (const other of lists) {
+        const network = memoryNetwork();
+        let refusals = 0;
+        const end = (addr: string, [secret, ...acceptedSecrets]: string[]) =>
+          secured(network.transport(addr), { secret, acceptedSecrets, refused: () => refusals++ });
+        await using client = end("a:1", own);
+        await using server = end("b:1", other);
+        server.serve({ packet() {}, connection: async (conn) => conn.write((await conn.read())!) });
+        const connects = own.includes(other[0]!) && other.includes(own[0]!);
+        if (connects) {
+          const conn = await client.dial("b:1");
+          await conn.write(Uint8Array.of(7));
+          assertEquals([...(await conn.read())!], [7], `${own} dials ${other}`);
+        } else await assertRejects(() => client.dial("b:1"), SecretError, "has another secret");
+        assertEquals(refusals, connects ? 0 : 1, `${own} dials ${other}`);
+      }
+    }
+  });
+});
