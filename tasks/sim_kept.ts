@@ -8,23 +8,9 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { appendFile, readdir, readFile } from "node:fs/promises";
 import { deserialize, serialize } from "node:v8";
+import { sourceFolders } from "../sim/planted/load.ts";
 import type { Job } from "./sim_jobs.ts";
 import { doAll, type DoAllOptions, type Timed } from "./sim_pool.ts";
-
-/** What a run depends on. */
-const SOURCES = [
-  "cluster",
-  "etcd",
-  "gossip",
-  "kit",
-  "membership",
-  "objects",
-  "partition",
-  "raft",
-  "shard",
-  "sim",
-  "transport",
-] as const;
 
 /** Options of {@link doRest}. */
 export interface DoRestOptions extends DoAllOptions {
@@ -38,7 +24,7 @@ export async function doRest(
   { file, ...options }: DoRestOptions,
 ): Promise<readonly Timed[]> {
   if (file === undefined) return await doAll(jobs, options);
-  const sources = await digestOf(SOURCES);
+  const sources = await digestOf(await sourceFolders());
   const keyOf = (job: Job): string => `${sources} ${JSON.stringify(job)}`;
   const kept = new Map<string, Timed>();
   for (const line of (await readFile(file, "utf8").catch(() => "")).split("\n")) {

@@ -47,9 +47,7 @@ export async function plantInCluster(
   scenarioName: string = DEFAULT_SCENARIO,
 ): Promise<typeof playCluster> {
   const folder = await patchedSources(`${scenarioName}-${name}`, patches, {
-    rooms: (await readdir(ROOT, { withFileTypes: true })).filter((entry) =>
-      entry.isDirectory() && !NO_SOURCES.test(entry.name)
-    ).map(({ name }) => name),
+    rooms: await sourceFolders(),
     patchedRoom: ".",
   });
   const module = await import(new URL("sim/cluster/play.ts", folder).href) as {
@@ -62,6 +60,13 @@ export async function plantInCluster(
     const played = await module.playCluster(seed, { ...options, scenario });
     return played.violation?.includes(trips) ? played : { ...played, violation: undefined };
   };
+}
+
+/** The top-level folders that a simulation can import from, sorted. */
+export async function sourceFolders(): Promise<readonly string[]> {
+  return (await readdir(ROOT, { withFileTypes: true }))
+    .filter((entry) => entry.isDirectory() && !NO_SOURCES.test(entry.name))
+    .map(({ name }) => name).sort();
 }
 
 /** Which sources are copied, and in which of them the patches' files are. */
