@@ -1,5 +1,5 @@
 /**
- * The lint rules that keep the cores pure and the library quiet. `purity/core`: in `shard/`, `gossip/`, `partition/`, `kit/pure/` and every folder
+ * The lint rules that keep the cores pure and the library quiet. `purity/core`: in `shard/`, `gossip/`, `placement/`, `kit/pure/` and every folder
  * named `core` no clock, no randomness, no timers, no `await`, no logging, no `node:*`, and no import of an edge. Tests and harnesses beside
  * them are exempt. `purity/quiet`: no published file writes to the console; what is worth saying goes through the logger.
  */

@@ -10,6 +10,13 @@ const anchorsOf = (page: URL) =>
   [...text(page).matchAll(/^#+ (.*)/gm)]
     .map(([, title]) => `#${title!.toLowerCase().replaceAll(/[^\w -]/g, "").replaceAll(" ", "-")}`);
 
+const pagesIn = (folder: string): string[] =>
+  readdirSync(new URL(folder, root), { withFileTypes: true }).flatMap((entry) => {
+    if (/^(\.|node_modules$|dist$)/.test(entry.name)) return [];
+    if (entry.isDirectory()) return pagesIn(`${folder}${entry.name}/`);
+    return entry.name.endsWith(".md") ? [folder + entry.name] : [];
+  });
+
 describe("the manual", needs("read"), () => {
   it("begins with a README of at most 150 lines that names a newcomer's two commands", () => {
     assert(text("README.md").split("\n").length <= 150);
@@ -18,10 +25,9 @@ describe("the manual", needs("read"), () => {
     }
   });
 
-  it("links only to files and headings that there are", () => {
-    const pages = ["./", "docs/", "bench/", "sim/", "transport/", "gossip/"]
-      .flatMap((folder) => readdirSync(new URL(folder, root)).map((name) => folder + name))
-      .filter((page) => page.endsWith(".md"));
+  it("links only to files and headings that exist", () => {
+    const pages = pagesIn("");
+    assert(pages.includes("docs/guides/store.md"));
     const broken = pages.flatMap((page) =>
       [...text(page).replaceAll(/```[^]*?```/g, "").matchAll(/\]\((?!https?:)([^) ]+)\)/g)]
         .filter(([, link]) => {
@@ -30,5 +36,26 @@ describe("the manual", needs("read"), () => {
         }).map(([, link]) => `${page}: ${link}`)
     );
     assertEquals(broken, []);
+  });
+
+  it("has every page in its index", () => {
+    const index = text("docs/README.md");
+    const missing = pagesIn("docs/").filter((page) => !index.includes(`(${page.slice(5)})`));
+    assertEquals(missing, ["docs/README.md"]);
+  });
+
+  it("has a remedy for every error reason that the source uses", () => {
+    const reference = text("docs/reference/errors.md");
+    const sources = ["client", "cluster", "coordination", "jobs", "objects", "store"].flatMap((
+      folder,
+    ) =>
+      readdirSync(new URL(folder, root), { recursive: true, encoding: "utf8" })
+        .filter((file) => /(?<!_test)\.ts$/.test(file)).map((file) => text(`${folder}/${file}`))
+    );
+    const reasons = [...sources.join().matchAll(/new ClusterError\(\s*"(\w+)"/g)].map((
+      [, reason],
+    ) => reason);
+    assert(reasons.includes("noMajority"));
+    assertEquals(reasons.filter((reason) => !reference.includes(`\`${reason}\``)), []);
   });
 });

@@ -37,8 +37,6 @@ describe("rule codes", needs("read"), () => {
     for (const file of sources()) {
       const prose = readFileSync(new URL(file, root), "utf8").match(PROSE)?.join("\n") ?? "";
       for (const [code] of prose.matchAll(CODE)) {
-        // The store has a numbered test whose name already states the behaviour.
-        if (/^M\d/.test(code) && /^store\/.*_test\.ts$/.test(file)) continue;
         used.add(code);
         if (!known.get(partOf(file))?.includes(code)) missing.add(`${code} (${file})`);
       }
