@@ -153,6 +153,7 @@ describe("programs in docs/", needs("net", "read", "write", "run", "env"), () =>
       console.log(response.status, await response.text());
       process.on("exit", () => console.log("it left as", node.currentState));
       process.kill(process.pid, "SIGTERM");`;
-    await prints(`${shown}\n${probe}\n`, /200 participant\n[^]*it left as terminating\n/);
+    const pod = `process.env.POD_IP = "127.0.0.1";`; // the machine may have only loopback
+    await prints(`${pod}\n${shown}\n${probe}\n`, /200 participant\n[^]*it left as terminating\n/);
   });
 });
