@@ -64,16 +64,17 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /**
-   * Listens on a port, mounts `api()` under `/cluster`, and starts a member. Without options it forms a
-   * single-member cluster.
+   * Listens on a port, mounts `api()` under `/cluster`, and starts a member. With no address, seeds, discovery or
+   * `dir`, it takes the next free port and joins the other copies of this program on this machine.
    *
    * @throws {Error} When the port is in use, and as `start()` does. Nothing is left open.
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
-    return listenAndJoin(options, (own, onClosed, direct) => {
+    return listenAndJoin(options, (own, { onClosed, direct, keepAlive }) => {
       const cluster = new Cluster(own);
       cluster.#lifecycle.onClosed = onClosed;
       cluster.#lifecycle.direct = direct;
+      if (keepAlive !== undefined) cluster.#lifecycle.keepAlive.add(keepAlive);
       return cluster;
     });
   }

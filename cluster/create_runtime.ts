@@ -1,4 +1,5 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
+import type { KeepAlive } from "../kit/keep_alive.ts";
 import { batchedDefer } from "../kit/turn.ts";
 import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -21,6 +22,7 @@ export interface CreateRuntimeOptions {
   readonly addr: string;
   readonly simulatedHost: SimulatedHost | undefined;
   readonly transport: Transport | undefined;
+  readonly keepAlive: KeepAlive;
   readonly seeds: readonly string[];
   readonly create: Awaited<ReturnType<Backend["load"]>>;
   readonly emit: MemberRuntimeOptions["emit"];
@@ -29,13 +31,13 @@ export interface CreateRuntimeOptions {
 /** Assembles the runtime of a member that is starting. */
 export function createRuntime(
   cluster: ClusterReader,
-  { options, addr, simulatedHost, transport, seeds, create, emit }: CreateRuntimeOptions,
+  { options, addr, simulatedHost, transport, keepAlive, seeds, create, emit }: CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, acceptedSecrets, logger } = rest;
   if (simulatedHost === undefined) warnAboutEnvironment(options(), seeds);
   const name = simulatedHost?.name ?? rest.name ?? addr;
-  const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment();
+  const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment(keepAlive);
   // Shared by the disk and the network, so that the writes of one turn are synced and sent together.
   const deferBatched = batchedDefer(defer);
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;

@@ -18,6 +18,8 @@ export interface Internals {
   readonly running: (action: string) => MemberRuntime;
   /** Advances virtual time, if there is any, until the promise settles. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+  /** Hands off as `close()` does, but goes on serving calls. Afterwards only pending calls keep the process alive. */
+  readonly standBy: () => Promise<void>;
   /** @throws {ClusterError} `noAgreement` with a strategy that has no consensus. */
   readonly assertConsensus: (action: string) => void;
   /** Adds a module's metrics to the member's. Returns a function that unregisters them. */

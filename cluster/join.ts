@@ -4,16 +4,20 @@
  * @module
  */
 import { Hono } from "hono";
-import { isLoopback, parseIp, splitHostPort } from "../kit/ip.ts";
+import type { Discovery } from "../discovery/discovery.ts";
+import { memberVariable } from "../kit/environment.ts";
+import { splitHostPort } from "../kit/ip.ts";
+import { KeepAlive } from "../kit/keep_alive.ts";
 import type { Logger } from "../kit/logger.ts";
-import type { ClientTlsOptions } from "../transport/http2.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
-import { type Listener, listenWith, type ServerTlsOptions } from "../transport/listen.ts";
+import { reachableAt } from "../coordination/environment.ts";
 import type { Cluster } from "./cluster.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { type ClusterOptions, resolveOptions } from "./options.ts";
 import { seedsOf } from "./start/option_checks.ts";
-import { listenHost } from "./start/listen_host.ts";
+import type { ResolvedOptions } from "./resolved_options.ts";
+import type { LocalCopies } from "./start/local_copies.ts";
+import type { Port } from "./start/port.ts";
 import { closeOnSignals } from "./start/signals.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
@@ -22,13 +26,16 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   readonly seeds?: readonly string[];
   /**
    * `host:port` or `:port`; 0 takes a free port. Without a host, other machines reach it only if there is a `secret`, or if seeds or discovery
-   * are on other machines; the log says so. It then listens in the address family that it advertises. @default {":7946"}
+   * are on other machines; the log says so. It then listens in the address family that it advertises.
+   *
+   * @default {CK_LISTEN} or ":7946"; the next free port if there are no seeds, discovery, `advertiseAddr` or `dir` either
    */
   readonly listen?: string;
-  /** The address that other members connect to, if it differs from `listen`. */
+  /** The address that other members connect to, if it differs from `listen`. @default {CK_ADVERTISE} */
   readonly advertiseAddr?: string;
   /**
-   * Whether SIGTERM and SIGINT close the member before they end the process. If the program listens to them too, it decides when to exit.
+   * Whether SIGTERM and SIGINT close the member before they end the process. If the program listens to them too, the member hands off
+   * and serves calls until the program closes it or has nothing left to do, for at most `drainTimeoutMs`.
    * A second SIGINT exits immediately. @default {true}
    */
   readonly closeOnSignals?: boolean;
@@ -36,60 +43,76 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   readonly signal?: AbortSignal;
 }
 
-/** Mutual TLS: the server presents the member's certificate and requires one from each client. */
-function serverTls({ ca, cert, key, certificates }: ClientTlsOptions): ServerTlsOptions {
-  return {
-    requestClientCert: true,
-    ...(certificates !== undefined && { certificates }),
-    ...(ca !== undefined && { ca }),
-    ...(cert !== undefined && { cert }),
-    ...(key !== undefined && { key }),
-  };
+/** What was opened for a member. */
+export interface JoinResources {
+  /** For the member to call once it is closed. */
+  readonly onClosed: () => Promise<void>;
+  readonly direct?: DirectStreams;
+  /** The port's server and sockets. */
+  readonly keepAlive?: KeepAlive;
 }
 
-/**
- * Opens a port, starts a member there, and closes both together.
- *
- * @param make Creates the member, which calls `onClosed` once it is closed.
- */
+const DEFAULT_LISTEN = ":7946";
+
+/** Opens a port, starts a member there, and closes both together. */
 export async function listenAndJoin(
   options: JoinOptions,
-  make: (options: ClusterOptions, onClosed: () => Promise<void>, direct?: DirectStreams) => Cluster,
+  make: (options: ClusterOptions, resources: JoinResources) => Cluster,
 ): Promise<Cluster> {
-  const {
-    seeds,
-    listen: at = ":7946",
-    advertiseAddr = "",
-    closeOnSignals: closes = true,
-    ...rest
-  } = options;
-  const { signal, ...own } = rest;
+  const { seeds: _, listen: __, closeOnSignals: closes = true, signal, ...own } = options;
   const callOptions = signal === undefined ? {} : { signal };
   signal?.throwIfAborted();
   if (own.coordination !== undefined && backendOf(own.coordination)?.simulatedHost !== undefined) {
-    const cluster = make({ ...own, advertiseAddr }, () => Promise.resolve());
-    await cluster.start(seeds, callOptions);
+    const cluster = make({ advertiseAddr: "", ...own }, { onClosed: () => Promise.resolve() });
+    await cluster.start(options.seeds, callOptions);
     return cluster;
   }
-  const { secret, logger } = resolveOptions({ ...own, advertiseAddr: advertiseAddr || ":1" });
+  const { listen = memberVariable("CK_LISTEN"), advertiseAddr = memberVariable("CK_ADVERTISE") } =
+    options;
+  const member = resolveOptions({ ...own, advertiseAddr: advertiseAddr || ":1" });
+  const seeds = seedsOf(options.seeds);
   const app = new Hono();
   const closed = Promise.withResolvers<void>();
   let close = () => closed.promise;
-  const undo = [await replaceMemberAt(at, () => close())];
+  const undo = [await replaceMemberAt(listen ?? DEFAULT_LISTEN, () => close(), member.logger)];
+  let port: Port | undefined;
+  let copies: LocalCopies | undefined;
   const onClosed = async () => {
     for (const act of undo) act();
+    await copies?.close().catch(() => {}); // what stays behind counts as dead
+    await port?.server.close().finally(closed.resolve);
     closed.resolve();
-    await port?.server.close();
   };
-  let port: Port | undefined;
   try {
-    port = await openPort({
-      ...options,
-      seeds: seedsOf(seeds),
-      logger,
-      ...(secret !== undefined && { secret }),
-    }, app);
-    const cluster = make({ ...own, advertiseAddr: port.advertiseAddr }, onClosed, port.direct);
+    let remedy = "Give each member a port of its own, in 'listen' or CK_LISTEN";
+    if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
+      const { LocalCopies } = await import("./start/local_copies.ts");
+      copies = await LocalCopies.open(member.clusterName).catch(({ message }) => {
+        remedy = `Copies of this program do not find each other, as ${message}`;
+        return undefined;
+      });
+    }
+    const keepAlive = new KeepAlive();
+    port = await (await import("./start/port.ts")).openPort({
+      member,
+      listen: listen ?? DEFAULT_LISTEN,
+      candidates: copies?.ports(),
+      remedy,
+      advertiseAddr,
+      seeds,
+      fetch: (request, env) => app.fetch(request, env as object),
+      keepAlive,
+      signal,
+    });
+    const cluster = make({
+      ...own,
+      advertiseAddr: port.advertiseAddr,
+      ...(copies &&
+        {
+          minClusterSize: member.minClusterSize ?? 1,
+          discovery: await meet(copies, port, signal),
+        }),
+    }, { onClosed, direct: port.direct, keepAlive });
     app.route("/", cluster.routes());
     app.route("/cluster", cluster.api());
     app.route("/", cluster.metricsRoutes());
@@ -103,69 +126,20 @@ export async function listenAndJoin(
   }
 }
 
-/** A port that was opened for a member. */
-interface Port {
-  readonly server: Listener;
-  readonly direct: DirectStreams;
-  /** The value for the member's `advertiseAddr` option. */
-  readonly advertiseAddr: string;
+/** Whether nothing but seeds could tell the member where its cluster is. */
+function isUnconfigured({ coordination, discovery }: ResolvedOptions): boolean {
+  const { dir, servers } = backendOf(coordination)!;
+  return discovery === undefined && dir === undefined && servers === undefined;
 }
 
-/**
- * Opens the listener.
- *
- * @throws {TypeError} When `listen` is no address.
- * @throws {Error} When the address cannot be bound.
- */
-async function openPort(
-  options: JoinOptions & { readonly logger: Logger },
-  app: Hono,
-): Promise<Port> {
-  const { seeds, discovery, secret, tls, listen: at = ":7946", advertiseAddr, logger } = options;
-  const digits = /^(.*):(\d{1,5})$/.exec(String(at));
-  const [, host = "", port = ""] = digits ?? [];
-  if (digits === null || (host !== "" && splitHostPort(host) === undefined)) {
-    throw new TypeError(
-      `Cannot join as 'listen' must be host:port or :port: current value is ${at}`,
-    );
-  }
-  const servers = backendOf(options.coordination!)?.servers ?? [];
-  // Anyone who reaches the port can join, so bind to loopback unless remote peers are expected.
-  const isOpen = [...seeds ?? [], advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
-    secret !== undefined || servers.length > 0;
-  const hostname = host !== "" ? host : await listenHost({
-    isOpen,
-    advertiseAddr: advertiseAddr || ":1",
-    peers: [...seeds ?? [], ...servers],
-    signal: options.signal,
-  });
-  const direct = new (await import("../transport/direct/direct_streams.ts")).DirectStreams(tls);
-  const server = await listenWith({
-    hostname,
-    port: Number(port),
-    fetch: (request, env) => app.fetch(request, env as object),
-    ...(tls !== undefined && { tls: serverTls(tls) }),
-  }, direct.accept);
-  const ip = parseIp(splitHostPort(hostname)!.host);
-  if (secret === undefined && tls === undefined && !(ip !== undefined && isLoopback(ip))) {
-    logger.warn(
-      `anyone who reaches ${server.addr} can join, as there is neither a secret nor tls: give all members one 'secret'`,
-    );
-  }
-  const isAny = hostname === "0.0.0.0" || hostname === "[::]" || hostname === "::";
-  return {
-    server,
-    direct,
-    advertiseAddr: advertiseAddr ?? (isAny ? `:${server.port}` : server.addr),
-  };
-}
-
-/** Whether an address names a host that is not the loopback. */
-function isRemote(addr: string): boolean {
-  const host = splitHostPort(addr)?.host;
-  if (!host || host === "localhost") return false;
-  const ip = parseIp(host);
-  return ip === undefined || !isLoopback(ip);
+/** Registers the member among the copies of its program. @returns The source of their addresses. */
+async function meet(
+  copies: LocalCopies,
+  { server, advertiseAddr }: Port,
+  signal: AbortSignal | undefined,
+): Promise<Discovery> {
+  await copies.register(server.port);
+  return copies.discovery(splitHostPort(await reachableAt(advertiseAddr, [], signal))!.host);
 }
 
 /** Key of this process's members by `listen` address. Global, because hot reload loads this module again. */
@@ -178,12 +152,21 @@ type Opened = Map<string, () => Promise<void>>;
  *
  * @returns A function that unregisters it.
  */
-async function replaceMemberAt(at: string, close: () => Promise<void>): Promise<() => void> {
+async function replaceMemberAt(
+  at: string,
+  close: () => Promise<void>,
+  logger: Logger,
+): Promise<() => void> {
   const shared = globalThis as { [OPENED]?: Opened };
   const opened = shared[OPENED] ??= new Map();
   const before = opened.get(at);
   if (!/(^|:)0$/.test(at)) opened.set(at, close);
-  await before?.();
+  if (before !== undefined) {
+    logger.warn(
+      `replacing this process's member on ${at}, as Cluster.join() was called again. Unless this is a hot reload, join once and share the member`,
+    );
+    await before();
+  }
   return () => {
     if (opened.get(at) === close) opened.delete(at);
   };

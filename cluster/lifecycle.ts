@@ -2,9 +2,11 @@ import { detached } from "../kit/context.ts";
 import { guardListeners } from "../kit/guard.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { systemClock } from "../kit/clock.ts";
+import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
-import { http2, type Http2Transport } from "../transport/http2.ts";
+import { type Http2Transport, memberHttp2 } from "../transport/http2.ts";
+import { levelOf } from "../coordination/protocol.ts";
 import { handOff } from "./handoff/shutdown.ts";
 import { reachableAt } from "../coordination/environment.ts";
 import { awaitLeaders } from "./operations.ts";
@@ -33,11 +35,15 @@ export class Lifecycle {
   readonly transport: Http2Transport | undefined;
   /** Set when the member has a port of its own. */
   direct: DirectStreams | undefined;
+  /** The member's timers and sockets. */
+  readonly keepAlive: KeepAlive = new KeepAlive();
   addr: string;
   runtime: MemberRuntime | undefined;
   readonly #startListeners: ((runtime: MemberRuntime) => void)[] = [];
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
+  /** Set by {@link standBy}; closing aborts it. */
+  #standby: AbortController | undefined;
   readonly http: MemberHttp;
   /** Releases resources that were opened for this member, such as its listener. */
   onClosed: () => Promise<void> = () => Promise.resolve();
@@ -58,7 +64,7 @@ export class Lifecycle {
     }
     this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
     this.transport = this.simulatedHost === undefined
-      ? http2(tls === undefined ? {} : { tls })
+      ? memberHttp2(tls === undefined ? {} : { tls }, this.keepAlive)
       : undefined;
     this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
     defineInternals(this.#cluster, {
@@ -66,6 +72,7 @@ export class Lifecycle {
         this.runtime ? attach(this.runtime) : void this.#startListeners.push(attach),
       running: (action) => this.running(action),
       waiting: (promise) => this.waiting(promise),
+      standBy: () => this.standBy(),
       assertConsensus: (action) => this.assertConsensus(action),
       addMetrics: (metrics) => {
         const unregisterMetrics = metrics.registerIn(this.http.registry, "metrics");
@@ -90,9 +97,32 @@ export class Lifecycle {
     assertConsensus(this.options.coordination, action);
   }
 
-  /** Advances virtual time, if there is any, until the promise settles. */
+  /** Advances virtual time, or keeps the process alive in standby, until the promise settles. */
   waiting<T>(promise: Promise<T>): Promise<T> {
-    return this.simulatedHost === undefined ? promise : this.simulatedHost.during(promise);
+    if (this.simulatedHost !== undefined) return this.simulatedHost.during(promise);
+    return this.#standby === undefined ? promise : keepAliveDuring(promise);
+  }
+
+  /** See `Internals.standBy`. */
+  async standBy(): Promise<void> {
+    const { runtime, options } = this;
+    if (runtime === undefined || this.#closing !== undefined) return;
+    const { signal } = this.#standby = new AbortController();
+    runtime.isShutdownPending = true;
+    runtime.watchers.changedSoon();
+    const permanent = !backendOf(options.coordination)!.durable;
+    await this.waiting(
+      handOff(runtime, { ...options, permanent, keepsServing: true, clock: runtime.clock, signal }),
+    );
+    if (!signal.aborted) this.keepAlive.unref();
+  }
+
+  /** A member in standby can let its process exit over direct streams, but not over HTTP/2 on Deno and Bun. */
+  #prefersDirect(to: string): boolean {
+    if (this.runtime === undefined) return false;
+    const { state, isShutdownPending } = this.runtime;
+    return levelOf(state) >= 2 &&
+      (isShutdownPending || state.members.some(({ addr, leaving }) => leaving && addr === to));
   }
 
   running(action: string): MemberRuntime {
@@ -119,7 +149,9 @@ export class Lifecycle {
       options: () => this.options,
       addr: this.addr,
       simulatedHost,
-      transport: this.direct?.over(this.transport!) ?? this.transport,
+      transport: this.direct?.over(this.transport!, (to) => this.#prefersDirect(to)) ??
+        this.transport,
+      keepAlive: this.keepAlive,
       seeds,
       create,
       emit: (event) =>
@@ -142,7 +174,9 @@ export class Lifecycle {
   }
 
   end(permanent: boolean, { signal }: CallOptions): Promise<void> {
-    this.#closing ??= this.waiting(this.#shutDown(permanent, signal)).finally(() => this.#closed());
+    this.#standby?.abort();
+    this.#closing ??= this.waiting(this.#shutDown(permanent, signal))
+      .finally(() => this.waiting(this.#closed()));
     return this.#closing;
   }
 

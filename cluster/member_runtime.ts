@@ -83,6 +83,7 @@ export class MemberRuntime implements DataContext {
   readonly rpc: MemberRpc;
   readonly watchers: Watchers = new Watchers();
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
+  isShutdownPending: boolean = false;
   /** The state that is visible to the application. */
   #localView: LocalView;
   /** The latest committed state. Older than the local view while the log is replayed. */

@@ -1,13 +1,14 @@
 import { advertiseAddress } from "../advertise/mod.ts";
-import { systemClock } from "../kit/clock.ts";
+import { systemClockOf } from "../kit/clock.ts";
+import type { KeepAlive } from "../kit/keep_alive.ts";
 import { hostPort, splitHostPort } from "../kit/ip.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import type { Environment } from "./strategy.ts";
 
 /** The system's clocks and randomness. */
-export function systemEnvironment(): Environment {
+export function systemEnvironment(keepAlive?: KeepAlive): Environment {
   return {
-    clock: systemClock(),
+    clock: systemClockOf(keepAlive),
     wallMs: () => Date.now(),
     random: cryptoRandom(),
     defer: (act) => void setImmediate(act),

@@ -38,6 +38,8 @@ export interface MemberContext extends Environment {
   readonly protocols: Strategy["protocols"];
   /** Calls that are aborted when the member closes. */
   readonly calls: Calls;
+  /** Whether the application is draining after a signal: the member takes no new work, but still serves its calls. */
+  readonly isShutdownPending: boolean;
   /** Work that `close()` awaits after handoff. `signal` aborts after `drainTimeoutMs`. */
   readonly drains: Set<(signal: AbortSignal) => unknown>;
   /** Commits a command. When this resolves, {@link state} includes it. */

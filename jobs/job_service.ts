@@ -115,7 +115,7 @@ export class JobService {
    * Declares that this member can run a job or singleton task. @returns Withdraws the declaration.
    */
   declare(partition: number, declaration: Declaration, work: Work): () => void {
-    if (this.#isDraining) return () => {};
+    if (this.#isDraining || this.#context.isShutdownPending) return () => {};
     if (declaration.kind === "job") {
       this.#watchSkew();
       this.#checkPlan(declaration.name, declaration.plan);
@@ -277,17 +277,23 @@ export class JobService {
   #update(): void {
     const { state, local } = this.#context;
     const own = memberOf(state, local.member);
-    if (own?.leaving !== undefined && own.session?.number === local.session) this.#stopAccepting();
+    const isLeaving = own?.leaving !== undefined && own.session?.number === local.session;
+    if (this.#context.isShutdownPending) this.#withdrawAll();
+    else if (isLeaving) this.#stopAccepting();
     this.#grants.update();
     this.#schedulers.update();
     this.#sessions.update();
     for (const client of this.#clients.values()) client.update();
   }
 
+  #withdrawAll(): void {
+    for (const withdraw of this.#withdrawals) withdraw();
+  }
+
   /** Withdraws all declarations and rejects all waiters. */
   #stopAccepting(): void {
     this.#isDraining = true;
-    for (const withdraw of this.#withdrawals) withdraw();
+    this.#withdrawAll();
     const stopped = new StoppedError("take a lock");
     for (const client of this.#clients.values()) client.cancelAll(stopped);
   }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { KeepAlive } from "./keep_alive.ts";
 import { timeout } from "./timeout.ts";
 
 /** Monotonic time. Readings of two clocks have nothing to do with each other. */
@@ -33,18 +34,32 @@ export interface Clock {
  * ```
  */
 export function systemClock(): Clock {
+  return systemClockOf(undefined);
+}
+
+/** {@link systemClock} for a component that may stop keeping the process alive. */
+export function systemClockOf(keepAlive: KeepAlive | undefined): Clock {
   return Object.freeze({
     now: () => performance.now(),
     setTimer(afterMs: number, fire: () => void): () => void {
       const due = performance.now() + afterMs;
       let timer: ReturnType<typeof setTimeout> | undefined;
+      let untrack: (() => void) | undefined;
       // Rounded up, and checked on firing: a timeout may fire a fraction of a millisecond before its time.
       const arm = () => {
-        const left = Math.max(0, Math.ceil(due - performance.now()));
-        timer = timeout(left, () => performance.now() < due ? arm() : fire());
+        timer = timeout(Math.max(0, Math.ceil(due - performance.now())), () => {
+          untrack?.();
+          if (performance.now() < due) arm();
+          else fire();
+        });
+        // Early versions of Deno 2 return a number.
+        if (typeof timer === "object") untrack = keepAlive?.add(timer);
       };
       arm();
-      return () => clearTimeout(timer);
+      return () => {
+        untrack?.();
+        clearTimeout(timer);
+      };
     },
   });
 }

@@ -63,6 +63,8 @@ export class Host {
     const { clock } = this.#context;
     this.#cancelTick = clock.setTimer(TICK_MS, () => {
       this.#tick();
+      // A server that drains waits for its WebSockets.
+      if (this.#context.isShutdownPending) this.gateway.closeSockets();
       this.gateway.tick(clock.now());
       this.owner.tick(clock.now());
     });

@@ -51,7 +51,11 @@ export class Dialled {
   /** Ends all of them, and dials no more. */
   close(): void {
     this.#closed = true;
-    const reason = new Error("The transport is closed");
+    this.abortAll(new Error("The transport is closed"));
+  }
+
+  /** Ends all of them. */
+  abortAll(reason: Error): void {
     for (const life of [...this.#lives]) life.abort(reason);
   }
 }

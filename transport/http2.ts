@@ -4,6 +4,7 @@
  * @module
  */
 import type { Hono as App } from "hono";
+import type { KeepAlive } from "../kit/keep_alive.ts";
 import { type Counters, counters } from "./_counters.ts";
 import { Dialled, type Life } from "./_dialled.ts";
 import { framed } from "./_framed.ts";
@@ -23,6 +24,7 @@ import type { Session } from "./http2/session.ts";
 import { SessionPool } from "./http2/session_pool.ts";
 import {
   type Conn,
+  ConnResetError,
   type DialOptions,
   type SendOptions,
   type Transport,
@@ -75,6 +77,11 @@ export function http2(options: Http2Options = {}): Http2Transport {
   return new Http2(resolveHttp2Options(options));
 }
 
+/** {@link http2} for a member, which may stop keeping the process alive. */
+export function memberHttp2(options: Http2Options, keepAlive: KeepAlive): Http2Transport {
+  return new Http2({ ...resolveHttp2Options(options), keepAlive });
+}
+
 /** A stream whose status 200 has arrived. */
 interface Opened {
   readonly session: Session;
@@ -100,6 +107,14 @@ class Http2 implements Http2Transport {
     this.#acceptor = new Acceptor({ counters, options });
     const app = this.#acceptor.routes();
     this.fetch = async (request, env) => await app.fetch(request, env as object);
+    // Streams of `fetch`, `Deno.serve` and `Bun.serve` have no unref(). Their users dial again.
+    options.keepAlive?.add({
+      unref: () => {
+        const reason = new ConnResetError("The member is shutting down");
+        this.#dialled.abortAll(reason);
+        this.#acceptor.abortAll(reason);
+      },
+    });
   }
 
   get stats(): TransportStats {

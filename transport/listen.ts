@@ -5,9 +5,9 @@
  */
 import { hostPort } from "../kit/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
-import type { DirectHandler } from "./direct/sniff.ts";
+import type { KeepAlive } from "../kit/keep_alive.ts";
 import { guarded } from "./_guard.ts";
-import type { Listener, ListenOptions } from "./listen_types.ts";
+import type { Listener, ListenOptions, MemberPort } from "./listen_types.ts";
 import { deferringUpgrades, websocket } from "./websocket/bun.ts";
 
 export type { Listener, ListenOptions, ServerTlsOptions } from "./listen_types.ts";
@@ -28,6 +28,7 @@ interface DenoServe {
   ): {
     readonly addr: DenoAddr;
     readonly finished: Promise<void>;
+    unref(): void;
   };
 }
 
@@ -36,6 +37,7 @@ interface BunServe {
     readonly port: number;
     readonly address: { readonly address: string };
     stop(closeActiveConnections?: boolean): Promise<void>;
+    unref(): void;
   };
 }
 
@@ -66,14 +68,14 @@ export function listen(options: ListenOptions): Promise<Listener> {
 /** {@link listen} for the members' port, which also accepts direct streams where it can. */
 export async function listenWith(
   options: ListenOptions,
-  onDirect: DirectHandler | undefined,
+  member: MemberPort | undefined,
 ): Promise<Listener> {
   check(options);
   options.signal?.throwIfAborted();
   const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // as URLs have IPv6
   const fetch = guarded((request, env) => options.fetch(request, env));
   try {
-    return await listenHere({ ...options, hostname, fetch }, onDirect);
+    return await listenHere({ ...options, hostname, fetch }, member);
   } catch (cause) {
     options.signal?.throwIfAborted();
     if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // misuse says what is wrong
@@ -97,26 +99,32 @@ function check(options: ListenOptions): void {
 /** {@link ListenOptions} with an address to listen on. */
 type Placed = ListenOptions & { readonly hostname: string };
 
-async function listenHere(options: Placed, onDirect: DirectHandler | undefined): Promise<Listener> {
+async function listenHere(options: Placed, member: MemberPort | undefined): Promise<Listener> {
   const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
   if (Deno === undefined && (Bun === undefined || options.tls !== undefined)) {
     const { listenNode } = await import("./http2/node_server.ts");
-    return await listenNode(options, onDirect);
+    return await listenNode(options, member);
   }
   const native = (placed: Placed) =>
-    Deno === undefined ? listenBun(Bun!, placed) : listenDeno(Deno, placed);
+    Deno === undefined
+      ? listenBun(Bun!, placed, member?.keepAlive)
+      : listenDeno(Deno, placed, member?.keepAlive);
   const mayRelay = Deno === undefined ||
     Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
-  if (options.tls === undefined && (onDirect === undefined || !mayRelay)) return native(options);
+  if (options.tls === undefined && (member === undefined || !mayRelay)) return native(options);
   const { listenRelayed } = await import("./http2/relay_server.ts");
   return await listenRelayed(
     options,
     (fetch) => native({ hostname: "127.0.0.1", fetch }),
-    onDirect,
+    member,
   );
 }
 
-function listenDeno(runtime: DenoServe, options: Placed): Listener {
+function listenDeno(
+  runtime: DenoServe,
+  options: Placed,
+  keepAlive: KeepAlive | undefined,
+): Listener {
   const abort = new AbortController();
   const server = runtime.serve({
     hostname: options.hostname,
@@ -124,6 +132,7 @@ function listenDeno(runtime: DenoServe, options: Placed): Listener {
     signal: abort.signal,
     onListen: () => {},
   }, (request, info) => options.fetch(request, info));
+  keepAlive?.add(server);
   const { hostname, port } = server.addr;
   return listener(hostname, port, options.signal, () => {
     abort.abort();
@@ -131,7 +140,7 @@ function listenDeno(runtime: DenoServe, options: Placed): Listener {
   });
 }
 
-function listenBun(runtime: BunServe, options: Placed): Listener {
+function listenBun(runtime: BunServe, options: Placed, keepAlive: KeepAlive | undefined): Listener {
   const server = runtime.serve({
     hostname: options.hostname,
     port: options.port ?? 0,
@@ -143,6 +152,7 @@ function listenBun(runtime: BunServe, options: Placed): Listener {
     websocket: websocket(),
     fetch: deferringUpgrades(options.fetch),
   });
+  keepAlive?.add(server);
   const { address } = server.address; // `hostname` is as it was given
   return listener(address, server.port, options.signal, () => server.stop(true));
 }

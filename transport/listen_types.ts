@@ -1,3 +1,5 @@
+import type { KeepAlive } from "../kit/keep_alive.ts";
+import type { DirectHandler } from "./direct/sniff.ts";
 import type { TlsCredentials } from "./http2/options.ts";
 
 /** How a server speaks TLS. */
@@ -40,6 +42,13 @@ export interface ListenOptions {
   readonly tls?: ServerTlsOptions;
   /** Closes the server when aborted. */
   readonly signal?: AbortSignal;
+}
+
+/** Marks a listener as a members' port, which workers of `node:cluster` never share. */
+export interface MemberPort {
+  readonly onDirect: DirectHandler;
+  /** Receives the server and its sockets. */
+  readonly keepAlive: KeepAlive;
 }
 
 /** A server that listens. */

@@ -9,6 +9,8 @@ import { awaitOtherReplicas } from "../../store/server/leaving.ts";
 export interface HandoffOptions {
   /** Whether the member leaves permanently, and so hands off its replicas too. */
   readonly permanent: boolean;
+  /** Whether the member goes on serving calls, and so keeps the leaderships that no member takes. */
+  readonly keepsServing?: boolean;
   readonly drainTimeoutMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -22,7 +24,7 @@ const POLL_MS = 20;
 
 /** Hands off leaderships and replicas. Gives up at the deadline, or if no member can take them. */
 export async function handOff(runtime: MemberRuntime, options: HandoffOptions): Promise<void> {
-  const { permanent, drainTimeoutMs, clock, logger, signal } = options;
+  const { permanent, keepsServing, drainTimeoutMs, clock, logger, signal } = options;
   const { strategy, requests } = runtime;
   const limit = new AbortController();
   const stop = () => limit.abort(signal?.reason);
@@ -35,8 +37,10 @@ export async function handOff(runtime: MemberRuntime, options: HandoffOptions): 
     }
   };
   try {
-    if (strategy.session !== 0 && strategy.hasQuorum) {
-      await handOffPartitions(runtime, permanent, wait);
+    const isServing = strategy.session !== 0 && strategy.hasQuorum;
+    if (isServing) await handOffPartitions(runtime, permanent, wait);
+    if (keepsServing) return;
+    if (isServing) {
       const untilMs = clock.now() + strategy.leaseMs;
       await wait(() => requests.size > 0 && clock.now() < untilMs);
       if (!limit.signal.aborted) await stopLeading(runtime, wait);

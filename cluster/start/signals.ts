@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { keepAliveDuring } from "../../kit/keep_alive.ts";
 import type { Closable } from "../facade.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
@@ -16,8 +17,8 @@ const MEMBER_LISTENER = Symbol.for("@ck/cluster signal");
 const RESTART_MS = 60_000;
 
 /**
- * Closes a member on SIGTERM or SIGINT, then raises the signal again unless the program handles it. A second
- * SIGINT skips the graceful shutdown.
+ * Closes a member on SIGTERM or SIGINT, then raises the signal again. If the program handles the signal too, the
+ * member stands by instead while the program drains. A second SIGINT skips the graceful shutdown.
  *
  * @returns A function that removes the listeners.
  */
@@ -29,8 +30,10 @@ export function closeOnSignals(cluster: Closable): () => void {
     process.rawListeners(signal).some((one) => "listener" in one)
   );
   let closing = false;
+  let endStandby = () => {};
   const stop = () => {
     for (const signal of SIGNALS) process.removeListener(signal, onSignal);
+    endStandby();
   };
   const onSignal = Object.assign((signal: NodeJS.Signals) => {
     const isProgramListening = onceSignals.some((one) => one === signal) ||
@@ -42,9 +45,15 @@ export function closeOnSignals(cluster: Closable): () => void {
         process.kill(process.pid, signal);
       }
     };
-    if (!closing) closeAfterSignal(cluster, force).then(end, end);
-    else if (signal === "SIGINT") {
+    const close = () => void keepAliveDuring(closeAfterSignal(cluster, force)).then(end, end);
+    if (!closing) {
+      const runtime = runtimeOf(cluster);
+      if (isProgramListening && runtime?.strategy.session) {
+        endStandby = standBy(cluster, runtime, close);
+      } else close();
+    } else if (signal === "SIGINT") {
       force.abort();
+      close();
       end();
     }
     closing = true;
@@ -54,14 +63,51 @@ export function closeOnSignals(cluster: Closable): () => void {
   return stop;
 }
 
+/**
+ * Serves the program's calls until it has nothing left to do, or for `drainTimeoutMs`.
+ *
+ * @returns A function that cancels the call of `close`.
+ */
+function standBy(
+  cluster: Closable,
+  { clock, options: { drainTimeoutMs, logger } }: RuntimeContext,
+  close: () => void,
+): () => void {
+  const { process } = globalThis;
+  const cancel = () => {
+    cancelTimer();
+    process.removeListener("beforeExit", onIdle);
+  };
+  const onIdle = () => {
+    cancel();
+    close();
+  };
+  const cancelTimer = clock.setTimer(drainTimeoutMs, () => {
+    logger.warn(
+      `closing, as the process still runs ${
+        drainTimeoutMs / 1_000
+      } s after the signal: call close() when your program has drained, or raise 'drainTimeoutMs'`,
+    );
+    onIdle();
+  });
+  process.on("beforeExit", onIdle);
+  internalsOf(cluster, "close").standBy().catch(onIdle);
+  return cancel;
+}
+
+function runtimeOf(cluster: Closable): RuntimeContext | undefined {
+  let runtime: RuntimeContext | undefined;
+  internalsOf(cluster, "close").onStart((one) => runtime = one);
+  return runtime;
+}
+
 /** Closes within `drainTimeoutMs`. The last member waits for one that has just left: otherwise a rolling restart of two members loses all data. */
 export async function closeAfterSignal(
   cluster: Closable,
   limit: AbortController = new AbortController(),
 ): Promise<void> {
   const { signal } = limit;
-  let runtime: RuntimeContext | undefined;
-  internalsOf(cluster, "close").onStart((one) => runtime = one);
+  const runtime = runtimeOf(cluster);
   if (runtime === undefined || !expectsRestartingPeer(runtime)) {
     return await cluster.close({ signal });
   }

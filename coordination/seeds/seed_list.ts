@@ -12,6 +12,11 @@ import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Seeds } from "../core/bootstrap/contract.ts";
 
+/** A source that lists only some members, so that absence from it never proves that one is gone. */
+export interface SupplementaryDiscovery extends Discovery {
+  readonly isSupplementary: true;
+}
+
 /** Options of {@link SeedList}. */
 export interface SeedListOptions {
   readonly clock: Clock;
@@ -114,7 +119,8 @@ export class SeedList {
     return {
       addrs: [...new Set([...addrs, ...this.#discovered ?? []])],
       partial: discovery !== undefined || this.#many.size > 0,
-      incomplete: this.#failing.size > 0,
+      incomplete: this.#failing.size > 0 ||
+        (discovery !== undefined && "isSupplementary" in discovery),
       obstacle: this.#obstacle(),
     };
   }

@@ -54,11 +54,14 @@ const SHARED_FILE_SYSTEMS: ReadonlySet<number> = new Set([
 /**
  * Shows at `path`, where there must be no file, that this process lives.
  *
+ * @param path A function gives each kind a path of its own.
  * @returns `undefined` where neither way is open.
  */
-export async function showLife(path: string): Promise<LifeSign | undefined> {
-  const whole = resolve(path);
+export async function showLife(
+  path: string | ((kind: LifeSignKind) => string),
+): Promise<LifeSign | undefined> {
   for (const kind of kinds) {
+    const whole = resolve(typeof path === "string" ? path : path(kind));
     try {
       const end = await (kind === "socket" ? listenOn(whole) : lockFile(whole));
       await chmod(whole, 0o666).catch(() => {}); // others may ask, whoever they are

@@ -6,6 +6,7 @@
  */
 import { connect, type Socket } from "node:net";
 import { hostPort, splitHostPort } from "../../kit/ip.ts";
+import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { Dialled, type Life } from "../_dialled.ts";
 import { handOver } from "../_hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
@@ -21,12 +22,14 @@ const MAX_ACCEPTED = 4_096;
 /** Adds direct streams to one transport. */
 export class DirectStreams {
   readonly #tls: ClientTlsOptions | undefined;
+  readonly #keepAlive: KeepAlive | undefined;
   readonly #dialled = new Dialled();
   readonly #accepted = new Set<Socket>();
   readonly #fallbackUntilMs = new Map<string, number>();
   #handlers: TransportHandlers | undefined;
 
-  constructor(tls: ClientTlsOptions | undefined) {
+  constructor(tls: ClientTlsOptions | undefined, keepAlive?: KeepAlive) {
+    this.#keepAlive = keepAlive;
     this.#tls = tls;
   }
 
@@ -44,8 +47,8 @@ export class DirectStreams {
     );
   };
 
-  /** A transport that dials directly when `lowLatency` is set, and otherwise, or if that fails, by `base`. */
-  over(base: Transport): Transport {
+  /** A transport that dials directly when `lowLatency` is set or `prefersDirect`, and otherwise, or if that fails, by `base`. */
+  over(base: Transport, prefersDirect?: (to: string) => boolean): Transport {
     const close = () => {
       this.#handlers = undefined;
       this.#dialled.close();
@@ -58,8 +61,8 @@ export class DirectStreams {
       },
       serve: (handlers) => base.serve(this.#handlers = handlers),
       send: (to, packet, options) => base.send(to, packet, options),
-      dial: (to, options) =>
-        options?.lowLatency === true && this.#mayDial(to)
+      dial: (to, options = {}) =>
+        (options.lowLatency === true || prefersDirect?.(to)) && this.#mayDial(to)
           ? this.#dialled.dial(to, options, (life) => this.#dial(to, life)).catch(() =>
             base.dial(to, options)
           )
@@ -79,6 +82,7 @@ export class DirectStreams {
 
   async #dial(to: string, { signal, release }: Life): Promise<Conn> {
     const socket = await this.#connect(to);
+    if (this.#keepAlive !== undefined) socket.on("close", this.#keepAlive.add(socket));
     const conn = new SocketConn(socket.on("close", release), to);
     signal.addEventListener("abort", () => conn.abort());
     if (signal.aborted) conn.abort();

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { http2 } from "../http2.ts";
+import { KeepAlive } from "../../kit/keep_alive.ts";
 import { listenWith } from "../listen.ts";
 import { UnreachableError } from "../transport.ts";
 import { DirectStreams } from "./direct_streams.ts";
@@ -17,7 +18,7 @@ async function echo(
   const [base, direct] = [http2(), new DirectStreams(undefined)];
   await using listener = await listenWith(
     { fetch: base.fetch, tls: serverTls },
-    hasDirect ? direct.accept : undefined,
+    hasDirect ? { onDirect: direct.accept, keepAlive: new KeepAlive() } : undefined,
   );
   await using server = direct.over(base);
   server.serve({

@@ -56,7 +56,12 @@ export class Acceptor {
   /** Refuses everything from now on and resets the accepted connections. */
   close(): void {
     this.#handlers = undefined;
-    for (const conn of [...this.#conns]) conn.abort(new Error("The transport closed"));
+    this.abortAll(new Error("The transport closed"));
+  }
+
+  /** Resets the accepted connections. */
+  abortAll(reason: Error): void {
+    for (const conn of [...this.#conns]) conn.abort(reason);
   }
 
   /** The routes. Any method will do, as with ckit. */

@@ -51,6 +51,8 @@ export class NodeClient implements Client {
       return Promise.reject(new UnreachableError(address, `Cannot dial ${address}`, { cause }));
     }
     this.#connecting.add(attempt);
+    const { keepAlive } = this.#options;
+    if (keepAlive !== undefined) h2.once("close", keepAlive.add(h2));
     const timer = timeout(connectTimeoutMs, () => {
       reject(silent(address, connectTimeoutMs));
       attempt.abort();

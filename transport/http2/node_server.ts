@@ -23,14 +23,14 @@ import {
 import { getRequestListener } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
 import { logFailure, reportHandshake } from "../_guard.ts";
-import type { Listener, ListenOptions, ServerTlsOptions } from "../listen_types.ts";
+import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "../listen_types.ts";
 import { type DirectHandler, sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
 import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
 import { realRequest } from "./node_request.ts";
 import { BASE_PATH } from "./protocol.ts";
-import { clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
 /**
  * MB a session may hold before Node resets new streams with ENHANCE_YOUR_CALM. Its default of 10 is less than one large state exchange
@@ -47,7 +47,7 @@ const BUN_RENEWAL_MS = 1_000;
 /** Listens with `node:http2`. Not on Deno, where it does not survive clients that say GOAWAY (denoland/deno#36788). */
 export async function listenNode(
   options: ListenOptions,
-  onDirect?: DirectHandler,
+  member?: MemberPort,
 ): Promise<Listener> {
   options.signal?.throwIfAborted();
   const respond = getRequestListener(
@@ -62,13 +62,10 @@ export async function listenNode(
     });
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
-    ? cleartext(answer, options, onDirect)
+    ? cleartext(answer, options, member?.onDirect)
     : upgrading(secure(answer, options.tls), options);
   server.on("connection", (socket: Socket) => hold(socket, sockets));
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen({ host: options.hostname ?? "127.0.0.1", port: options.port ?? 0 }, resolve);
-  });
+  await bind(server, options, member);
   const { address, port } = server.address() as AddressInfo;
 
   let closing: Promise<void> | undefined;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { checkClientTls } from "./credentials.ts";
 
@@ -162,7 +163,8 @@ export interface Http2Options {
 /** {@link Http2Options} with every default in place. */
 export type ResolvedHttp2Options =
   & Required<Omit<Http2Options, "tls" | "httpVersion">>
-  & Pick<Http2Options, "tls" | "httpVersion">;
+  & Pick<Http2Options, "tls" | "httpVersion">
+  & { readonly keepAlive?: KeepAlive };
 
 const DEFAULTS = {
   connectTimeoutMs: 2_000,

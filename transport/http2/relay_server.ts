@@ -9,12 +9,12 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { hostPort } from "../../kit/ip.ts";
 import { reportHandshake } from "../_guard.ts";
-import type { Listener, ListenOptions, ServerTlsOptions } from "../listen_types.ts";
-import { type DirectHandler, sniff } from "../direct/sniff.ts";
+import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "../listen_types.ts";
+import { sniff } from "../direct/sniff.ts";
 import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
 import { remoteAddrOf } from "./http_version.ts";
-import { clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
@@ -38,7 +38,7 @@ async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void
 export async function listenRelayed(
   options: ListenOptions,
   listenInner: (fetch: ListenOptions["fetch"]) => Listener,
-  onDirect: DirectHandler | undefined,
+  member: MemberPort | undefined,
 ): Promise<Listener> {
   /** The client behind each socket of the relay, by that socket's local address. */
   const remotes = new Map<string, object>();
@@ -51,6 +51,7 @@ export async function listenRelayed(
     };
     const inside = connect(inner.port, "127.0.0.1");
     sockets.add(inside);
+    if (member !== undefined) inside.on("close", member.keepAlive.add(inside));
     for (const socket of [outside, inside]) socket.setNoDelay(true).on("error", () => {});
     let local = "";
     inside.once("connect", () => {
@@ -65,10 +66,10 @@ export async function listenRelayed(
     });
     outside.on("close", () => inside.destroy());
   };
-  const accept = onDirect === undefined
+  const accept = member === undefined
     ? relay
     : (socket: Socket) =>
-      sniff(socket, (protocol) => (protocol === "direct" ? onDirect : relay)(socket));
+      sniff(socket, (protocol) => (protocol === "direct" ? member.onDirect : relay)(socket));
   const server = options.tls === undefined
     ? createServer(accept)
     : await tlsServer(options.tls, accept);
@@ -79,10 +80,7 @@ export async function listenRelayed(
       ? new Response(null, { status: 403 })
       : options.fetch(request, { remoteAddr });
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen({ host: options.hostname ?? "127.0.0.1", port: options.port ?? 0 }, resolve);
-  }).catch(async (error) => {
+  await bind(server, options, member).catch(async (error) => {
     await inner.close();
     throw error;
   });

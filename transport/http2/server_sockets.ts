@@ -1,7 +1,7 @@
-import type { Socket } from "node:net";
+import type { Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { reportHandshake } from "../_guard.ts";
-import type { ServerTlsOptions } from "../listen_types.ts";
+import type { ListenOptions, MemberPort, ServerTlsOptions } from "../listen_types.ts";
 import { refusalOf } from "./certificate_fault.ts";
 import type { TlsCredentials } from "./options.ts";
 
@@ -16,6 +16,22 @@ export function hold(socket: Socket, sockets: Set<Socket>): void {
   socket.setKeepAlive(true, KEEP_ALIVE_MS);
   sockets.add(socket);
   socket.on("close", () => sockets.delete(socket));
+}
+
+/** Starts to listen. @throws {Error} The system's refusal. */
+export async function bind(
+  server: Server,
+  { hostname: host = "127.0.0.1", port = 0 }: ListenOptions,
+  member: MemberPort | undefined,
+): Promise<void> {
+  if (member !== undefined) {
+    server.on("connection", (socket) => socket.on("close", member.keepAlive.add(socket)));
+  }
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", reject);
+    server.listen({ host, port, exclusive: member !== undefined }, resolve);
+  });
+  member?.keepAlive.add(server);
 }
 
 /** What of them is there, for `node:tls`. */

@@ -1,0 +1,135 @@
+/**
+ * How copies of a program on one machine find each other without configuration.
+ *
+ * Each member has two files in the user's private directory. `PROGRAM-PORT.socket` (or `.file`) is
+ * a life sign, which the system ends with the process. `PROGRAM-PORT.port` outlasts the member:
+ * survivors keep dialling the port of a copy that has gone, so other programs avoid it while any of
+ * them runs. Only the process that has bound a port changes that port's files, so no lock is needed.
+ *
+ * @module
+ */
+import { chmod, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { SupplementaryDiscovery } from "../../coordination/seeds/seed_list.ts";
+import { hostPort } from "../../kit/ip.ts";
+import { isAlive, type LifeSign, type LifeSignKind, showLife } from "../../kit/lock/life_sign.ts";
+import { ensurePrivate, identifyProgram, type Program } from "./program.ts";
+
+interface Entry {
+  readonly path: string;
+  readonly program: string;
+  readonly port: number;
+  readonly kind: LifeSignKind | "port";
+}
+
+const KINDS: readonly Entry["kind"][] = ["socket", "file", "port"];
+/** The gap spares the ports that web servers commonly use. */
+const PORT_RANGES = [[7946, 7999], [18_000, 18_999]] as const;
+
+/** One member's registration among the copies of its program. */
+export class LocalCopies {
+  readonly #program: Program;
+  #own: { readonly port: number; readonly sign: LifeSign } | undefined;
+  /** Serializes changes of the registration. */
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(program: Program) {
+    this.#program = program;
+  }
+
+  /** @throws {Error} As {@link identifyProgram}. */
+  static async open(clusterName: string): Promise<LocalCopies> {
+    return new LocalCopies(await identifyProgram(clusterName));
+  }
+
+  /** The ports to try, in order: all that no other running program has used. */
+  async *ports(): AsyncGenerator<number> {
+    for (const [first, last] of PORT_RANGES) {
+      for (let port = first; port <= last; port++) {
+        const entries = await this.#entries();
+        const users = entries.filter((one) => one.port === port).map(({ program }) => program);
+        const others = entries.filter(({ program }) =>
+          program !== this.#program.id && users.includes(program)
+        );
+        if ((await livePorts(others)).length === 0) yield port;
+      }
+    }
+  }
+
+  /** Announces this member. It must hold the port until {@link close} has resolved. */
+  async register(port: number): Promise<void> {
+    const { directory, id } = this.#program;
+    const pathOf = (kind: string) => join(directory, `${id}-${port}.${kind}`);
+    for (const { path } of (await this.#entries()).filter((one) => one.port === port)) {
+      await rm(path, { force: true });
+    }
+    await writeFile(pathOf("port"), `${globalThis.process.pid}\n`, { mode: 0o600 });
+    const sign = await showLife(pathOf);
+    if (sign === undefined) {
+      throw new Error(
+        `Cannot join as ${directory} supports neither sockets nor locks: set TMPDIR, or give 'listen'`,
+      );
+    }
+    this.#own = { port, sign };
+    await chmod(pathOf(sign.kind), 0o600);
+  }
+
+  /** Lists the running copies, which all advertise the given host. */
+  discovery(host: string): SupplementaryDiscovery {
+    return Object.freeze({
+      source: "copies of this program",
+      isSupplementary: true,
+      discover: async () => {
+        await this.#change(() => this.#restore());
+        const own = (await this.#entries()).filter(({ program }) => program === this.#program.id);
+        return (await livePorts(own)).map((port) => hostPort(host, port));
+      },
+    });
+  }
+
+  /** Withdraws the member. Idempotent. */
+  close(): Promise<void> {
+    return this.#change(async () => {
+      const own = this.#own;
+      this.#own = undefined;
+      await own?.sign.end();
+    });
+  }
+
+  #change(act: () => Promise<void>): Promise<void> {
+    const done = this.#changing.then(act);
+    this.#changing = done.catch(() => {});
+    return done;
+  }
+
+  /** Registers again after a cleaner of temporary files, or a later copy would start a second cluster. */
+  async #restore(): Promise<void> {
+    if (this.#own === undefined) return;
+    const { port, sign } = this.#own;
+    await ensurePrivate(this.#program.directory);
+    const files = (await this.#entries()).filter((one) => one.port === port);
+    if ([sign.kind, "port"].every((kind) => files.some((one) => one.kind === kind))) return;
+    await sign.end().catch(() => {}); // it has ended if the last attempt failed
+    await this.register(port);
+  }
+
+  async #entries(): Promise<readonly Entry[]> {
+    const { directory } = this.#program;
+    return (await readdir(directory)).flatMap((name) => {
+      const [, program, port, ending] = /^([\da-f]+)-(\d+)\.(\w+)$/.exec(name) ?? [];
+      const kind = KINDS.find((one) => one === ending);
+      if (kind === undefined) return [];
+      return { path: join(directory, name), program: program!, port: Number(port), kind };
+    });
+  }
+}
+
+/** In doubt a member counts as live: waiting for it is safe, and ignoring it is not. */
+async function livePorts(entries: readonly Entry[]): Promise<readonly number[]> {
+  const found = await Promise.all(
+    entries.map(async ({ kind, path, port }) =>
+      kind !== "port" && await isAlive(kind, path).catch(() => true) ? [port] : []
+    ),
+  );
+  return found.flat();
+}

@@ -1,0 +1,74 @@
+/**
+ * Identifies the running program, and the private directory in which its copies meet.
+ *
+ * @module
+ */
+import { lstat, mkdir, readlink, realpath } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { isAbsolute, join } from "node:path";
+import { isGranted } from "../../kit/environment.ts";
+import { nodeCrypto } from "../../kit/node_crypto.ts";
+
+/** A program on this machine. */
+export interface Program {
+  /** Equal for processes with the same working directory, entry file and cluster name. */
+  readonly id: string;
+  /** Shared by all programs of this user, and closed to other users. */
+  readonly directory: string;
+}
+
+const PERMISSIONS = [{ name: "read" }, { name: "write" }, { name: "env" }, {
+  name: "sys",
+  kind: "uid",
+}];
+
+/** @throws {Error} When copies cannot meet. The message completes "copies do not meet, as …". */
+export async function identifyProgram(clusterName: string): Promise<Program> {
+  if (!PERMISSIONS.every(isGranted)) {
+    throw new Error("Deno lacks --allow-read, --allow-write, --allow-env or --allow-sys=uid");
+  }
+  const identity = JSON.stringify([await realpath("."), await entryFile(), clusterName]);
+  return {
+    id: nodeCrypto().createHash("sha256").update(identity).digest("hex").slice(0, 16),
+    directory: await privateDirectory(),
+  };
+}
+
+async function entryFile(): Promise<string> {
+  const { argv: [, started = ""], env } = globalThis.process;
+  // In fork mode, pm2 starts every program through one file of its own.
+  const entry = /ProcessContainer\w*\.js$/.test(started) ? env.pm_exec_path ?? "" : started;
+  try {
+    // Node also runs `app` for `app.js`, and a directory for its main file.
+    if (isAbsolute(entry)) return await realpath(createRequire(entry).resolve(entry));
+  } catch {
+    // The REPL, standard input and --eval have no file.
+  }
+  throw new Error("the program has no entry file");
+}
+
+/** Creates the directory if it is missing. @throws {Error} When another user could write to it. */
+export async function ensurePrivate(directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const uid = userId();
+  const found = await lstat(directory);
+  if (uid === undefined) return; // Windows, where each user has a temporary directory
+  if (!found.isDirectory() || found.uid !== uid || (found.mode & 0o077) !== 0) {
+    throw new Error(`${directory} is not private to this user: remove it, or set TMPDIR`);
+  }
+}
+
+async function privateDirectory(): Promise<string> {
+  // Network namespaces can share the temporary directory, but each has its own ports.
+  const network = isGranted({ name: "ffi" })
+    ? await readlink("/proc/self/ns/net").then((link) => link.replace(/\D/g, ""), () => "")
+    : "";
+  const directory = join(tmpdir(), ["ck-cluster", userId() ?? [], network || []].flat().join("-"));
+  await ensurePrivate(directory);
+  return directory;
+}
+
+function userId(): number | undefined {
+  return globalThis.process.getuid?.() ?? undefined;
+}

@@ -1,0 +1,2 @@
+// The same code as a different program.
+import "./server_main.ts";
