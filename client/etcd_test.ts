@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { Members } from "../coordination/etcd/_harness.ts";
+import { Members } from "../coordination/external/_harness.ts";
 import { etcd } from "../cluster/mod.ts";
 import { eventually, needsEtcd, startEtcd } from "../coordination/etcd/client/_harness.ts";
 import { plain, sees } from "./_harness.ts";

@@ -10,10 +10,11 @@ import type { Cluster } from "./cluster.ts";
 import { GOSSIP } from "../coordination/coordination.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import {
-  etcdBackend,
+  externalBackend,
   type TestBackend,
   virtualBackend,
-} from "../coordination/etcd/_harness_backends.ts";
+} from "../coordination/external/_harness_backends.ts";
+import { EtcdGateway, etcdKeyValue } from "../coordination/etcd/mod.ts";
 import { inMemory, memory } from "../coordination/memory/memory.ts";
 import type { ClusterOptions } from "./options.ts";
 
@@ -40,7 +41,13 @@ describe("Cluster with etcd()", needsEtcd(), () => {
   let etcd: Promise<TestEtcd> | undefined;
   const it = sideBySide();
   const test: It = (name, test) =>
-    it(name, async () => run(test, etcdBackend((await (etcd ??= startEtcd())).endpoints)));
+    it(name, async () => {
+      const { endpoints } = await (etcd ??= startEtcd());
+      await run(
+        test,
+        externalBackend(() => etcdKeyValue(new EtcdGateway({ endpoints, timeoutMs: 700 }))),
+      );
+    });
   after(async () => await (await etcd)?.close());
   whoeverDecides(test);
   whereMembersAgree(test);

@@ -7,8 +7,8 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import process from "node:process";
 import { setTimeout as lasting } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Members, settled } from "../coordination/etcd/_harness.ts";
-import { Witness } from "../coordination/etcd/_harness_witness.ts";
+import { Members, settled } from "../coordination/external/_harness.ts";
+import { Witness } from "../coordination/external/_harness_witness.ts";
 import type { Cluster } from "../cluster/mod.ts";
 import {
   eventually,

@@ -6,7 +6,7 @@
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import type { ClientTlsOptions } from "../../transport/http2.ts";
 import { type Coordination, coordination } from "../coordination.ts";
-import type { FollowOptions } from "./follow.ts";
+import type { FollowOptions } from "../external/follow.ts";
 
 /** Options of {@link etcd}. */
 export interface EtcdOptions {
@@ -41,11 +41,18 @@ export interface EtcdOptions {
    * @default {undefined} all in memory
    */
   readonly dir?: string;
-  /** After a crash, keys have a new leader within twice this. 5,000 to 60,000 ms: longer than an election in etcd. @default {5000} */
+  /**
+   * After a crash, keys have a new leader within twice this.
+   * 500 to 60,000 ms. Below 5,000, an election in etcd may outlast the lease, and leaders pause until it is over.
+   *
+   * @default {5000}
+   */
   readonly leaseMs?: number;
 }
 
 const ACTION = "coordinate by etcd";
+/** Each call opens a connection and may wait for a disk, however short the lease is. */
+const MIN_TIMEOUT_MS = 250;
 const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
 
 /**
@@ -81,12 +88,13 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     fail("'username' and 'password' must be given together", "one of them");
   }
   if (tls !== undefined) assertTls(tls);
-  if (typeof leaseMs !== "number" || !(leaseMs >= 5_000 && leaseMs <= 60_000)) {
-    throw new RangeError(misuse(ACTION, "'leaseMs' must be from 5,000 to 60,000", leaseMs));
+  if (typeof leaseMs !== "number" || !(leaseMs >= 500 && leaseMs <= 60_000)) {
+    throw new RangeError(misuse(ACTION, "'leaseMs' must be from 500 to 60,000", leaseMs));
   }
   const urls = urlsOf(options);
   const endpoints = [...new Set(urls.map(({ origin }) => origin))];
-  const gateway = { endpoints, username, password, tls, timeoutMs: 0.14 * leaseMs };
+  const timeoutMs = Math.max(MIN_TIMEOUT_MS, 0.14 * leaseMs);
+  const gateway = { endpoints, username, password, tls, timeoutMs };
   return coordination("etcd", {
     durable: dir !== undefined,
     dir,
@@ -95,14 +103,16 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
       .map(({ hostname, port }) => `${hostname}:${port || 2379}`),
     load: async () => {
-      const { EtcdStrategy, EtcdGateway, keysOf } = await import("./mod.ts");
+      const { etcdKeyValue, ExternalStrategy, EtcdGateway, keysOf } = await import("./mod.ts");
       const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
       return (strategyOptions) => {
         const { name, clusterName, logger } = strategyOptions;
-        return new EtcdStrategy({
+        return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,
-          etcd: new EtcdGateway({ ...gateway, notice: (message) => logger.info(message) }),
+          keyValue: etcdKeyValue(
+            new EtcdGateway({ ...gateway, notice: (message) => logger.info(message) }),
+          ),
           keys: keysOf(prefix, clusterName),
           stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
         });
@@ -111,9 +121,9 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   }, {
     // For the client, which imports nothing of etcd.
     [Symbol.for("@ck/cluster follow")]: async (options: FollowOptions) => {
-      const { follow, EtcdGateway, keysOf } = await import("./mod.ts");
+      const { etcdKeyValue, follow, EtcdGateway, keysOf } = await import("./mod.ts");
       const keys = keysOf(prefix, options.clusterName);
-      await follow({ etcd: new EtcdGateway(gateway), keys, leaseMs }, options);
+      await follow({ keyValue: etcdKeyValue(new EtcdGateway(gateway)), keys, leaseMs }, options);
     },
   });
 }

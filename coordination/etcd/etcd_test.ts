@@ -12,7 +12,7 @@ import { Cluster, ClusterError, etcd, type EtcdOptions, raft } from "../../mod.t
 import { backendOf } from "../coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { encodeValue } from "../../store/values.ts";
-import { decides, Members, settled } from "./_harness.ts";
+import { decides, Members, settled } from "../external/_harness.ts";
 import { EtcdGateway, keysOf } from "./mod.ts";
 
 describe("etcd()", () => {
@@ -30,8 +30,8 @@ describe("etcd()", () => {
       [{ tls: { ca: "./ca.pem" } }, "not its path"],
       [{ prefix: "/a\n" }, "'prefix'"],
       [{ dir: "" }, "'dir'"],
-      [{ leaseMs: 4_999 }, "5,000 to 60,000"],
-      [{ leaseMs: "6000" }, "5,000 to 60,000"],
+      [{ leaseMs: 499 }, "500 to 60,000"],
+      [{ leaseMs: "6000" }, "500 to 60,000"],
     ];
     for (const [options, text] of wrong) {
       assert(

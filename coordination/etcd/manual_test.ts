@@ -6,7 +6,7 @@ import { describe } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { needsEtcd, sideBySide, startEtcd } from "./client/_harness.ts";
-import { Members } from "./_harness.ts";
+import { Members } from "../external/_harness.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 

@@ -4,6 +4,7 @@
  * @module
  */
 export { EtcdGateway } from "./client/gateway.ts";
-export { keysOf } from "./document.ts";
-export { EtcdStrategy } from "./etcd_strategy.ts";
-export { follow } from "./follow.ts";
+export { etcdKeyValue } from "./etcd_key_value.ts";
+export { keysOf } from "../external/document.ts";
+export { ExternalStrategy } from "../external/external_strategy.ts";
+export { follow } from "../external/follow.ts";

@@ -7,14 +7,16 @@ import type { SimProcess } from "../../coordination/memory/process.ts";
 import type { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import {
   type Change,
-  EtcdError,
-  type KeyValue,
-  type Range,
-  type RangeResult,
+  KeyValueError,
   sameValue,
   type Swap,
-  type Watch,
-} from "../../coordination/etcd/client/key_value.ts";
+} from "../../coordination/external/key_value.ts";
+import type {
+  EtcdClient,
+  Range,
+  RangeResult,
+  Watch,
+} from "../../coordination/etcd/client/etcd_client.ts";
 import { abortable } from "@std/async";
 import type { Prng } from "../../kit/pure/prng.ts";
 
@@ -83,7 +85,7 @@ export class EtcdModel {
   }
 
   /** Creates the client of one process. */
-  client(addr: string, sim: SimProcess): KeyValue {
+  client(addr: string, sim: SimProcess): EtcdClient {
     const call = <T>(act: () => T, signal: AbortSignal) =>
       signal.aborted
         ? Promise.reject(signal.reason)
@@ -113,7 +115,7 @@ export class EtcdModel {
     };
     const cancel = sim.runAt(
       time.nowMs + TIMEOUT_MS,
-      () => reject(new EtcdError("away", "etcd does not answer")),
+      () => reject(new KeyValueError("away", "etcd does not answer")),
     );
     time.at(arrivalMs(), () => {
       if (!this.#answers(addr)) return;
@@ -125,14 +127,14 @@ export class EtcdModel {
   }
 
   #range({ key, revision = this.revision }: Range): RangeResult {
-    if (revision < this.#compacted) throw new EtcdError("compacted", "etcd has compacted");
-    if (revision > this.revision) throw new EtcdError("future", "etcd has gone back");
+    if (revision < this.#compacted) throw new KeyValueError("compacted", "etcd has compacted");
+    if (revision > this.revision) throw new KeyValueError("future", "etcd has gone back");
     const entries = [...this.#history[revision]!.entries].filter(([one]) => isIn(key, one));
     return { revision: this.revision, entries: new Map(entries) };
   }
 
   #swap({ key, expected, value, changes }: Swap): boolean {
-    if (this.#time.nowMs < this.untilMs.full) throw new EtcdError("full", "etcd is full");
+    if (this.#time.nowMs < this.untilMs.full) throw new KeyValueError("full", "etcd is full");
     const found = this.#history.at(-1)!.entries.get(key);
     if (!sameValue(found, expected)) return sameValue(found, value);
     this.write([[key, value], ...changes]);
@@ -144,7 +146,7 @@ export class EtcdModel {
     const { promise, reject } = Promise.withResolvers<never>();
     const inOrder: (() => void)[] = [];
     const watcher: Watcher = {
-      end: () => sim.run(() => reject(new EtcdError("away", "etcd ended the watch"))),
+      end: () => sim.run(() => reject(new KeyValueError("away", "etcd ended the watch"))),
       notify: (revision) => {
         if (signal.aborted || sim.dead || !this.#answers(addr)) this.#watchers.delete(watcher);
         const changes = this.#history[revision]!.changes.filter(([one]) => isIn(key, one));
@@ -153,7 +155,7 @@ export class EtcdModel {
         sim.runAt(this.#time.nowMs + this.latencyMs, () => inOrder.shift()!());
       },
     };
-    if (fromRevision < this.#compacted) throw new EtcdError("compacted", "etcd has compacted");
+    if (fromRevision < this.#compacted) throw new KeyValueError("compacted", "etcd has compacted");
     this.#watchers.add(watcher);
     for (let revision = fromRevision; revision <= this.revision; revision++) {
       watcher.notify(revision);

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { EtcdError, type EtcdFailure } from "./key_value.ts";
+import { KeyValueError, type KeyValueFailure } from "../../external/key_value.ts";
 
 // Matched by message: etcd uses one code for several causes, and none when it cancels a watch.
-const KNOWN: readonly (readonly [detail: RegExp, reason: EtcdFailure, meaning: string])[] = [
+const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meaning: string])[] = [
   [/has been compacted/, "compacted", "has compacted its history"],
   [/future revision/, "future", "has gone back to an earlier revision"],
   [
@@ -41,21 +41,21 @@ const NO_ETCD =
   "does not answer as etcd does: it must be a client URL of etcd 3.4 or later, with enable-grpc-gateway";
 
 /** Converts an error response. */
-export function responseError(endpoint: string, status: number, detail: string): EtcdError {
+export function responseError(endpoint: string, status: number, detail: string): KeyValueError {
   const quoted = detail.replace(/\p{C}+/gu, " ").trim().slice(0, 160);
   const isTransient = status >= 500 || [408, 429, 499].includes(status);
   const known = KNOWN.find(([pattern]) => pattern.test(detail));
   const reason = known?.[1] ?? (isTransient ? "away" : "refused");
   const meaning = known?.[2] ?? (isTransient ? "cannot answer now" : NO_ETCD);
-  return new EtcdError(reason, `etcd at ${endpoint} ${meaning} (${quoted || status})`);
+  return new KeyValueError(reason, `etcd at ${endpoint} ${meaning} (${quoted || status})`);
 }
 
 /** Converts a network error. */
-export function networkError(endpoint: string, error: unknown): EtcdError {
+export function networkError(endpoint: string, error: unknown): KeyValueError {
   const { code = "", message } = error as Error & { readonly code?: string };
   const detail = `${code} ${message}`;
   if (/cert|issuer|signature|unknown.ca|\bPEM\b|_OSSL_|private.?key/i.test(detail)) {
-    return new EtcdError(
+    return new KeyValueError(
       "refused",
       `etcd at ${endpoint} and this member do not trust each other: check 'ca', 'cert', 'key' and 'serverName' in 'tls' (${
         detail.trim().slice(0, 160)
@@ -67,7 +67,7 @@ export function networkError(endpoint: string, error: unknown): EtcdError {
     : detail.includes("silent for")
     ? "it may be cut off, overloaded or on a slow disk, or 'endpoints' is wrong"
     : "start it, or correct 'endpoints'";
-  return new EtcdError(
+  return new KeyValueError(
     "away",
     `etcd at ${endpoint} does not answer: ${remedy} (${code || message})`,
   );
@@ -76,11 +76,11 @@ export function networkError(endpoint: string, error: unknown): EtcdError {
 /**
  * Merges the errors of all endpoints, naming each cause once. The result is transient if any is.
  */
-export function mergeErrors(errors: readonly EtcdError[]): EtcdError {
+export function mergeErrors(errors: readonly KeyValueError[]): KeyValueError {
   const parts = errors.map(({ message }) => message).sort()
     .map((message) => /^etcd at (\S+) (.*)$/s.exec(message)!);
   const lines = [...Map.groupBy(parts, ([, , cause]) => cause)]
     .map(([cause, all]) => `etcd at ${all.map(([, endpoint]) => endpoint).join(", ")} ${cause}`);
   const isTransient = errors.some(({ reason }) => reason === "away");
-  return new EtcdError(isTransient ? "away" : "refused", lines.join("; "));
+  return new KeyValueError(isTransient ? "away" : "refused", lines.join("; "));
 }

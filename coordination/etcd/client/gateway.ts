@@ -8,16 +8,9 @@ import { Buffer } from "node:buffer";
 import { Durations } from "../../../kit/pure/durations.ts";
 import type { ClientTlsOptions } from "../../../transport/http2.ts";
 import { mergeErrors, networkError, responseError } from "./failures.ts";
-import {
-  type Change,
-  EtcdError,
-  type KeyValue,
-  type Range,
-  type RangeResult,
-  type Swap,
-  type Watch,
-} from "./key_value.ts";
-import { AdaptiveTimeout } from "./adaptive_timeout.ts";
+import { type Change, KeyValueError, type Swap } from "../../external/key_value.ts";
+import type { EtcdClient, Range, RangeResult, Watch } from "./etcd_client.ts";
+import { AdaptiveTimeout } from "../../external/adaptive_timeout.ts";
 import { post } from "./post.ts";
 
 /** Options of {@link EtcdGateway}. */
@@ -56,7 +49,7 @@ const BYTES_PER_MS = 1_000;
 const LOGIN_MS = 2_000;
 
 /** Stays with one endpoint for as long as it answers. */
-export class EtcdGateway implements KeyValue {
+export class EtcdGateway implements EtcdClient {
   readonly operations: Map<string, Durations> = new Map();
   readonly #options: EtcdGatewayOptions;
   #endpoint: string;
@@ -116,14 +109,14 @@ export class EtcdGateway implements KeyValue {
           }
         }),
     );
-    throw new EtcdError("away", `etcd at ${endpoint} ended the watch`);
+    throw new KeyValueError("away", `etcd at ${endpoint} ended the watch`);
   }
 
   /** Tries each endpoint at most once. */
   async #call(op: string, body: object, signal: AbortSignal): Promise<GatewayResponse> {
     const { endpoints, notice } = this.#options;
     const first = endpoints.indexOf(this.#endpoint);
-    const errors: EtcdError[] = [];
+    const errors: KeyValueError[] = [];
     for (const endpoint of [...endpoints.slice(first), ...endpoints.slice(0, first)]) {
       try {
         const ask = () => this.#post(endpoint, `kv/${op}`, body, signal);
@@ -134,7 +127,7 @@ export class EtcdGateway implements KeyValue {
         }
         return response;
       } catch (error) {
-        const isLocal = error instanceof EtcdError && /away|refused|login/.test(error.reason);
+        const isLocal = error instanceof KeyValueError && /away|refused|login/.test(error.reason);
         if (!isLocal) throw error;
         errors.push(error);
       }
@@ -154,7 +147,7 @@ export class EtcdGateway implements KeyValue {
     try {
       if (this.#token !== undefined) return await ask();
     } catch (error) {
-      if ((error as EtcdError).reason !== "login") throw error;
+      if ((error as KeyValueError).reason !== "login") throw error;
     }
     try {
       const response = await this.#post(endpoint, "auth/authenticate", { name, password }, signal);
@@ -202,7 +195,7 @@ export class EtcdGateway implements KeyValue {
     } catch (error) {
       signal.throwIfAborted();
       if (response === undefined) this.#count(op, beganMs);
-      throw error instanceof EtcdError ? error : networkError(endpoint, error);
+      throw error instanceof KeyValueError ? error : networkError(endpoint, error);
     }
   }
 

@@ -10,7 +10,7 @@ import { VirtualTime } from "../../memory/virtual_time.ts";
 import { EtcdModel } from "../../../sim/cluster/etcd_model.ts";
 import { eventually, needsEtcd, sideBySide, startEtcd } from "./_harness.ts";
 import { EtcdGateway, type EtcdGatewayOptions } from "./gateway.ts";
-import { EtcdError, type KeyValue } from "./key_value.ts";
+import { type KeyValue, KeyValueError } from "../../external/key_value.ts";
 
 const never = () => new AbortController().signal;
 const gateway = (endpoints: readonly string[], more: Partial<EtcdGatewayOptions> = {}) =>
@@ -18,7 +18,7 @@ const gateway = (endpoints: readonly string[], more: Partial<EtcdGatewayOptions>
 const read = (etcd: KeyValue, key = "/a/") => etcd.range({ key }, never());
 
 async function failure(call: Promise<unknown>): Promise<string> {
-  const { reason, message } = await assertRejects(() => call, EtcdError);
+  const { reason, message } = await assertRejects(() => call, KeyValueError);
   return `${reason}: ${message}`;
 }
 

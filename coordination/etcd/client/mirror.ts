@@ -3,62 +3,48 @@
  *
  * @module
  */
-import type { Clock } from "../../../kit/clock.ts";
-import { type Change, EtcdError, type KeyValue, sameValue } from "./key_value.ts";
-import { pause } from "./pause.ts";
+import {
+  type Change,
+  KeyValueError,
+  type Mirror,
+  type MirrorOptions,
+  sameValue,
+} from "../../external/key_value.ts";
+import { pause } from "../../external/pause.ts";
+import type { EtcdClient } from "./etcd_client.ts";
 
-/** Options of {@link Mirror}. */
-export interface MirrorOptions {
-  readonly etcd: KeyValue;
-  readonly clock: Clock;
-  /** The key prefix, ending with `/`. */
-  readonly prefix: string;
-  /** A key that changes with every write, so that reading it verifies the cache. */
-  readonly heartbeatKey: string;
-  /** A watch that is idle for this long is verified. */
-  readonly quietMs: number;
-  /** Called when the cache was updated or verified. */
-  readonly onUpdate: () => void;
-  /** Called when an attempt fails, before the retry. */
-  readonly failed: (error: EtcdError) => void;
-  /** Called for etcd events that need no action. */
-  readonly notice?: (message: string) => void;
-}
+type WatchMirrorOptions = MirrorOptions & { readonly etcd: EtcdClient };
 
 /** After a longer outage, reloading is cheaper than replaying the missed events. */
 const RESUME_WITHIN_MS = 60_000;
 
-/** Mirrors the prefix from `run()` to `close()`, across outages and restores. */
-export class Mirror {
-  readonly #options: MirrorOptions;
+/** Verifies a watch that has been idle for `quietMs`. */
+export class WatchMirror implements Mirror {
+  readonly #options: WatchMirrorOptions;
   #entries = new Map<string, Uint8Array>();
   #revision = 0;
   #lastContactMs = -Infinity;
   #mayResume = false;
-  #problem: EtcdError | undefined;
+  #problem: KeyValueError | undefined;
   #round = new AbortController();
   #closed = false;
 
-  constructor(options: MirrorOptions) {
+  constructor(options: WatchMirrorOptions) {
     this.#options = options;
   }
 
-  /** All keys at one revision. A value keeps its identity until it is written or reloaded. */
   get entries(): ReadonlyMap<string, Uint8Array> {
     return this.#entries;
   }
 
-  /** When the cache was last updated or verified. */
   get lastContactMs(): number {
     return this.#lastContactMs;
   }
 
-  /** The latest error since then. */
-  get problem(): EtcdError | undefined {
+  get problem(): KeyValueError | undefined {
     return this.#problem;
   }
 
-  /** Resolves after `close()`. */
   async run(): Promise<void> {
     const { clock, quietMs, failed } = this.#options;
     while (!this.#closed) {
@@ -69,9 +55,9 @@ export class Mirror {
         await Promise.race([this.#watch(signal), this.#untilBehind(signal)]);
       } catch (error) {
         if (signal.aborted) continue;
-        this.#problem = error instanceof EtcdError
+        this.#problem = error instanceof KeyValueError
           ? error
-          : new EtcdError("away", `what etcd answered cannot be used (${error})`);
+          : new KeyValueError("away", `what etcd answered cannot be used (${error})`);
         waitMs = this.#problem.reason === "away" ? quietMs / 4 : quietMs;
         failed(this.#problem);
       }
@@ -81,7 +67,6 @@ export class Mirror {
     }
   }
 
-  /** Ensures that the next update is no older than this call. */
   reload(): void {
     this.#mayResume = false;
     this.#round.abort();
@@ -104,7 +89,7 @@ export class Mirror {
       this.#mayResume = false; // until the new watch has shown that it works
       return isSame;
     } catch (error) {
-      const { reason, message } = error as EtcdError;
+      const { reason, message } = error as KeyValueError;
       if (reason !== "compacted" && reason !== "future") throw error;
       this.#mayResume = false;
       notice?.(`reads everything again, as ${message}`);

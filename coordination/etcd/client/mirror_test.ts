@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { SimProcess } from "../../memory/process.ts";
 import { VirtualTime } from "../../memory/virtual_time.ts";
 import { EtcdModel } from "../../../sim/cluster/etcd_model.ts";
-import { Mirror } from "./mirror.ts";
+import { WatchMirror } from "./mirror.ts";
 
 /** The values of the pulse that a mirror shows, and its keys in the end, when its watch is cut after the first. */
 async function shown(happen: (model: EtcdModel, write: (value: number) => void) => void) {
@@ -13,7 +13,7 @@ async function shown(happen: (model: EtcdModel, write: (value: number) => void) 
   const values = new Set<number>();
   const write = (value: number) =>
     model.write(["/pulse", `/${value}`].map((key) => [key, Uint8Array.of(value)]));
-  const mirror = new Mirror({
+  const mirror = new WatchMirror({
     etcd: model.client("a", process),
     clock: process.clock,
     prefix: "/",

@@ -1,4 +1,4 @@
-import { EtcdStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
 import type { ClusterBug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { PersistentStorage } from "../persistent_storage.ts";
@@ -138,7 +138,7 @@ function bug(name: string, what: string, [file, search, replace]: readonly strin
   return {
     name,
     what,
-    patches: [{ file: `coordination/etcd/${file}`, search: search!, replace: replace! }],
+    patches: [{ file: `coordination/${file}`, search: search!, replace: replace! }],
   };
 }
 
@@ -148,38 +148,38 @@ export const scenario: Scenario = {
   strategy(options, { addr, sim }, { workloads, disks }) {
     const { model } = workloads.find((one) => one instanceof EtcdFaults)!;
     if (disks?.has(addr) === false) disks.set(addr, new PersistentStorage());
-    const etcd = model.client(addr, sim);
+    const keyValue = etcdKeyValue(model.client(addr, sim));
     const { leaseMs } = TIMES;
-    return new EtcdStrategy({ ...options, leaseMs, etcd, keys, stores: disks?.get(addr) });
+    return new ExternalStrategy({ ...options, leaseMs, keyValue, keys, stores: disks?.get(addr) });
   },
   bugs: [
     bug("etcd-unverified", "The controller renews sessions without reading its key.", [
-      "term.ts",
+      "external/term.ts",
       "return await this.key.verify();",
       "return true;",
     ]),
     bug("etcd-unfenced", "The controller continues after a failed compare-and-swap.", [
-      "controller_key.ts",
+      "external/controller_key.ts",
       "changes }, signal)) this.end();",
       "changes }, signal)) break;",
     ]),
     bug("etcd-outage-is-silence", "An etcd outage expires sessions.", [
-      "term.ts",
+      "external/term.ts",
       "now: () => key.answeredMs",
       "now: () => clock.now()",
     ]),
     bug("etcd-backup-adopted", "Members adopt a state that is older than their own.", [
-      "core/history.ts",
+      "external/core/history.ts",
       'if (known.version > version) return "lost";',
       "",
     ]),
     bug("etcd-lone-controller", "A controller that no member reaches stays.", [
-      "survey.ts",
+      "external/survey.ts",
       "return agreeing > 0 &&",
       "return agreeing < 0 &&",
     ]),
     bug("etcd-stalled-watch", "A watch that has stalled is trusted.", [
-      "client/mirror.ts",
+      "etcd/client/mirror.ts",
       "if (await this.#isCurrent({}, signal))",
       "if (!signal.aborted)",
     ]),

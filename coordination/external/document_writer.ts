@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type Change, MAX_SWAP_BYTES } from "./client/key_value.ts";
-import { pause } from "./client/pause.ts";
+import { type Change, MAX_SWAP_BYTES } from "./key_value.ts";
+import { pause } from "./pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
@@ -57,7 +57,7 @@ export class DocumentWriter {
   }
 
   /**
-   * @throws {Error} While etcd rejects writes, so that retries do not pile up, and when the term
+   * @throws {Error} While the service rejects writes, so that retries do not pile up, and when the term
    * ends.
    */
   propose(command: Command): Promise<Outcome> {
@@ -107,7 +107,7 @@ export class DocumentWriter {
     await promise.finally(clock.setTimer(untilMs - clock.now(), resolve));
   }
 
-  /** Batches `count` commands, or fewer if the result would exceed etcd's limits. */
+  /** Batches `count` commands, or fewer if the result would exceed the limits of a swap. */
   #batch(before: Document, count: number): Batch {
     const { keys, logger } = this.#options;
     const commands = this.#waiting.slice(0, count).map(({ command }) => command);

@@ -1,12 +1,12 @@
-import type { KeyValue } from "./client/key_value.ts";
+import type { KeyValue } from "./key_value.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Keys } from "./document.ts";
 
-/** Options shared by the parts of the etcd strategy. */
-export interface EtcdStrategyOptions extends StrategyOptions {
+/** Options shared by the parts of the external strategy. */
+export interface ExternalStrategyOptions extends StrategyOptions {
   readonly leaseMs: number;
-  readonly etcd: KeyValue;
+  readonly keyValue: KeyValue;
   readonly keys: Keys;
   /** The member's directory, if it has one. */
   readonly stores: Pick<MemberStorage, "open" | "save" | "requireLevel" | "close"> | undefined;

@@ -7,10 +7,10 @@
 
 /** A member's observation at one tick. */
 export interface Observation {
-  /** Whether etcd answers. */
+  /** Whether the service answers. */
   readonly available: boolean;
   /**
-   * Whether a response from etcd is overdue. Timers pause but do not reset, or a slow etcd would
+   * Whether a response from the service is overdue. Timers pause but do not reset, or a slow service would
    * prevent every election.
    */
   readonly slow: boolean;
@@ -18,7 +18,7 @@ export interface Observation {
   readonly holder: string | undefined;
   /** Changes with each write of the key. */
   readonly beat: number;
-  /** Whether the holder must be replaced despite its heartbeats, as when etcd has lost data. */
+  /** Whether the holder must be replaced despite its heartbeats, as when the service has lost data. */
   readonly lost: boolean;
   /** `new`: it knows no cluster, or is not in it. */
   readonly role: "member" | "leaving" | "new";
@@ -59,7 +59,7 @@ export class Succession {
     const last = this.#last;
     this.#last = observation;
     this.#wasAway ||= !available;
-    // Time in which etcd did not respond does not count against the holder.
+    // Time in which the service did not respond does not count against the holder.
     if (slow) {
       this.#beatMs += nowMs - this.#lastTickMs;
       this.#holderSinceMs += nowMs - this.#lastTickMs;
@@ -70,7 +70,7 @@ export class Succession {
     } else if (beat !== last.beat) this.#beatMs = nowMs;
     if (!available || slow || nowMs < this.#notBeforeMs) return "wait";
     const halfMs = this.#leaseMs / 2;
-    // A new member yields: its secret may be wrong, or etcd may have lost the existing members.
+    // A new member yields: its secret may be wrong, or the service may have lost the existing members.
     const yieldsMs = role === "new"
       ? (others || this.#wasAway ? halfMs : 0)
       : (role === "leaving" && others ? this.#leaseMs / 20 : 0);

@@ -1,16 +1,17 @@
 /**
- * Where the suite of all strategies runs: in virtual time, or on real ports and a real etcd.
+ * Where the suite of all strategies runs: in virtual time, or on real ports and a real service.
  *
  * @module
  */
-import { eventually } from "./client/_harness.ts";
-import { EtcdError } from "./client/key_value.ts";
+import { eventually } from "../etcd/client/_harness.ts";
+import { type KeyValue, KeyValueError, type Mirror } from "./key_value.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { coordination } from "../coordination.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import type { MemoryCoordination } from "../memory/memory.ts";
 import { Members } from "./_harness.ts";
-import { EtcdGateway, EtcdStrategy, keysOf } from "./mod.ts";
+import { keysOf } from "./document.ts";
+import { ExternalStrategy } from "./external_strategy.ts";
 
 /** The environment of one test cluster. */
 export interface TestBackend {
@@ -32,31 +33,35 @@ export function virtualBackend(coordination: MemoryCoordination): TestBackend {
   };
 }
 
-/** A crash permanently drops all connections, to etcd and to peers. */
-export function etcdBackend(endpoints: readonly string[]): TestBackend {
-  const members = new Members({ endpoints });
+/** A crash permanently drops all connections, to the service and to peers. */
+export function externalBackend(connect: () => KeyValue): TestBackend {
   const crashes = new Map<string, () => void>();
-  const crashable = coordination("etcd", {
+  const crashable = coordination("external", {
     durable: false,
     load: () =>
       Promise.resolve((strategyOptions) => {
-        const etcd = new EtcdGateway({ endpoints, timeoutMs: 700 });
-        const keys = keysOf("/clusterkit", strategyOptions.clusterName);
+        const keyValue = connect();
+        const mirrors: Mirror[] = [];
+        const mirror = keyValue.mirror.bind(keyValue);
+        keyValue.mirror = (options) => mirrors[mirrors.push(mirror(options)) - 1]!;
         crashes.set(strategyOptions.name, () => {
-          etcd.range = etcd.swap = () => Promise.reject<never>(new EtcdError("away", "crashed"));
+          keyValue.get = keyValue.swap = () =>
+            Promise.reject<never>(new KeyValueError("away", "crashed"));
+          for (const one of mirrors) one.close();
           void strategyOptions.transport.close();
         });
-        return new EtcdStrategy({
+        return new ExternalStrategy({
           ...strategyOptions,
           leaseMs: 5_000,
-          etcd,
-          keys,
+          keyValue,
+          keys: keysOf("/clusterkit", strategyOptions.clusterName),
           stores: undefined,
         });
       }),
   });
+  const members = new Members({}, () => crashable);
   return {
-    join: (name, options) => members.join(name, { ...options, coordination: crashable }),
+    join: (name, options) => members.join(name, options),
     after: (_, check) => eventually(check),
     crash: (name) => crashes.get(name)!(),
     close: () => members.close(),

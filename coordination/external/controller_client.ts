@@ -1,9 +1,9 @@
 /**
- * RPC to the controller that is named in etcd.
+ * RPC to the controller that is named in the service.
  *
  * @module
  */
-import { within } from "./client/pause.ts";
+import { within } from "./pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
@@ -20,8 +20,8 @@ export interface TermRequest {
   readonly question: ControllerRequest;
 }
 
-/** Options of {@link EtcdControllerClient}. */
-export interface EtcdControllerClientOptions {
+/** Options of {@link ExternalControllerClient}. */
+export interface ExternalControllerClientOptions {
   readonly rpc: JsonRpc;
   readonly election: Election;
   readonly clock: Clock;
@@ -29,12 +29,12 @@ export interface EtcdControllerClientOptions {
 }
 
 /** Sends and receives controller requests. */
-export class EtcdControllerClient {
-  readonly #options: EtcdControllerClientOptions;
+export class ExternalControllerClient {
+  readonly #options: ExternalControllerClientOptions;
   #reachedMs = -Infinity;
   #failure: { readonly holder: Holder; readonly error: unknown } | undefined;
 
-  constructor(options: EtcdControllerClientOptions) {
+  constructor(options: ExternalControllerClientOptions) {
     this.#options = options;
   }
 
@@ -63,6 +63,7 @@ export class EtcdControllerClient {
         : await rpc.request(holder.addr, sent, { timeoutMs }) as ControllerResponse;
       this.#reachedMs = clock.now();
       this.#failure = undefined;
+      if (request.type !== "renew" || request.urgent) this.#options.election.expectChange();
       return response;
     } catch (error) {
       const first = this.#failure?.holder.id === holder.id ? this.#failure.holder : holder;
@@ -71,7 +72,7 @@ export class EtcdControllerClient {
     }
   }
 
-  /** Ignores the address, since etcd has the current one. */
+  /** Ignores the address, since the service has the current one. */
   requestAt(_addr: string, request: ControllerRequest): Promise<ControllerResponse | undefined> {
     return this.request(request);
   }

@@ -1,12 +1,12 @@
 /**
- * The layout in etcd: `controller` is JSON; `state` and each setting, keyed by its number, are
+ * The layout in the service: `controller` is JSON; `state` and each setting, keyed by its number, are
  * gzipped JSON. A setting is visible once `state` lists its number, so changes that span
  * transactions stay atomic.
  *
  * @module
  */
 import { gunzipSync, gzipSync } from "node:zlib";
-import type { Change } from "./client/key_value.ts";
+import type { Change, Service } from "./key_value.ts";
 import { NO_STATE, type SettingRecord, type State } from "../core/state.ts";
 import type { Document } from "./core/history.ts";
 
@@ -34,13 +34,17 @@ export function keysOf(prefix: string, clusterName: string): Keys {
 export type Stored = Document | "nothing" | "damaged" | "later";
 
 /** Cause and remedy for an unusable document. */
-export function textOf(stored: Exclude<Stored, Document>, { prefix }: Keys): string {
+export function textOf(
+  stored: Exclude<Stored, Document>,
+  { prefix }: Keys,
+  { name, locatedBy }: Service,
+): string {
   return {
     nothing:
-      `etcd has no cluster below ${prefix}: start a member, or correct 'prefix' or 'clusterName'`,
+      `${name} has no cluster below ${prefix}: start a member, or correct ${locatedBy} or 'clusterName'`,
     damaged:
-      `etcd has keys below ${prefix} that are damaged: restore them, or delete them to start a new cluster`,
-    later: `etcd has keys of a later version below ${prefix}: update this program`,
+      `${name} has keys below ${prefix} that are damaged: restore them, or delete them to start a new cluster`,
+    later: `${name} has keys of a later version below ${prefix}: update this program`,
   }[stored];
 }
 
@@ -50,7 +54,7 @@ const MAX_UNPACKED_BYTES = 64 * 1024 * 1024;
 /**
  * What to write, in this order.
  *
- * @param before What etcd holds.
+ * @param before What the service holds.
  */
 export function changesOf(keys: Keys, before: State, document: Document): readonly Change[] {
   const { settings } = document.state;

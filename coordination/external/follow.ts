@@ -3,8 +3,7 @@
  *
  * @module
  */
-import type { KeyValue } from "./client/key_value.ts";
-import { Mirror } from "./client/mirror.ts";
+import type { KeyValue } from "./key_value.ts";
 import { systemClock } from "../../kit/clock.ts";
 import type { State } from "../core/state.ts";
 import { DocumentReader, type Keys, shareUnchanged, type Stored, textOf } from "./document.ts";
@@ -14,18 +13,18 @@ export interface FollowOptions {
   readonly clusterName: string;
   readonly signal: AbortSignal;
   /**
-   * Called initially, after each change and after an outage. After an etcd restore the state is
+   * Called initially, after each change and after an outage. After a restore the state is
    * briefly an older one.
    */
   readonly changed: (state: State) => void;
-  /** Called when etcd is unavailable, denies access or has no such cluster. A retry follows. */
+  /** Called when the service is unavailable, denies access or has no such cluster. A retry follows. */
   readonly failed: (error: Error) => void;
 }
 
 /** Resolves when `signal` aborts. */
 export async function follow(
-  { etcd, keys, leaseMs }: {
-    readonly etcd: KeyValue;
+  { keyValue, keys, leaseMs }: {
+    readonly keyValue: KeyValue;
     readonly keys: Keys;
     readonly leaseMs: number;
   },
@@ -35,8 +34,7 @@ export async function follow(
   const reader = new DocumentReader(keys);
   let reported: Stored | undefined;
   let state: State | undefined;
-  const mirror = new Mirror({
-    etcd,
+  const mirror = keyValue.mirror({
     clock: systemClock(),
     prefix: keys.prefix,
     heartbeatKey: keys.controller,
@@ -45,7 +43,7 @@ export async function follow(
       const stored = reader.read(mirror.entries);
       if (stored === reported) return;
       reported = stored;
-      if (typeof stored === "string") failed(new Error(textOf(stored, keys)));
+      if (typeof stored === "string") failed(new Error(textOf(stored, keys, keyValue.service)));
       else changed(state = shareUnchanged(stored.state, state));
     },
     failed: (error) => {

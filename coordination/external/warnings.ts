@@ -14,12 +14,14 @@ const FIRST_MS = 2_000;
 const AGAIN_MS = 30_000;
 
 /** Logs each problem twice a minute, and logs when all are resolved. */
-export class EtcdWarnings {
+export class ProblemWarnings {
   readonly #logger: Logger;
+  readonly #service: string;
   #dueMs = new Map<string, number>();
   #warned = false;
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, service: string) {
+    this.#service = service;
     this.#logger = logger;
   }
 
@@ -36,6 +38,6 @@ export class EtcdWarnings {
     }
     if (problems.length > 0 || !this.#warned) return;
     this.#warned = false;
-    this.#logger.info("etcd and the controller answer again");
+    this.#logger.info(`${this.#service} and the controller answer again`);
   }
 }

@@ -1,10 +1,11 @@
 /**
- * etcd elects the controller and distributes the state. Members renew sessions with the controller,
- * as with Raft, because etcd's own leases can expire early.
+ * The strategy behind `etcd()` and `postgres()`. An external service elects the controller and
+ * distributes the state. Members renew sessions with the controller, as with Raft, because etcd's
+ * own leases can expire early and PostgreSQL has none.
  *
  * @module
  */
-import { within } from "./client/pause.ts";
+import { within } from "./pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
@@ -16,43 +17,45 @@ import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { Election } from "./election.ts";
 import { LocalState } from "./local_state.ts";
-import { EtcdControllerClient, type TermRequest } from "./controller_client.ts";
-import type { EtcdStrategyOptions } from "./strategy_options.ts";
+import { ExternalControllerClient, type TermRequest } from "./controller_client.ts";
+import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import type { SurveyRequest } from "./survey.ts";
-import { EtcdWarnings, type Problem } from "./warnings.ts";
+import { type Problem, ProblemWarnings } from "./warnings.ts";
 
 type PeerRequest =
   | TermRequest
   | SurveyRequest
   | { readonly type: "member"; readonly question: unknown };
 
-/** One member of a cluster in etcd. */
-export class EtcdStrategy implements Strategy {
+/** One member of a cluster whose state is in an external service. */
+export class ExternalStrategy implements Strategy {
   readonly hasVote = false;
-  readonly outage = "cannot reach etcd or the controller";
+  readonly outage: string;
   readonly leaseMs: number;
   readonly operations: ReadonlyMap<string, Durations>;
   readonly protocols: Protocols;
-  readonly #options: EtcdStrategyOptions;
+  readonly #options: ExternalStrategyOptions;
   readonly #rpc: JsonRpc;
   readonly #localState: LocalState;
   readonly #election: Election;
-  readonly #controller: EtcdControllerClient;
+  readonly #controller: ExternalControllerClient;
   readonly #session: MemberSession;
-  readonly #warnings: EtcdWarnings;
+  readonly #warnings: ProblemWarnings;
   #holder: string | undefined;
   #ledSinceMs = 0;
   #lastHealth = "";
   #closing: Promise<void> | undefined;
   #cancelTick: () => void = () => {};
 
-  constructor(options: EtcdStrategyOptions) {
+  constructor(options: ExternalStrategyOptions) {
     this.#options = options;
     const { clock, leaseMs, profile } = options;
     this.leaseMs = leaseMs;
-    this.operations = options.etcd.operations;
+    const { service, operations } = options.keyValue;
+    this.outage = `cannot reach ${service.name} or the controller`;
+    this.operations = operations;
     this.protocols = new Protocols(options.transport);
-    const transport = this.protocols.transport("etcd");
+    const transport = this.protocols.transport(service.strategy);
     const response = (request: unknown) => this.#handle(request as PeerRequest);
     const rpc = this.#rpc = new JsonRpc({ transport, clock, handle: response });
     transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
@@ -67,9 +70,9 @@ export class EtcdStrategy implements Strategy {
         within(clock, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
       onUpdate: () => this.#tick(),
     });
-    this.#controller = new EtcdControllerClient({ rpc, election, clock, leaseMs });
+    this.#controller = new ExternalControllerClient({ rpc, election, clock, leaseMs });
     this.#session = new MemberSession(options, localState, this.#controller);
-    this.#warnings = new EtcdWarnings(options.logger);
+    this.#warnings = new ProblemWarnings(options.logger, service.name);
   }
 
   get member(): MemberId {
@@ -150,7 +153,7 @@ export class EtcdStrategy implements Strategy {
     const { clock, leaseMs } = this.#options;
     const untilMs = clock.now() + leaseMs / 2;
     this.#session.abandon();
-    // A session left in etcd delays the next start, so even the last member ends its own. It
+    // A session left in the service delays the next start, so even the last member ends its own. It
     // retries, since the controller may be closing too.
     while (this.hasQuorum && !this.stalled && clock.now() < untilMs) {
       if (await this.#session.depart(returns)) break;
@@ -159,6 +162,7 @@ export class EtcdStrategy implements Strategy {
     this.#session.close();
     this.#cancelTick();
     await this.#election.close();
+    this.#options.keyValue.close?.();
     this.#rpc.close();
     await this.protocols.close();
     await this.#localState.close();
@@ -170,14 +174,15 @@ export class EtcdStrategy implements Strategy {
   }
 
   #tick(): void {
-    const { clock, wallMs, sessionChanged } = this.#options;
+    const { clock, wallMs, sessionChanged, keyValue } = this.#options;
     const session = this.#session;
     this.#election.tick(this.#controller.reachedMs);
     if (this.#closing !== undefined) return;
     const { holder, problem, obstacle } = this.#election;
     const { error } = this.#controller;
     if (problem?.reason === "refused") {
-      session.refuse(new ClusterError("etcdRefused", `Cannot join as ${problem.message}`));
+      const reason = `${keyValue.service.strategy}Refused`;
+      session.refuse(new ClusterError(reason, `Cannot join as ${problem.message}`));
     }
     if (obstacle?.incompatible) {
       session.refuse(new ClusterError("otherSettings", `Cannot join as ${obstacle.text}`));
@@ -214,7 +219,8 @@ export class EtcdStrategy implements Strategy {
     }
     const { error } = this.#controller;
     if (error === undefined) return [];
-    const text = `reaches etcd, but not the controller ${holder!.name} at ${holder!.addr}: ` +
+    const { name } = this.#options.keyValue.service;
+    const text = `reaches ${name}, but not the controller ${holder!.name} at ${holder!.addr}: ` +
       `open that port, or correct its 'listen' or 'advertiseAddr' (${(error as Error).message})`;
     return [{ kind: "controller", text, isTransient: true }];
   }

@@ -7,13 +7,13 @@
  */
 import {
   type Change,
-  type EtcdError,
   type KeyValue,
+  type KeyValueError,
   MAX_CHANGES,
   MAX_SWAP_BYTES,
   sameValue,
-} from "./client/key_value.ts";
-import { pause } from "./client/pause.ts";
+} from "./key_value.ts";
+import { pause } from "./pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 
 /** The value of the key. */
@@ -44,7 +44,7 @@ export function holderOf(value: Uint8Array | undefined): Holder | undefined {
 
 /** Options of {@link ControllerKey}. */
 export interface ControllerKeyOptions {
-  readonly etcd: KeyValue;
+  readonly keyValue: KeyValue;
   readonly clock: Clock;
   readonly leaseMs: number;
   readonly key: string;
@@ -61,7 +61,7 @@ export class ControllerKey {
   #value: Uint8Array | undefined;
   #writtenMs: number;
   #stalledMs = 0;
-  #problem: EtcdError | undefined;
+  #problem: KeyValueError | undefined;
 
   constructor(options: ControllerKeyOptions) {
     this.#options = options;
@@ -81,11 +81,11 @@ export class ControllerKey {
   }
 
   /** Why the pending write has not succeeded yet. */
-  get problem(): EtcdError | undefined {
+  get problem(): KeyValueError | undefined {
     return this.#problem;
   }
 
-  /** A clock that stops while etcd accepts no writes, so that an outage expires no sessions. */
+  /** A clock that stops while the service accepts no writes, so that an outage expires no sessions. */
   get answeredMs(): number {
     return this.#options.clock.now() - this.#stalledMs - this.#overdueMs;
   }
@@ -100,7 +100,7 @@ export class ControllerKey {
     return sameValue(value, this.#value);
   }
 
-  /** Writes in order, in as few transactions as etcd allows, and tries until etcd answers. @throws {Error} When the term is over. */
+  /** Writes in order, in as few transactions as the limits allow, and tries until the service answers. @throws {Error} When the term is over. */
   async write(changes: readonly Change[]): Promise<void> {
     let part: Change[] = [];
     let bytes = 0;
@@ -124,11 +124,11 @@ export class ControllerKey {
     await this.#swap([], { resigned: true });
   }
 
-  /** Verifies ownership with a read, which also works while etcd is full. */
+  /** Verifies ownership with a read, which also works while the service is full. */
   async verify(): Promise<boolean> {
-    const { etcd, key } = this.#options;
+    const { keyValue, key } = this.#options;
     const { id, beat } = this.#holder;
-    const found = holderOf((await etcd.range({ key }, this.signal)).entries.get(key));
+    const found = holderOf(await keyValue.get(key, this.signal));
     if (found?.id !== id || found.beat < beat) this.end();
     return !this.signal.aborted;
   }
@@ -139,17 +139,19 @@ export class ControllerKey {
   }
 
   async #swap(changes: readonly Change[], more: Pick<Holder, "resigned">): Promise<void> {
-    const { etcd, clock, leaseMs, key } = this.#options;
+    const { keyValue, clock, leaseMs, key } = this.#options;
     const { signal } = this;
     const holder = { ...this.#holder, beat: this.#holder.beat + 1, ...more };
     const value = new TextEncoder().encode(JSON.stringify(holder));
     for (;;) {
       try {
-        if (!await etcd.swap({ key, expected: this.#value, value, changes }, signal)) this.end();
+        if (!await keyValue.swap({ key, expected: this.#value, value, changes }, signal)) {
+          this.end();
+        }
         break;
       } catch (error) {
         signal.throwIfAborted();
-        this.#problem = error as EtcdError;
+        this.#problem = error as KeyValueError;
         await pause(clock, leaseMs / (this.#problem.reason === "away" ? 20 : 4), signal);
       }
     }

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { EtcdError } from "./client/key_value.ts";
-import { pause } from "./client/pause.ts";
+import type { KeyValueError } from "./key_value.ts";
+import { pause } from "./pause.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
@@ -12,14 +12,15 @@ import { ControllerKey } from "./controller_key.ts";
 import { type Document, firstDocument } from "./core/history.ts";
 import { changesOf, shareUnchanged } from "./document.ts";
 import { DocumentWriter, MIN_INTERVAL_MS } from "./document_writer.ts";
-import type { EtcdStrategyOptions } from "./strategy_options.ts";
+import type { ExternalStrategyOptions } from "./strategy_options.ts";
 
 /** Options of {@link Term}. */
-export interface TermOptions extends EtcdStrategyOptions, Pick<ControllerOptions, "queryReplicas"> {
+export interface TermOptions
+  extends ExternalStrategyOptions, Pick<ControllerOptions, "queryReplicas"> {
   /** The keys as last read. Acquiring the controller key proves that they are current. */
   readonly entries: ReadonlyMap<string, Uint8Array>;
   readonly stored: Document | undefined;
-  /** Asks the members for the newest state that etcd has lost. */
+  /** Asks the members for the newest state that the service has lost. */
   readonly findLost: () => Promise<State | undefined>;
   /** Called with each committed state. */
   readonly written: (state: State) => void;
@@ -80,7 +81,7 @@ export class Term {
     return isBehind ? { type: "notController" } : await this.#controller.handle(request);
   }
 
-  /** Releases the key, if etcd responds promptly. */
+  /** Releases the key, if the service responds promptly. */
   async resign(): Promise<void> {
     const { clock, leaseMs } = this.#options;
     this.#writer.stop();
@@ -108,7 +109,7 @@ export class Term {
   }
 
   async #begin(): Promise<Document> {
-    const { stored, findLost, wallMs, random, keys, entries, logger } = this.#options;
+    const { stored, findLost, wallMs, random, keys, entries, logger, keyValue } = this.#options;
     const { partitions = 64, hash = "xxh64" } = this.#options;
     const lost = await findLost();
     const first = firstDocument({
@@ -128,7 +129,9 @@ export class Term {
     ]);
     const { cluster } = first.state;
     if (lost !== undefined) {
-      logger.warn("wrote the newest state that a member knew back to etcd", { cluster });
+      logger.warn(`wrote the newest state that a member knew back to ${keyValue.service.name}`, {
+        cluster,
+      });
     } else logger.info(stored ? "is the controller now" : "bootstrapped a cluster", { cluster });
     const document = { ...first, state: shareUnchanged(first.state) };
     this.#written(document);
@@ -143,7 +146,7 @@ export class Term {
   }
 
   /**
-   * Retries for the length of an etcd election, since leases may expire before the next renewal.
+   * Retries for the length of an election in etcd, since leases may expire before the next renewal.
    */
   async #verify(): Promise<boolean> {
     const { clock, leaseMs } = this.#options;
@@ -154,7 +157,7 @@ export class Term {
       try {
         return await this.key.verify();
       } catch (error) {
-        if ((error as EtcdError).reason !== "away" || clock.now() > untilMs) throw error;
+        if ((error as KeyValueError).reason !== "away" || clock.now() > untilMs) throw error;
         await pause(clock, leaseMs / 25, this.key.signal);
       }
     }

@@ -1,5 +1,5 @@
 /**
- * A member's identity and latest state. With persistence, the cluster survives data loss in etcd
+ * A member's identity and latest state. With persistence, the cluster survives data loss in the service
  * even while all members are stopped.
  *
  * @module
@@ -9,7 +9,7 @@ import type { Membership } from "../controller/session.ts";
 import type { MemberIdentity } from "../storage/member_storage.ts";
 import { rootOf } from "./core/history.ts";
 import { isState, shareUnchanged } from "./document.ts";
-import type { EtcdStrategyOptions } from "./strategy_options.ts";
+import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import { levelOf } from "../core/levels.ts";
 
 type Saved = MemberIdentity & { readonly state?: State };
@@ -19,7 +19,7 @@ const SAVE_INTERVAL_MS = 1_000;
 
 /** One member's identity and cached state. */
 export class LocalState implements Membership {
-  readonly #options: EtcdStrategyOptions;
+  readonly #options: ExternalStrategyOptions;
   readonly #left: () => void;
   #incarnation: number;
   #state: State = NO_STATE;
@@ -29,7 +29,7 @@ export class LocalState implements Membership {
   #cancelSave: (() => void) | undefined;
 
   /** @param left Called when the session must be discarded. */
-  constructor(options: EtcdStrategyOptions, left: () => void) {
+  constructor(options: ExternalStrategyOptions, left: () => void) {
     this.#options = options;
     this.#left = left;
     this.#incarnation = Math.floor(options.wallMs());
@@ -47,7 +47,7 @@ export class LocalState implements Membership {
     return this.#group;
   }
 
-  /** Whether the state came from etcd, and not just from the directory. */
+  /** Whether the state came from the service, and not just from the directory. */
   get seen(): boolean {
     return this.#seen;
   }
@@ -62,16 +62,16 @@ export class LocalState implements Membership {
       throw new Error(
         `Cannot use 'dir' as its member.json ${
           kept.state === undefined ? "was written with raft()" : "is damaged"
-        }: give etcd() an empty directory`,
+        }: give ${this.#options.keyValue.service.strategy}() an empty directory`,
       );
     }
     this.#incarnation = kept.life;
     this.#state = shareUnchanged(kept.state);
   }
 
-  /** Adopts a state from etcd. */
+  /** Adopts a state from the service. */
   adopt(state: State): void {
-    const { stores, clock, changed, logger } = this.#options;
+    const { stores, clock, changed, logger, keyValue } = this.#options;
     const before = this.#state;
     if (this.#seen && state.version === before.version) return;
     this.#seen = true;
@@ -79,7 +79,7 @@ export class LocalState implements Membership {
     if (before.cluster !== "" && state.cluster !== before.cluster) {
       if (rootOf(state.cluster) !== rootOf(before.cluster)) {
         logger.warn(
-          "gives up the cluster that it joined, and its data: etcd had lost an older one",
+          `gives up the cluster that it joined, and its data: ${keyValue.service.name} had lost an older one`,
         );
         this.advanceIncarnation(this.#incarnation);
       }

@@ -1,4 +1,4 @@
-/** A timeout that follows observed latency, since a slow etcd is better than none. */
+/** A timeout that follows observed latency, since a slow service is better than none. */
 export class AdaptiveTimeout {
   readonly #maxFactor: number;
   #factor: number = 1;

@@ -1,9 +1,9 @@
 /**
- * Detects that etcd has lost history, and computes the state that a controller continues from.
+ * Detects that the service has lost history, and computes the state that a controller continues from.
  *
  * Each controller starts at a version derived from time and randomness, and the document lists the
  * skipped ranges. No version is reused, even after a restore, so a member whose version was skipped
- * knows that etcd has lost data.
+ * knows that the service has lost data.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import { reduce } from "../../core/reduce.ts";
 import { NO_STATE, type State } from "../../core/state.ts";
 import { levelOf } from "../../core/levels.ts";
 
-/** A cluster's data in etcd. */
+/** A cluster's data in the service. */
 export interface Document {
   readonly state: State;
   /** Exclusive ranges of versions that recent controllers skipped. */
   readonly gaps: readonly (readonly [after: number, next: number])[];
-  /** The cluster that a new member bootstrapped in an emptied etcd, and that this one replaced. */
+  /** The cluster that a new member bootstrapped in an emptied service, and that this one replaced. */
   readonly replaced?: string;
 }
 
@@ -60,7 +60,7 @@ export function compareHistory(
 }
 
 /**
- * Whether a foreign cluster was just bootstrapped by a member that reached an emptied etcd first.
+ * Whether a foreign cluster was just bootstrapped by a member that reached an emptied service first.
  */
 export function givesWay(foreign: string, to: string, wallMs: number): boolean {
   return to < foreign && wallMs - parseInt(foreign.slice(0, 9), 16) * 1_000 < YOUNG_MS;
@@ -69,7 +69,7 @@ export function givesWay(foreign: string, to: string, wallMs: number): boolean {
 /** Input of {@link firstDocument}. */
 export interface TermStart {
   readonly stored: Document | undefined;
-  /** The newest state that a member knows and etcd has lost. */
+  /** The newest state that a member knows and the service has lost. */
   readonly lost: State | undefined;
   /** For a new cluster. */
   readonly partitions: number;

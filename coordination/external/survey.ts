@@ -1,5 +1,5 @@
 /**
- * Queries between members for facts that etcd cannot provide.
+ * Queries between members for facts that the service cannot provide.
  *
  * @module
  */
@@ -23,7 +23,7 @@ export type Ask = (addr: string, request: SurveyRequest) => Promise<unknown>;
 const SAMPLE = 8;
 
 /**
- * The newest state that a reachable member has and etcd has lost.
+ * The newest state that a reachable member has and the service has lost.
  *
  * @throws {Error} When a member has it and does not send it.
  */
@@ -46,11 +46,11 @@ export async function newestLost(
   if (newest === undefined || newest.version <= (own?.version ?? 0)) return own;
   const state = await ask(newest.addr, { type: "state" });
   if (isState(state)) return state;
-  throw new Error(`${newest.addr} knows a newer state than etcd, and did not send it`);
+  throw new Error(`${newest.addr} knows a newer state than the stored one, and did not send it`);
 }
 
 /**
- * Whether most members cannot reach a controller that still reaches etcd. If it stayed, it would
+ * Whether most members cannot reach a controller that still reaches the service. If it stayed, it would
  * evict them all and discard their data.
  *
  * @param addrs All other members, the controller included.

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { eventually } from "./client/_harness.ts";
+import { eventually } from "../etcd/client/_harness.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 
 /** Writes to a store and checks all leaderships twenty times a second. */

@@ -1,5 +1,5 @@
 import { abortable } from "@std/async";
-import type { Clock } from "../../../kit/clock.ts";
+import type { Clock } from "../../kit/clock.ts";
 
 /** Waits, and leaves no timer behind. @throws The reason of `signal`. */
 export function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {

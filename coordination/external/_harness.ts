@@ -1,35 +1,38 @@
 /**
- * Members of one cluster on a real etcd, each with a port of its own.
+ * Members of one cluster on a real etcd or PostgreSQL, each with a port of its own.
  *
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { eventually } from "./client/_harness.ts";
+import { eventually } from "../etcd/client/_harness.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
-import { etcd, type EtcdOptions } from "./etcd.ts";
+import type { Coordination } from "../coordination.ts";
+import { etcd, type EtcdOptions } from "../etcd/etcd.ts";
 
 /** Closes all members on disposal. */
-export class Members {
+export class Members<Options = EtcdOptions> {
   readonly clusterName: string = `test-${Math.random().toString(36).slice(2)}`;
   readonly prefix: string = `/clusterkit/${this.clusterName}/`;
   /** What all of them logged. */
   readonly log: string[] = [];
-  readonly #options: EtcdOptions;
+  readonly #options: Options;
+  readonly #strategy: (options: Options) => Coordination;
   readonly #all: Promise<Cluster>[] = [];
   readonly #closed = new AbortController();
 
-  constructor(options: EtcdOptions) {
+  constructor(options: NoInfer<Options>, strategy = etcd as (options: Options) => Coordination) {
+    this.#strategy = strategy;
     this.#options = options;
   }
 
-  join(name: string, options: JoinOptions = {}, more: EtcdOptions = {}): Promise<Cluster> {
+  join(name: string, options: JoinOptions = {}, more: Partial<Options> = {}): Promise<Cluster> {
     const say = (message: string) => void this.log.push(`${name}: ${message}`);
     const joining = Cluster.join({
       name,
       clusterName: this.clusterName,
-      coordination: etcd({ ...this.#options, ...more }),
+      coordination: this.#strategy({ ...this.#options, ...more }),
       listen: "127.0.0.1:0",
       closeOnSignals: false,
       logger: { debug: () => {}, info: say, warn: say, error: say },

@@ -3,29 +3,29 @@
  *
  * @module
  */
-import type { EtcdError } from "./client/key_value.ts";
-import { Mirror } from "./client/mirror.ts";
+import type { KeyValueError, Mirror } from "./key_value.ts";
 import { memberNamed, memberOf, type State } from "../core/state.ts";
 import { type Holder, holderOf } from "./controller_key.ts";
 import { compareHistory, type Document, givesWay } from "./core/history.ts";
 import { Succession } from "./core/succession.ts";
 import { DocumentReader, textOf } from "./document.ts";
 import type { LocalState } from "./local_state.ts";
-import type { EtcdStrategyOptions } from "./strategy_options.ts";
+import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
 import { incompatibility, levelOf, supports } from "../core/levels.ts";
 
 /** Options of {@link Election}. */
-export interface ElectionOptions extends EtcdStrategyOptions, Pick<TermOptions, "queryReplicas"> {
+export interface ElectionOptions
+  extends ExternalStrategyOptions, Pick<TermOptions, "queryReplicas"> {
   readonly localState: LocalState;
   /** Resolves with `undefined` when there is no answer. */
   readonly survey: (addr: string, request: SurveyRequest, timeoutMs: number) => Promise<unknown>;
-  /** Called after each response or error from etcd. */
+  /** Called after each response or error from the service. */
   readonly onUpdate: () => void;
 }
 
-/** Why a member cannot adopt the state in etcd. */
+/** Why a member cannot adopt the state in the service. */
 export interface Obstacle {
   readonly text: string;
   /**
@@ -46,7 +46,7 @@ export class Election {
   #holder: Holder | undefined;
   #obstacle: Obstacle | undefined;
   #term: Term | undefined;
-  /** Whether etcd was read since startup, or since this member's last term. */
+  /** Whether the service was read since startup, or since this member's last term. */
   #isRead = false;
   #closed = false;
 
@@ -55,8 +55,8 @@ export class Election {
     const { keys, leaseMs, logger, onUpdate } = options;
     this.#reader = new DocumentReader(keys);
     this.#succession = new Succession(leaseMs);
-    this.#mirror = new Mirror({
-      ...options,
+    this.#mirror = options.keyValue.mirror({
+      clock: options.clock,
       prefix: keys.prefix,
       heartbeatKey: keys.controller,
       quietMs: leaseMs / 4,
@@ -89,13 +89,18 @@ export class Election {
     return this.#obstacle;
   }
 
-  /** Why calls to etcd fail. */
-  get problem(): EtcdError | undefined {
+  /** Why calls to the service fail. */
+  get problem(): KeyValueError | undefined {
     return this.#mirror.problem ?? this.#term?.key.problem;
   }
 
   start(): void {
     void this.#mirror.run();
+  }
+
+  /** Called when the controller has committed a change for this member. */
+  expectChange(): void {
+    if (this.#term === undefined) this.#mirror.expectChange?.();
   }
 
   /** @param reachedMs When a controller last answered this member. */
@@ -129,7 +134,7 @@ export class Election {
   }
 
   #read(): void {
-    const { keys, localState } = this.#options;
+    const { keys, keyValue, localState } = this.#options;
     const { entries } = this.#mirror;
     const value = entries.get(keys.controller);
     const term = this.#term;
@@ -146,13 +151,14 @@ export class Election {
     this.#holder = holder?.resigned ? undefined : holder;
     this.#stored = typeof stored === "string" ? undefined : stored;
     this.#obstacle = stored === "later" || (stored === "damaged" && localState.state.cluster === "")
-      ? { text: textOf(stored, keys), recoverable: false }
+      ? { text: textOf(stored, keys, keyValue.service), recoverable: false }
       : this.#obstacleIn(this.#stored);
     if (this.#stored && this.#obstacle === undefined) localState.adopt(this.#stored.state);
   }
 
   #obstacleIn(stored: Document | undefined): Obstacle | undefined {
     const { keys: { prefix }, wallMs, localState: { state, seen } } = this.#options;
+    const { name, locatedBy } = this.#options.keyValue.service;
     const standing = compareHistory(state, stored);
     const { cluster, partitions, hash } = stored?.state ?? state;
     const fits = partitions.length === state.partitions.length && hash === state.hash;
@@ -163,8 +169,8 @@ export class Election {
     if (standing === "follows" && (fits || state.cluster === "")) return undefined;
     const recoverable = standing === "lost" || (seen && givesWay(cluster, state.cluster, wallMs()));
     const text = recoverable
-      ? `etcd has lost changes below ${prefix}: it was restored from a backup, or keys were deleted. The members write back what they know`
-      : `etcd holds the cluster ${cluster} below ${prefix}, and this member belongs to ${state.cluster}: correct 'endpoints', or start it again, with an empty 'dir' if it has one`;
+      ? `${name} has lost changes below ${prefix}: it was restored from a backup, or keys were deleted. The members write back what they know`
+      : `${name} holds the cluster ${cluster} below ${prefix}, and this member belongs to ${state.cluster}: check ${locatedBy}, or start it again, with an empty 'dir' if it has one`;
     return { text, recoverable };
   }
 
