@@ -40,7 +40,7 @@ async function served(options: Pick<ListenOptions, "tls"> = {}) {
 }
 
 describe("commands as processes", needs("net", "run", "read", "write", "env", "sys"), () => {
-  it("status tells the health by its exit code, and top follows it", async () => {
+  it("status reports health by its exit code, and top follows it", async () => {
     await using place = await served();
     assertMatch(
       (await exits(0, ["status"], place)).out,
@@ -102,7 +102,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
     assertEquals(held(), 0);
   });
 
-  it("tells wrong usage from a wrong address", async () => {
+  it("distinguishes wrong usage from a wrong address", async () => {
     await using place = await served();
     const [, wrong] = await Promise.all([
       exits(2, ["where"], place),
@@ -122,7 +122,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
     await Promise.all([exits(0, [...args, `--ca=${ca}`], place), exits(3, args, place)]);
   });
 
-  it("recover goes to the newest state, after a yes, unless somebody came back meanwhile", async () => {
+  it("recover goes to the newest state, after confirmation, unless a member came back meanwhile", async () => {
     await using place = await served();
     const real: Status = await (await place.a.api().request("/status")).json();
     const positions = [[5, 1, 90], [5, 2, 10]];

@@ -147,7 +147,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     await assertRejects(
       () => createClient({ endpoints: [mute.addr], connectTimeoutMs: 1, timeoutMs: 50 }),
       ClusterError,
-      "silent",
+      "sent nothing",
     );
   });
 

@@ -77,7 +77,7 @@ async function viewWithin(
   } finally {
     scope.dispose();
   }
-  const why = listed(context.source.problems, "; ") || "nobody answered";
+  const why = listed(context.source.problems, "; ") || "no endpoint responded";
   throw new ClusterError("unreachable", `Cannot get the cluster's view: ${why}`, { cause });
 }
 

@@ -102,7 +102,7 @@ export class HttpSource implements Source {
     const expectWithin = (ms: number) => {
       clearTimeout(timer);
       if (abort.signal.aborted) return;
-      timer = setTimeout(() => abort.abort(new Error(`it was silent for ${ms} ms`)), ms);
+      timer = setTimeout(() => abort.abort(new Error(`it sent nothing for ${ms} ms`)), ms);
     };
     this.#closed.addEventListener("abort", close);
     expectWithin(this.#settings.connectTimeoutMs);

@@ -74,7 +74,8 @@ export async function quorum<R>(
     const targets = adding === undefined ? replicas : [...replicas, adding];
     const { needed = (targets.length >> 1) + 1 } = options;
     assertInteger("call a quorum", "needed", needed, 8);
-    const cannot = `Cannot have ${needed} of ${targets.length} holders of partition ${id} answer`;
+    const cannot =
+      `Cannot get responses from ${needed} of ${targets.length} replicas of partition ${id}`;
     if (needed > targets.length) throw new QuorumError(cannot, []);
     calls = targets.map((member) =>
       resultOf(member, scope.run((attempt) => send(member, attempt)), context)

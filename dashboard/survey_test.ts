@@ -32,7 +32,7 @@ describe("Feed", () => {
     assertEquals(reads, [0, 200, 400]);
   });
 
-  it("asks once a second for all streams, and not for those that nobody reads", async () => {
+  it("asks once a second for all streams, and not for unread ones", async () => {
     const { time, reads, feed, open } = world();
     const readers = Array.from({ length: MAX_STREAMS }, open);
     assert(!feed.isFull);
@@ -81,7 +81,7 @@ describe("Survey", () => {
   });
 });
 
-describe("the release that members tell", needs("read"), () => {
+describe("the release that members report", needs("read"), () => {
   it("is that of the manifests", () => {
     for (const file of ["../deno.json", "../package.json"]) {
       assertEquals(

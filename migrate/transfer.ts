@@ -74,6 +74,6 @@ export abstract class Transfer {
     const { clock } = this.migration.runtime;
     const leftMs = (this.#idleSinceMs ?? clock.now()) + IDLE_MS - clock.now();
     if (leftMs > 0) this.#cancelTimer = clock.setTimer(leftMs, () => this.#expireWhenIdle());
-    else this.end(new ConnectError("the caller was silent for a minute", Code.DeadlineExceeded));
+    else this.end(new ConnectError("the caller sent nothing for a minute", Code.DeadlineExceeded));
   }
 }

@@ -22,7 +22,7 @@ export async function where(invocation: Invocation): Promise<Outcome> {
   );
   if (invocation.has("json")) printJson({ key, partition, leader, token, copies });
   else {
-    const led = leader === null ? "which nobody leads now" : `led by ${leader} with token ${token}`;
+    const led = leader === null ? "which has no leader" : `led by ${leader} with token ${token}`;
     print([
       printable(`${key} is in partition ${partition}, ${led}`),
       "",

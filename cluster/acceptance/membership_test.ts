@@ -12,7 +12,7 @@ const voters = ({ all }: Machines) =>
   all.filter(({ strategy }) => strategy.hasVote).map(({ cluster }) => cluster.self);
 
 describe("members", () => {
-  it("defaults and the own name can be read before the start, the secret never", async () => {
+  it("defaults and the member's name can be read before the start, the secret never", async () => {
     await using cluster = new Cluster({ advertiseAddr: "127.0.0.1:1", secret: "hush" });
     const { replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash } = cluster.config;
     assertEquals([replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash], [

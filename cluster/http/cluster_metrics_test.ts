@@ -93,7 +93,7 @@ describe("cluster.metricsRoutes()", () => {
     await assertShows(a, "partitions_lost_total 4", "partitions_without_leader 0");
   });
 
-  it("counts hooks, and tells tracers of them", async () => {
+  it("counts hooks, and publishes them to tracers", async () => {
     const traced: unknown[] = [];
     const trace = (message: unknown) => traced.push((message as { error?: Error }).error?.message);
     subscribe("ck.cluster.hook", trace);

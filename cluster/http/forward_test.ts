@@ -201,7 +201,7 @@ describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
     assertEquals(await (await world.send()).text(), "next ");
   });
 
-  it("shows the member's certificate at addr, and answers 503 when nobody leads in time", async () => {
+  it("shows the member's certificate at addr, and answers 503 when there is no leader in time", async () => {
     const tls = testTls();
     const app = new Hono().post("/", async (c) => c.text(await c.req.text(), 201));
     await using server = await listen({

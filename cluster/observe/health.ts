@@ -67,7 +67,7 @@ export function healthOf(
   const degraded = [
     ...dataProblems,
     ...members.filter(({ disk }) => disk === "fails")
-      .map(({ name }) => `the disk of ${name} takes no writes: make room on it, or replace it`),
+      .map(({ name }) => `the disk of ${name} takes no writes: free space on it, or replace it`),
     ...down.length === 0 ? [] : [`unreachable: ${listed(down.map(({ name }) => name), ", ")}`],
     ...underReplicated === 0
       ? []

@@ -101,7 +101,7 @@ describe("objects: guarantees", () => {
     assert(env.warnings.some((line) => line.startsWith("a listener of self.signal failed")));
   });
 
-  it("kind and key are told apart wherever the one ends", () => {
+  it("ids differ wherever the kind ends and the key begins", () => {
     assert(idOf({ kind: "user", key: "s1" }) !== idOf({ kind: "users", key: "1" }));
   });
 
