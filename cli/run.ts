@@ -1,4 +1,5 @@
 import process from "node:process";
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { RELEASE } from "../dashboard/software.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { EXIT, Failure, type Outcome } from "./failure.ts";
@@ -38,6 +39,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const invocation = new Invocation(args);
   process.stdout.off("error", outputFailed).on("error", outputFailed);
   try {
+    assertSupportedRuntime("run");
     return EXIT[await outcomeOf(invocation)];
   } catch (error) {
     const { outcome, message } = error instanceof Failure

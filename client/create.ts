@@ -1,3 +1,4 @@
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
@@ -32,6 +33,7 @@ import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts
  * @throws {ClusterError} `unreachable`, with each endpoint's error. Nothing is left open.
  */
 export async function createClient(options: ClientOptions): Promise<ClusterClient> {
+  assertSupportedRuntime("create a client");
   const settings = settingsOf(options);
   const cache = new Cache(settings.clusterName);
   const closed = new AbortController();

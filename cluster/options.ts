@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/ip.ts";
@@ -132,6 +133,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
  * @throws {RangeError} When one is out of range. Every message names the option; nothing was started.
  */
 export function resolveOptions(options: ClusterOptions): ResolvedOptions {
+  assertSupportedRuntime("create a member");
   if (typeof options !== "object" || options === null) {
     fail("options", "must be an object", options);
   }

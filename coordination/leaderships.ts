@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "../kit/microtask.ts";
 import { callbackAbortController } from "./callback_signal.ts";
 import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
@@ -189,7 +190,7 @@ export class Leaderships {
   #releaseSoon(): void {
     if (this.#releasing) return;
     this.#releasing = true;
-    queueMicrotask(() => {
+    microtask(() => {
       this.#releasing = false;
       const tokens: [number, number][] = [];
       for (const [partition, given] of this.#givenUp) {

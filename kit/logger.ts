@@ -8,7 +8,7 @@ import { callGuarded } from "./guard.ts";
 /** Facts that belong to a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** A logger by structure: LogTape's and `console` fit as they are, pino with its arguments swapped. */
+/** A logger by structure: LogTape's, pino's and `console` fit as they are. */
 export interface Logger {
   /** For whoever looks for a fault. */
   debug(message: string, fields?: LogFields): void;
@@ -49,10 +49,29 @@ export function lastResort(level: "warn" | "error", message: string, fields: Log
   console[level](`@ck/cluster: ${message}`, fields);
 }
 
+/** Every pino logger has this key, also children and Fastify's. */
+const PINO = Symbol.for("pino.serializers");
+
+/** pino takes the fields first, and serializes an error only under the name `err`. */
+function writeToPino(logger: Logger, level: keyof Logger, message: string, fields: LogFields = {}) {
+  const { error, ...others } = fields;
+  const pino = logger as unknown as Record<
+    keyof Logger,
+    (fields: LogFields, message: string) => void
+  >;
+  pino[level](error instanceof Error ? { ...others, err: error } : fields, message);
+}
+
 /** Wraps a logger so that it can neither throw nor reject. Its errors are dropped, because there is nowhere to log them. */
 export function harmless(logger: Logger): Logger {
   const write = (level: keyof Logger) => (message: string, fields?: LogFields): void =>
-    callGuarded(() => logger[level](message, fields), () => {});
+    callGuarded(
+      () =>
+        PINO in logger
+          ? writeToPino(logger, level, message, fields)
+          : logger[level](message, fields),
+      () => {},
+    );
   return Object.freeze({
     debug: write("debug"),
     info: write("info"),

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "./microtask.ts";
 
 /** Something with a current value and changes. */
 export interface Watchable<T> {
@@ -48,7 +49,7 @@ export class Watchers {
   changedSoon(): void {
     if (this.#waking || this.#watchers.size === 0) return;
     this.#waking = true;
-    queueMicrotask(() => {
+    microtask(() => {
       this.#waking = false;
       this.changed();
     });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/ip.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { DnsResolver } from "../discovery/dns_resolver.ts";
@@ -178,6 +179,7 @@ const knownLimits: {
  * @throws {RangeError} When an option is outside its range. Every message names the option; nothing was started.
  */
 export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
+  assertSupportedRuntime("create a node");
   if (typeof options !== "object" || options === null) {
     fail(TypeError, "options", "must be an object", options);
   }

@@ -98,8 +98,9 @@ export class OwnRegistry implements Registry {
 
   /** A registry of prom-client that holds `metrics`. */
   async #loaded(metrics: Iterable<Metric>): Promise<Registry> {
-    const { Registry } = await import("prom-client");
-    const registry = new Registry();
+    // Not the package's index, whose require() of built-in modules fails in an ESM bundle.
+    const { default: Loaded } = await import("prom-client/lib/registry.js");
+    const registry = new (Loaded as unknown as new () => Registry)();
     registry.setContentType(this.#contentType);
     registry.setDefaultLabels(this.#defaultLabels);
     for (const metric of metrics) registry.registerMetric(metric);

@@ -40,15 +40,20 @@ async function goPrograms(): Promise<boolean> {
 /** Both manifests must offer the same modules: JSR reads one, npm the other, which names what `deno task build` makes of them. */
 async function manifestsAgree(): Promise<boolean> {
   const built = Object.entries(exports).map(([name, source]) => {
-    const path = source.replace(/^\.\/(.*)\.ts$/, "./dist/$1");
-    return [name, { source, types: `${path}.d.ts`, default: `${path}.js` }];
+    const path = source.slice(2, -3);
+    const esm = `./dist/${path}.js`;
+    return [name, { source, "module-sync": esm, require: `./dist/cjs/${path}.js`, default: esm }];
   });
+  // TypeScript's `node10` resolution ignores `exports`.
+  const types = Object.entries(exports).filter(([name]) => name !== ".")
+    .map(([name, source]) => [name.slice(2), [`./dist/cjs/${source.slice(2, -3)}.d.ts`]]);
   const other = JSON.parse(await Deno.readTextFile(`${rootFolder}package.json`));
   // Inside the repository, Bun resolves the package's name to the sources through these paths.
   const { compilerOptions } = JSON.parse(await Deno.readTextFile(`${rootFolder}jsconfig.json`));
   const paths = Object.entries(exports).map(([name, path]) => [other.name + name.slice(1), [path]]);
   return JSON.stringify(compilerOptions.paths) === JSON.stringify(Object.fromEntries(paths)) &&
     JSON.stringify(other.exports) === JSON.stringify(Object.fromEntries(built)) &&
+    JSON.stringify(other.typesVersions["*"]) === JSON.stringify(Object.fromEntries(types)) &&
     other.version === version;
 }
 

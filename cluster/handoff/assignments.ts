@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "../../kit/microtask.ts";
 import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
 import type { Clock } from "../../kit/clock.ts";
@@ -215,7 +216,7 @@ export class HandoffCoordinator {
     this.#complete.set(partition, { added, begun });
     this.#copied.push(begun ? [partition, added, "begun"] : [partition, added]);
     if (this.#copied.length > 1) return;
-    queueMicrotask(() => {
+    microtask(() => {
       const copied = this.#copied;
       this.#copied = [];
       if (!this.#closed) this.#options.copied(copied);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "../../kit/microtask.ts";
 import type { Conn } from "../../transport/transport.ts";
 import { frameOfText, Frames, MAX_FRAME_BYTES } from "./frames.ts";
 import type { Outbox } from "../../transport/rpc/outbox.ts";
@@ -16,7 +17,7 @@ export class Bundles {
   readonly #defer: (act: () => void) => void;
   #text = "";
 
-  constructor(outbox: Outbox, defer: (act: () => void) => void = (act) => queueMicrotask(act)) {
+  constructor(outbox: Outbox, defer: (act: () => void) => void = microtask) {
     this.#outbox = outbox;
     this.#defer = defer;
   }

@@ -3,7 +3,11 @@
  *
  * @module
  */
+import timers from "node:timers";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
+
+/** The real ones, taken before a test can install fake timers. Jest replaces only the globals. */
+const { clearTimeout, setImmediate, setTimeout } = timers;
 
 /** More events than this at one instant indicate an endless loop. */
 const MAX_EVENTS_PER_INSTANT = 100_000;

@@ -1,3 +1,4 @@
+import { microtask } from "../../kit/microtask.ts";
 import { type BatchedCommand, type Command, type Outcome, outdated } from "../core/commands.ts";
 
 /** Keeps a batch far below the size limit of a log entry. */
@@ -27,7 +28,7 @@ export class CommandBatcher {
   /** @throws {Error} When the outcome is unknown. */
   propose(command: BatchedCommand): Promise<Outcome> {
     const pending = { command, ...Promise.withResolvers<Outcome>() };
-    if (this.#pending.push(pending) === 1) queueMicrotask(() => void this.#flush());
+    if (this.#pending.push(pending) === 1) microtask(() => void this.#flush());
     return pending.promise;
   }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "../../kit/microtask.ts";
 import { guardListeners } from "../../kit/guard.ts";
 import { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { lastResort, type LogFields, LogThrottle } from "../../kit/logger.ts";
@@ -87,7 +88,7 @@ export class Announcer {
   end(): void {
     if (this.#ended) return;
     this.#ended = true;
-    queueMicrotask(() => {
+    microtask(() => {
       this.watchers.changed();
       this.watchers.end();
     });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "../../kit/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "../core/entry.ts";
 import type { AppliedCommand, StateMachine } from "../state_machine.ts";
@@ -163,7 +164,7 @@ export class Applier<Result> {
   #schedule(): void {
     if (this.#busy || this.#scheduled) return;
     this.#scheduled = true;
-    queueMicrotask(() => {
+    microtask(() => {
       this.#scheduled = false;
       this.#run();
     });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { microtask } from "../../kit/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { MAX_VERSION } from "../wire/frame.ts";
@@ -112,7 +113,7 @@ export class Lane {
     else if (this.#state === "open" && !this.#flushing) {
       this.#flushing = true;
       // What the same turn of the driver still sends travels along.
-      queueMicrotask(() => {
+      microtask(() => {
         this.#flushing = false;
         if (this.#state === "open") void this.#write();
       });

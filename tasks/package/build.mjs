@@ -66,7 +66,7 @@ const groups = [
 }));
 
 /** Built modules, with shared chunks: a class exists once, however many of the entries a program imports. */
-async function modules() {
+async function modules(format, folder) {
   const build = await rolldown({
     cwd: root,
     input: Object.fromEntries(entries.map((path) => [path.replace(/\.ts$/, ""), path])),
@@ -79,10 +79,13 @@ async function modules() {
       ),
     },
     platform: "node",
+    ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
     external: (id) => outside.some((name) => id === name || id.startsWith(`${name}/`)),
   });
   const { output } = await build.write({
-    dir: `${root}dist`,
+    format,
+    dir: root + folder,
+    dynamicImportInCjs: false, // Jest has import() only behind a flag
     codeSplitting: { groups },
     entryFileNames: "[name].js",
     chunkFileNames: "chunks/[name]-[hash].js",
@@ -122,8 +125,13 @@ async function ignored(kept, folder = "") {
 }
 
 await rm(`${root}dist`, { recursive: true, force: true });
-await write("dist/LICENSES.txt", await licences(await modules()));
-for (const [path, text] of await declarations(entries)) await write(`dist/${path}`, text);
+await write("dist/LICENSES.txt", await licences(await modules("esm", "dist")));
+// For Jest, for TypeScript that emits CommonJS, and for Node before it could require() a module.
+await modules("cjs", "dist/cjs");
+await write("dist/cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');
+for (const [path, text] of await declarations(entries)) {
+  for (const folder of ["dist", "dist/cjs"]) await write(`${folder}/${path}`, text);
+}
 const kept = [
   "package.json",
   "README.md",

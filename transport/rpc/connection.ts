@@ -1,3 +1,4 @@
+import { microtask } from "../../kit/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import { NotServedError } from "../protocols/greeting.ts";
@@ -83,7 +84,7 @@ export class Connection {
   /** Sends a request. Without a callback no response is sent. The callback is never called in this turn. */
   call<Req, Res>(method: Method<Req, Res>, request: Req, callback?: Callback<Res>): void {
     if (this.isClosed) {
-      return queueMicrotask(() => callback?.reject(this.#error("is disconnected")));
+      return microtask(() => callback?.reject(this.#error("is disconnected")));
     }
     if (callback !== undefined) {
       this.#lastId++;

@@ -1,3 +1,4 @@
+import { microtask } from "../../kit/microtask.ts";
 import { joined } from "../../transport/_joined.ts";
 import type { Conn } from "../../transport/transport.ts";
 
@@ -25,7 +26,7 @@ export class Outbox {
 
   push(frame: Uint8Array): void {
     if ((this.#unwrittenBytes += frame.length) > MAX_UNWRITTEN_BYTES) {
-      return queueMicrotask(() => this.#failed(new Error("The peer has stopped reading")));
+      return microtask(() => this.#failed(new Error("The peer has stopped reading")));
     }
     this.#frames.push(frame);
     if (!this.#isWriting) void this.#write();

@@ -93,9 +93,12 @@ export function upgrade(
 }
 
 async function loadServer(): Promise<WsServer> {
-  const { WebSocketServer } = await import("ws").catch((cause) => {
+  let WebSocketServer;
+  try { // bundlers take an import in a `try` block as optional
+    ({ WebSocketServer } = await import("ws"));
+  } catch (cause) {
     throw new Error("Cannot accept a WebSocket as a package is missing: npm install ws", { cause });
-  });
+  }
   const server = new WebSocketServer({
     noServer: true,
     clientTracking: false,
