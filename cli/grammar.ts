@@ -28,6 +28,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   },
   members: { value: "N", help: "how many, 1 to 26 (default 3)" },
   port: { value: "N", help: "of the first, the others follow; 0: free ones (default 7946)" },
+  "app-port": { value: "N", help: "the PORT of the first copy (default: free ones from 3000)" },
   wait: { help: "wait until the cluster is healthy" },
   count: { value: "N", help: "exit after N updates" },
   drain: { value: "NAME", help: "as if this member were drained; may be repeated" },
@@ -41,6 +42,8 @@ export interface Command {
   readonly help: string;
   /** Names the one argument that it needs. */
   readonly argument?: string;
+  /** Describes arguments that it takes in any number. */
+  readonly rest?: string;
   readonly options: readonly string[];
 }
 
@@ -49,8 +52,9 @@ const REMOTE_OPTIONS = ["url", "json", "timeout", "dir", "ca", "cert", "key"];
 /** By name, in the order of the help. */
 const DEFINITIONS = {
   up: {
-    help: "start three members on this machine, with the dashboard",
-    options: ["members", "port", "dir", "json"],
+    help: "start three members, or three copies of your program, with the dashboard",
+    rest: "[FILE [-- ARGUMENTS]]",
+    options: ["members", "port", "app-port", "dir", "json"],
   },
   status: {
     help: "show health, members, moves and the last events",
@@ -95,7 +99,7 @@ export function helpOf(name = ""): readonly string[] {
   const line = (word: string, value = "", help: string) =>
     `  ${`${word} ${value}`.padEnd(20)}${help}`;
   if (command !== undefined) {
-    const { argument, help, options } = command;
+    const { argument = command.rest, help, options } = command;
     return [
       `Usage: ${PROGRAM} ${name}${argument === undefined ? "" : ` ${argument}`} [options]`,
       "",
@@ -109,7 +113,9 @@ export function helpOf(name = ""): readonly string[] {
   return [
     `Usage: ${PROGRAM} COMMAND [options]`,
     "",
-    ...[...COMMANDS].map(([word, { argument, help }]) => line(word, argument, help)),
+    ...[...COMMANDS].map(([word, { argument, rest, help }]) =>
+      line(word, argument ?? (rest && "[FILE]"), help)
+    ),
     "",
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
     "Exit codes: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.",

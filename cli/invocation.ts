@@ -54,7 +54,7 @@ export class Invocation {
         throw usage(`--${option} needs a value: ${wanted}`);
       }
     }
-    if (rest.length !== (command.argument === undefined ? 0 : 1)) {
+    if (command.rest === undefined && rest.length !== (command.argument === undefined ? 0 : 1)) {
       const wanted = command.argument === undefined ? "no argument" : `one ${command.argument}`;
       throw usage(`${name} takes ${wanted}: see ${PROGRAM} ${name} --help`);
     }

@@ -54,7 +54,7 @@ export async function run(args: readonly string[]): Promise<number> {
 async function outcomeOf(invocation: Invocation): Promise<Outcome> {
   const [name, ...rest] = invocation.words;
   // These two are called by `up` and by shells.
-  if (name === "__member") return await (await import("./commands/up_member.ts")).member(rest);
+  if (name === "__member") return await (await import("./commands/up_member.ts")).member();
   if (name === "__complete") return await (await import("./commands/completion.ts")).complete(rest);
   if (invocation.has("version")) print([RELEASE]);
   else if (name === "help") print(helpOf(rest[0]));

@@ -1,8 +1,9 @@
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
 import { needs } from "../tests/_needs.ts";
 import { exits, Started } from "./_harness.ts";
 
@@ -37,6 +38,35 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
       assert(!existsSync(`${place.cwd}/.cluster/ports`));
     } finally {
       up.child.kill("SIGKILL");
+      await up.ended;
+      rmSync(place.cwd, { recursive: true });
+    }
+  });
+
+  it("runs copies of a program with a PORT each and prefixed logs, and ends them in 2 s", {
+    timeout: 150_000,
+  }, async () => {
+    const place = { cwd: mkdtempSync(`${tmpdir()}/cli-`) };
+    const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
+    // Deno looks for its import map from the working directory on.
+    const args = ["up", app, "--port=0", "--app-port=0", `--dir=${place.cwd}`, "--json"];
+    const up = new Started([...args, "--", "--greeting"], { cwd: "." });
+    try {
+      await up.writes("out", "\n");
+      const { members } = JSON.parse(up.out);
+      for (const [at, { name, port }] of members.entries()) {
+        await up.writes("err", `${name} | --greeting on ${port}\n`);
+        assertEquals(await (await fetch(`http://127.0.0.1:${port}`)).text(), `${name} ${at + 1}`);
+      }
+      const sinceMs = performance.now();
+      process.kill(up.child.pid!, "SIGINT");
+      assertEquals((await up.ended).code, 0);
+      assert(performance.now() - sinceMs < 2_000);
+      assertStringIncludes(up.err, "c | ignores SIGTERM\n");
+      for (const { pid } of members) assertThrows(() => process.kill(pid, 0));
+      assertStringIncludes((await exits(2, ["up", "absent.ts"], place)).err, "no file absent.ts");
+    } finally {
+      up.child.kill("SIGTERM");
       await up.ended;
       rmSync(place.cwd, { recursive: true });
     }

@@ -1,11 +1,12 @@
 /**
- * `up`: a cluster on this machine to try things with. It listens on loopback, and keeps its state in memory.
+ * `up`: a cluster on this machine to try things with. Its members listen on loopback.
  *
  * @module
  */
-import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
+import { resolve } from "node:path";
 import process from "node:process";
 import { counted } from "../../dashboard/core/words.ts";
 import type { Status } from "../../dashboard/status.ts";
@@ -14,19 +15,22 @@ import { prepareFolder, savePorts, secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
-import { spawnMember } from "./up_member.ts";
+import { Members, NAMES, type Running, type UserProgram } from "./up_processes.ts";
 
-const NAMES = "abcdefghijklmnopqrstuvwxyz";
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const START_TIMEOUT_MS = 120_000;
+/** Where the search for free values of `PORT` begins and ends. */
+const APP_PORTS = [3000, 3100] as const;
 
 /** Runs until a signal comes. */
 export async function up(invocation: Invocation): Promise<Outcome> {
   const count = invocation.integer("members", 1, NAMES.length) ?? 3;
-  const ports = await freePorts(invocation.integer("port", 0, 65_536 - count) ?? 7946, count);
+  const first = invocation.integer("port", 0, 65_536 - count) ?? 7946;
+  const program = await programOf(invocation, count);
+  const ports = await freePorts(first, count, "port");
   const secretAt = prepareFolder(invocation);
   const addrs = ports.map((port) => `127.0.0.1:${port}`);
-  const members = new Members(addrs, secretOf(invocation));
+  const members = new Members(addrs, secretOf(invocation), program);
   const remote = new Remote(invocation, addrs);
   const stop = () => remote.close();
   const stopped = once(remote.signal, "abort");
@@ -34,7 +38,7 @@ export async function up(invocation: Invocation): Promise<Outcome> {
   for (const signal of SIGNALS) process.on(signal, stop);
   try {
     const running = members.start();
-    await formed(remote, members, count);
+    await formed(remote, members, { count, isEven: program === undefined });
     announce(running, secretAt, invocation.has("json"));
     members.onEnd = (name) => void restartOnEnter(members, name, remote.signal);
     await Promise.race([stopped, members.allEnded]);
@@ -49,6 +53,28 @@ export async function up(invocation: Invocation): Promise<Outcome> {
     removePorts();
     releaseInput();
     for (const signal of SIGNALS) process.off(signal, stop);
+  }
+}
+
+async function programOf(invocation: Invocation, count: number): Promise<UserProgram | undefined> {
+  const [, file, ...args] = invocation.words;
+  const first = invocation.integer("app-port", 0, 65_536 - count);
+  if (file === undefined) {
+    if (first === undefined) return undefined;
+    throw new Failure("usage", "--app-port needs a program: up FILE");
+  }
+  if (!existsSync(file)) throw new Failure("usage", `there is no file ${file}`);
+  const words = [resolve(file), ...args];
+  for (let port = first ?? APP_PORTS[0];; port++) {
+    try {
+      return {
+        words,
+        ports: await freePorts(port, count, "app-port"),
+        isJson: invocation.has("json"),
+      };
+    } catch (error) {
+      if (first !== undefined || port >= APP_PORTS[1]) throw error;
+    }
   }
 }
 
@@ -69,11 +95,15 @@ async function restartOnEnter(members: Members, name: string, signal: AbortSigna
   });
 }
 
-/** Waits until each member leads its share. */
-async function formed(remote: Remote, members: Members, count: number): Promise<void> {
+/** Waits until all members are healthy and, if their weights are even, each leads its share. */
+async function formed(
+  remote: Remote,
+  members: Members,
+  { count, isEven }: { readonly count: number; readonly isEven: boolean },
+): Promise<void> {
   const isFormed = ({ health, members, partitions }: Status) =>
     health.status === "healthy" && members.length === count &&
-    members.every(({ leads }) => Math.abs(leads - partitions.length / count) < 1);
+    members.every(({ leads }) => !isEven || Math.abs(leads - partitions.length / count) < 1);
   const ended = new Promise<string>((resolve) => members.onEnd = resolve);
   const found = await Promise.race([remote.until(isFormed, START_TIMEOUT_MS), ended]);
   if (typeof found !== "string" && isFormed(found)) return;
@@ -83,12 +113,15 @@ async function formed(remote: Remote, members: Members, count: number): Promise<
 }
 
 function announce(members: readonly Running[], secretAt: string, isJson: boolean): void {
-  const { url } = members[0]!;
+  const { url, port } = members[0]!;
   if (isJson) return printJson({ url, secretAt, members });
   print([
     `${counted(members.length, "member is", "members are")} up. Open ${url}`,
     "",
-    ...table(["MEMBER", "PROCESS", "PAGE"], members.map(({ name, pid, url }) => [name, pid, url])),
+    ...table(
+      ["MEMBER", "PROCESS", ...port ? ["PORT"] : [], "DASHBOARD"],
+      members.map(({ name, pid, port, url }) => [name, pid, ...port ? [String(port)] : [], url]),
+    ),
     "",
     printable(
       `The secret is in ${secretAt}. In another terminal, in this folder, try the commands`,
@@ -99,14 +132,17 @@ function announce(members: readonly Running[], secretAt: string, isJson: boolean
 }
 
 /** Ports from the first on, or any for 0. @throws {Failure} When one is taken. */
-async function freePorts(first: number, count: number): Promise<readonly number[]> {
+async function freePorts(first: number, count: number, option: string): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   try {
     for (const [at, server] of servers.entries()) {
       const port = first && first + at;
       await once(server.listen(port, "127.0.0.1"), "listening").catch(({ code }) => {
         const why = code === "EADDRINUSE" ? "is in use" : `cannot be opened (${code})`;
-        throw new Failure("failed", `port ${port} ${why}: give another --port, or 0 for free ones`);
+        throw new Failure(
+          "failed",
+          `port ${port} ${why}: give another --${option}, or 0 for free ones`,
+        );
       });
     }
     return servers.map((server) => (server.address() as AddressInfo).port);
@@ -114,51 +150,5 @@ async function freePorts(first: number, count: number): Promise<readonly number[
     await Promise.all(
       servers.filter((one) => one.listening).map((one) => once(one.close(), "close")),
     );
-  }
-}
-
-interface Running {
-  readonly name: string;
-  readonly pid: number;
-  readonly url: string;
-}
-
-/** The processes. */
-class Members {
-  readonly #addrs: readonly string[];
-  readonly #secret: string;
-  readonly #children = new Map<string, ChildProcess>();
-  readonly #allEnded = Promise.withResolvers<void>();
-  onEnd: (name: string) => void = () => {};
-
-  constructor(addrs: readonly string[], secret: string) {
-    this.#addrs = addrs;
-    this.#secret = secret;
-  }
-
-  get allEnded(): Promise<void> {
-    return this.#allEnded.promise;
-  }
-
-  /** Starts those that do not run. */
-  start(): readonly Running[] {
-    return this.#addrs.flatMap((addr, at) => {
-      const name = NAMES[at]!;
-      if (this.#children.has(name)) return [];
-      const child = spawnMember([name, addr, ...this.#addrs.slice(0, 3)], this.#secret);
-      const ended = () => {
-        this.#children.delete(name);
-        if (this.#children.size === 0) this.#allEnded.resolve();
-        this.onEnd(name);
-      };
-      this.#children.set(name, child.on("exit", ended).on("error", ended));
-      return { name, pid: child.pid!, url: `http://${addr}/cluster` };
-    });
-  }
-
-  /** Kills all members, since none remains to take a handoff. */
-  async end(): Promise<void> {
-    for (const child of this.#children.values()) child.kill("SIGKILL");
-    if (this.#children.size > 0) await this.allEnded;
   }
 }
