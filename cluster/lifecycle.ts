@@ -20,6 +20,9 @@ import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
 
+/** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
+const MAX_STREAMS = 8_192;
+
 /** Loaded by the first start, so that programs that use only `Node` save its memory. */
 let runtimeModule: typeof import("./create_runtime.ts") | undefined;
 
@@ -64,7 +67,11 @@ export class Lifecycle {
     }
     this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
     this.transport = this.simulatedHost === undefined
-      ? memberHttp2(tls === undefined ? {} : { tls }, this.keepAlive)
+      ? memberHttp2({
+        ...(tls !== undefined && { tls }),
+        maxConnections: MAX_STREAMS,
+        onConnectionLimit: () => this.#reportStreamLimit(),
+      }, this.keepAlive)
       : undefined;
     this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
     defineInternals(this.#cluster, {
@@ -178,6 +185,13 @@ export class Lifecycle {
     this.#closing ??= this.waiting(this.#shutDown(permanent, signal))
       .finally(() => this.waiting(this.#closed()));
     return this.#closing;
+  }
+
+  #reportStreamLimit(): void {
+    this.runtime?.monitor.raise(
+      "streams",
+      `${this.#cluster.self.name} refuses connections, as ${MAX_STREAMS} streams are open: run fewer members, and keep other clients off its port`,
+    );
   }
 
   #closed(): Promise<void> {

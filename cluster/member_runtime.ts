@@ -16,6 +16,10 @@ import { confirmedView, downMembers } from "./observe/confirmed.ts";
 import type { ClusterEvent } from "./observe/event_map.ts";
 import { EventFeed, type LocalView } from "./observe/events.ts";
 import { type ClusterHealth, healthOf } from "./observe/health.ts";
+import { ClusterWarnings } from "./observe/cluster_warnings.ts";
+import { peerProblems } from "./observe/peer_health.ts";
+import { PeerMonitor } from "../coordination/peer_monitor.ts";
+import { backendOf } from "../coordination/coordination.ts";
 import { type AssignmentCall, HandoffCoordinator } from "./handoff/assignments.ts";
 import { Leaderships } from "../coordination/leaderships.ts";
 import { Calls } from "../kit/calls.ts";
@@ -47,7 +51,7 @@ export interface MemberRuntimeOptions extends Environment {
   readonly addr: string;
   /** Creates the coordination strategy with the runtime's callbacks. */
   readonly strategy: (
-    calls: Pick<StrategyOptions, "changed" | "sessionChanged" | "handleRequest">,
+    calls: Pick<StrategyOptions, "changed" | "sessionChanged" | "unreachable" | "handleRequest">,
   ) => Strategy;
   /** A unique ID of this process, used to deduplicate store writes. */
   readonly writer: string;
@@ -63,7 +67,9 @@ export class MemberRuntime implements DataContext {
   readonly #options: MemberRuntimeOptions;
   readonly #views: Views;
   readonly #events = new EventFeed();
+  readonly #warnings = new ClusterWarnings(this);
   readonly strategy: Strategy;
+  readonly monitor: PeerMonitor;
   readonly leaderships: Leaderships;
   readonly assignments: HandoffCoordinator;
   readonly data: DataPlane;
@@ -110,6 +116,7 @@ export class MemberRuntime implements DataContext {
     this.strategy = options.strategy({
       changed: (state) => this.#changed(state),
       sessionChanged: () => this.#sessionChanged(),
+      unreachable: () => this.monitor.unreachable,
       handleRequest: (request) =>
         isTopicRequest(request)
           ? this.rpc.handle(request.topic, request.question)
@@ -129,6 +136,10 @@ export class MemberRuntime implements DataContext {
         levelOf(this.state) >= 2
           ? undefined
           : this.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
+    });
+    this.monitor = new PeerMonitor(this, {
+      probes: backendOf(this.coordination)!.hasConsensus !== false,
+      changed: () => this.#checkHealth(),
     });
     this.leaderships = new Leaderships({
       clock,
@@ -199,6 +210,7 @@ export class MemberRuntime implements DataContext {
     await this.persistence.open();
     if (this.#closed) throw new StoppedError("start");
     await this.strategy.start(signal);
+    if (!this.#closed) this.monitor.start();
   }
 
   /** Partitions that this member is sending now. */
@@ -216,7 +228,11 @@ export class MemberRuntime implements DataContext {
       member: this.strategy.member,
       operational: !this.#closed && this.#current && this.strategy.hasQuorum,
       waiting: this.strategy.waiting,
-      dataProblems: [...this.data.healthReasons, ...this.requests.healthReasons],
+      dataProblems: [
+        ...this.data.healthReasons,
+        ...this.requests.healthReasons,
+        ...peerProblems(this.state, memberOf(this.state, this.strategy.member), this.monitor),
+      ],
     });
   }
 
@@ -254,6 +270,8 @@ export class MemberRuntime implements DataContext {
   async close(returns: boolean): Promise<void> {
     this.#closed = true;
     this.calls.stop();
+    this.monitor.close();
+    this.#warnings.close();
     this.requests.close();
     this.assignments.close();
     this.sender.close();
@@ -300,6 +318,7 @@ export class MemberRuntime implements DataContext {
     this.persistence.update(state, strategy.member);
     this.data.update(state);
     this.requests.update(state);
+    this.#warnings.update(state);
     const changes = this.soleReplicas.stalledMoveChanges(state);
     if (changes.length > 0) this.#send({ type: "assign", changes, atMs: 0 });
     this.#checkHealth();

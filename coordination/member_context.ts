@@ -11,6 +11,7 @@ import type { Coordination } from "./coordination.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { State } from "./core/state.ts";
 import type { Leaderships } from "./leaderships.ts";
+import type { PeerMonitor } from "./peer_monitor.ts";
 import type { Environment, Strategy } from "./strategy.ts";
 import type { ClusterView } from "./view.ts";
 
@@ -32,6 +33,8 @@ export interface MemberContext extends Environment {
   /** Notifies of state changes, which may be coalesced, and of the member's shutdown. */
   readonly watchers: Pick<Watchers, "subscribe">;
   readonly leaderships: Pick<Leaderships, "of" | "tokenOf" | "countOf" | "add" | "isEnding">;
+  /** What members report about themselves. */
+  readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise">;
   /** Named requests between members. */
   readonly rpc: MemberRpc;
   /** Authenticated streams between members, by protocol name. */

@@ -170,7 +170,8 @@ export class JobService {
         signal,
       });
       if (!signal.aborted) {
-        client.cancel(id, isBlocked ? TAKEN : leaderTimeoutError("take a lock", name));
+        const at = { state: this.#context.state, partition };
+        client.cancel(id, isBlocked ? TAKEN : leaderTimeoutError("take a lock", name, at));
       }
     };
     try {

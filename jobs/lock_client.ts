@@ -210,10 +210,12 @@ export class LockClient {
   }
 
   #expireWaiters(): void {
-    const nowMs = this.#options.context.clock.now();
+    const { context: { clock, state }, partition } = this.#options;
+    const nowMs = clock.now();
     for (const [id, sinceMs] of this.#unacknowledged) {
       if (nowMs - sinceMs < LEADER_TIMEOUT_MS) break;
-      this.cancel(id, leaderTimeoutError("take a lock", this.#waiters.get(id)!.name));
+      const { name } = this.#waiters.get(id)!;
+      this.cancel(id, leaderTimeoutError("take a lock", name, { state, partition }));
     }
   }
 }

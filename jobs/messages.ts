@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { tooFewReplicas } from "../coordination/core/min_replicas.ts";
+import type { State } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Claim } from "./core/claims.ts";
@@ -86,10 +88,15 @@ export function withTimeout<T>(
 }
 
 /** The error of a call that no leader acknowledged. */
-export function leaderTimeoutError(action: string, name: string): ClusterError {
+export function leaderTimeoutError(
+  action: string,
+  name: string,
+  { state, partition }: { readonly state: State; readonly partition: number },
+): ClusterError {
+  const cause = tooFewReplicas(state, partition) ?? "see cluster.health";
   return new ClusterError(
     "noMajority",
-    `Cannot ${action} as no leader of "${name}" acknowledged it in time: see cluster.health`,
+    `Cannot ${action} as no leader of "${name}" acknowledged it in time: ${cause}`,
   );
 }
 

@@ -25,9 +25,19 @@ export function labelOf({ kind, key }: { readonly kind: string; readonly key: st
   return `${kind} ${JSON.stringify(key)}`;
 }
 
+/** Gateways recognize the owner's error by this message, also that of an owner at protocol level 1. */
+export function unknownMethodMessage(label: string, method: string): string {
+  return `Cannot call '${method}' of the object ${label} as it has no such method`;
+}
+
 /** The error for a caller. `mayHaveRun`: whether a handler may have begun. */
-export function failureOf(label: string, reason: Failure, mayHaveRun: boolean): ClusterError {
-  return new ClusterError(reason, `Cannot use the object ${label} as ${CAUSES[reason] ?? reason}`, {
+export function failureOf(
+  label: string,
+  reason: Failure,
+  mayHaveRun: boolean,
+  cause: string = CAUSES[reason] ?? reason,
+): ClusterError {
+  return new ClusterError(reason, `Cannot use the object ${label} as ${cause}`, {
     outcome: mayHaveRun ? "unknown" : "not-done",
   });
 }

@@ -49,7 +49,8 @@ export class Host {
 
   declare(kind: Kind): void {
     this.owner.pools.declare(kind);
-    const { coordination, logger } = this.#context;
+    const { coordination, logger, monitor } = this.#context;
+    monitor.declareKind(kind.name);
     const { durable, simulatedHost } = backendOf(coordination)!;
     if (!kind.storage || durable || simulatedHost !== undefined || this.#hasWarned) return;
     this.#hasWarned = true;

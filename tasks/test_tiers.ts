@@ -14,7 +14,7 @@ const SLOW: readonly RegExp[] = [
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
   /^cluster\/(strategies|http\/forward|start\/environment|handoff\/(durable|provide)|status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|gossip|join|lost_majority|messages|process|survivors)_test/,
-  /^cluster\/acceptance\/(events|membership|moves|protocol|rebalance_delay)_test/,
+  /^cluster\/acceptance\/(events|membership|moves|partial_failures|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(lifecycle|wire\/codec))_test/,
   /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps))_test/,
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,

@@ -249,8 +249,9 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals((await client.ask(MESSAGE, [frame])).status, 200);
       }, { maxReceivingBytes: 100 }));
 
-    it("connections above the limit are 503, until one is done", () =>
-      serving(listenOn, async ({ client, conns, transport }) => {
+    it("connections above the limit are 503, until one is done", () => {
+      let refusals = 0;
+      return serving(listenOn, async ({ client, conns, transport }) => {
         const first = client.open(STREAM);
         const answer = answered(first);
         await until(() => conns.length === 1);
@@ -262,7 +263,9 @@ for (const [name, listenOn] of Object.entries(servers)) {
         const second = client.open(STREAM);
         await until(() => conns.length === 2);
         second.close(8);
-      }, { maxConnections: 1 }));
+        assertEquals(refusals, 1);
+      }, { maxConnections: 1, onConnectionLimit: () => refusals++ });
+    });
 
     it("T-23 a CANCEL after the answer is a normal end", () =>
       serving(listenOn, async ({ client, conns, transport }) => {

@@ -102,8 +102,10 @@ describe("members", () => {
       for (const name of "ab") machines.of(name).sim.setWall(byMs);
       await machines.advance(4_000);
     }
+    machines.split();
+    await machines.advance(15_000); // one follower was quarantined
     machines.assertOneCluster("abc");
-    assertEquals(machines.all.flatMap(({ events }) => events), []);
+    assertEquals(machines.all.flatMap((one) => heard(one, /down|leave|join|up/)), []);
   });
 
   it("five voters span the zones; many crashes cost one lease, and learners are promoted", async () => {

@@ -103,6 +103,13 @@ async function handOffPartitions(
   if (movesReplicas) await awaitOtherReplicas(runtime, runtime.options, wait);
   void announce();
   await wait(() => staying().length > 0 && (!isAnnounced || isNeeded() || strategy.hasVote));
+  const remaining = staying().filter(({ weight }) => weight > 0).length;
+  const blocks = (one: PartitionRecord) => holds(one) && (one.floor ?? 1) > remaining;
+  if (!movesReplicas && remaining > 0 && runtime.state.partitions.some(blocks)) {
+    runtime.logger.warn(
+      "fewer than minReplicas members remain, so writes wait until this member returns or is evicted: use leave() if it will not return, add a member, or set minReplicas: 1",
+    );
+  }
 }
 
 /** Releases the leaderships that no member took over, so that their work can save its state. */

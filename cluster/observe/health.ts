@@ -4,6 +4,7 @@
  * @module
  */
 import { listed } from "../../kit/pure/words.ts";
+import { tooFewReplicas, unwritablePartitions } from "../../coordination/core/min_replicas.ts";
 import {
   hasHandedOff,
   type MemberId,
@@ -13,7 +14,7 @@ import {
 
 /** The cluster's health as this member sees it. Plain data, for a probe or a status page. Frozen. */
 export interface ClusterHealth {
-  /** `degraded`: a member is down, or replicas are missing. `critical`: keys without a leader, or no majority. */
+  /** `degraded`: a member is down or impaired, or replicas are missing. `critical`: keys without a leader, too few members for `minReplicas`, or no majority. */
   readonly status: "healthy" | "degraded" | "critical";
   /** Whether this member can take requests, and a rolling restart may proceed. */
   readonly ready: boolean;
@@ -31,10 +32,21 @@ export interface HealthInput {
   readonly waiting: readonly string[];
   /** The cause of an outage, if it is not a lost majority. */
   readonly outage?: string | undefined;
-  /** Memory pressure, clock skew and failing calls. */
+  /** Memory pressure, clock skew, impaired members and failing calls. */
   readonly dataProblems?: readonly string[];
   /** Whether commits are stalled while sessions stay valid. */
   readonly stalled?: boolean | undefined;
+}
+
+function count(partitions: number): string {
+  return `${partitions} partition${partitions === 1 ? "" : "s"}`;
+}
+
+/** Cause and remedy, if too few members are live for `minReplicas`. */
+export function describeUnwritable(state: State): string | undefined {
+  const partitions = unwritablePartitions(state);
+  if (partitions.length === 0) return undefined;
+  return `writes to ${count(partitions.length)} wait: ${tooFewReplicas(state, partitions[0]!)}`;
 }
 
 /** The health of a cluster in one state. */
@@ -59,10 +71,11 @@ export function healthOf(
     if (synced.length < targetReplicas) underReplicated++;
     if (behind.length > 0 && behind.some((replica) => replica.member === member)) receiving++;
   }
-  const count = (number: number) => `${number} partition${number === 1 ? "" : "s"}`;
+  const unwritable = describeUnwritable(state);
   const critical = [
     ...operational ? [] : [outage ?? "reaches no majority of the members"],
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
+    ...unwritable === undefined ? [] : [unwritable],
   ];
   const degraded = [
     ...dataProblems,
@@ -82,6 +95,7 @@ export function healthOf(
       receiving === 0 ? "waits for its share of the data" : `is receiving ${count(receiving)}`,
     ],
     ...own?.leaving === undefined ? [] : ["is shutting down"],
+    ...own?.quarantine === undefined ? [] : ["is quarantined"],
   ];
   return Object.freeze({
     status: critical.length > 0

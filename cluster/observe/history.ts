@@ -98,6 +98,8 @@ export class EventHistory {
         this.#latestCause = absenceCause(after, old.name)!;
       } else if (now.disk !== old.disk) {
         this.#latestCause = cause(now.disk === "fails" ? "failure" : "repair", now.name);
+      } else if (now.quarantine?.cause !== old.quarantine?.cause) {
+        this.#latestCause = cause(now.quarantine === undefined ? "repair" : "failure", now.name);
       } else if (now.weight !== old.weight || now.zone !== old.zone) {
         this.#latestCause = cause("config", now.name);
       }

@@ -185,7 +185,15 @@ export class Controller {
   async #openSession({ member, start, profile }: RenewRequest): Promise<ControllerResponse> {
     const { state, clock, wallMs } = this.#options;
     const atMs = wallMs();
-    const outcome = await this.#propose({ type: "open", member, start, profile, atMs });
+    const quarantine = this.#term?.admit(state(), member, clock.now());
+    const outcome = await this.#propose({
+      type: "open",
+      member,
+      start,
+      profile,
+      atMs,
+      ...(quarantine !== undefined && { quarantine }),
+    });
     if (outcome === undefined) return this.#redirect();
     // An earlier request may have opened the session, and it may already be expiring.
     if (outcome.done) {

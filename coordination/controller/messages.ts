@@ -26,6 +26,8 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly start: string;
   /** The previous renewal got no response, so this one must not wait for a batch. */
   readonly urgent?: true;
+  /** Live members that do not respond to this one. Needs level 2. */
+  readonly unreachable?: readonly MemberId[];
   readonly profile: Profile;
 }
 

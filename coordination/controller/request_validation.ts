@@ -54,6 +54,7 @@ const isProfile = shape({
   leaseMs: optional(within(1, 60_000)),
   protocols: isProtocolRange,
   session: absent,
+  quarantine: absent,
 });
 
 const isChange: Check = (value) =>
@@ -103,7 +104,7 @@ const REQUESTER = {
 /** Whether a request has all fields of its type, within their limits. */
 export const isControllerRequest: Check = byType({
   join: shape(REQUESTER),
-  renew: shape({ ...REQUESTER, cluster: isString, start: isString }),
+  renew: shape({ ...REQUESTER, cluster: isString, start: isString, unreachable: members }),
   command: shape({ cluster: isString, command: isCommand }),
   bye: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),
 });

@@ -225,12 +225,14 @@ export class MemberSession {
     const { sessionChanged, name } = this.#options;
     const sentAt = this.#now();
     const { cluster } = group;
+    const unreachable = this.#options.unreachable?.() ?? [];
     const response = await this.#controller.request({
       type: "renew",
       cluster,
       ...this.#requester(),
       start: this.start,
       ...((!this.holdsLease || this.#lapsed) && { urgent: true }),
+      ...(unreachable.length > 0 && { unreachable }),
     });
     if (group !== this.#identity.group || this.#abandoned || response === undefined) return;
     if (response.type !== "notController") this.#lastContactMs = sentAt.monotonicMs;

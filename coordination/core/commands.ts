@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { MemberId, Move, Profile, StoreRecord } from "./state.ts";
+import type { MemberId, Move, Profile, Quarantine, StoreRecord } from "./state.ts";
 
 /**
  * The leader for a leaderless partition. Ignored if it has one by then, or the member is
@@ -35,6 +35,8 @@ export interface Open {
   readonly start: string;
   readonly profile: Profile;
   readonly atMs: number;
+  /** Needs level 2. */
+  readonly quarantine?: Quarantine;
 }
 
 /** Ends a session and frees its leaderships. */
@@ -167,6 +169,14 @@ export interface ConfigureStore extends StoreRecord {
   readonly type: "configureStore";
 }
 
+/** Starts or changes a member's quarantine; without `quarantine`, ends it. Needs level 2. */
+export interface SetQuarantine {
+  readonly type: "quarantine";
+  readonly member: MemberId;
+  readonly session: number;
+  readonly quarantine?: Quarantine;
+}
+
 /** Commands that members send for individual partitions. Their only failure is `outdated`. */
 export type BatchedCommand = Copied | Release | BeginStore | BeginStores;
 
@@ -194,6 +204,7 @@ export type Command =
   | Upgrade
   | Batch
   | BeginStores
+  | SetQuarantine
   | ConfigureStore;
 
 /** The result of applying a command. */

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Command, End } from "./commands.ts";
+import { Quarantines } from "./quarantines.ts";
 import { Rebalancer } from "./rebalancer.ts";
 import { ExpiryTracker } from "./session_expiry.ts";
 import {
@@ -15,9 +16,10 @@ import {
   type MemberRecord,
   nameOf,
   type Profile,
+  type Quarantine,
   type State,
 } from "./state.ts";
-import { dueUpgrade, incompatibility } from "./levels.ts";
+import { dueUpgrade, incompatibility, levelOf } from "./levels.ts";
 
 /** A response that needs no commit. */
 export type Verdict =
@@ -44,6 +46,7 @@ export class ControllerTerm {
   readonly #sessions: ExpiryTracker<number>;
   readonly #down: ExpiryTracker<string>;
   readonly #rebalancer: Rebalancer;
+  readonly #quarantines: Quarantines;
   /** When each contender first asked for a name that has a session. */
   readonly #contenders = new Map<string, number>();
 
@@ -59,6 +62,7 @@ export class ControllerTerm {
     this.#leaseMs = leaseMs;
     this.#sessions = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
     this.#down = new ExpiryTracker(evictAfterMs, leaseMs / 4, nowMs);
+    this.#quarantines = new Quarantines(leaseMs, evictAfterMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
     this.#rebalancer = new Rebalancer(longestMs, nowMs, rebalanceDelayMs);
   }
@@ -66,7 +70,7 @@ export class ControllerTerm {
   /** Records a renewal. @returns The response, unless a session must be opened first. */
   renewed(
     state: State,
-    requester: Requester & { readonly start: string },
+    requester: Requester & { readonly start: string; readonly unreachable?: readonly MemberId[] },
     nowMs: number,
   ): Verdict | undefined {
     const refusal = otherProtocol(state, requester);
@@ -77,9 +81,15 @@ export class ControllerTerm {
     if (record.session.start !== requester.start) {
       return this.#nameConflict(record, requester.start, nowMs);
     }
+    this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
     return this.#sessions.renew(record.session.number, nowMs)
       ? { type: "session", number: record.session.number }
       : { type: "wait" };
+  }
+
+  /** The quarantine in which a member's next session starts, if any. */
+  admit(state: State, member: MemberId, nowMs: number): Quarantine | undefined {
+    return levelOf(state) >= 2 ? this.#quarantines.admit(state, member, nowMs) : undefined;
   }
 
   /** Why a member cannot join now, or `undefined` if it can. */
@@ -120,13 +130,16 @@ export class ControllerTerm {
     const [session] = this.#sessions.tick(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
     const [gone] = this.#down.tick(down, nowMs);
     if (session !== undefined) {
+      const { name, leaving } = live.get(session)!;
+      if (leaving === undefined) this.#quarantines.expired(name, nowMs);
       const atMs = wallMs - Math.round(nowMs - this.#sessions.lastContactMs(session)!);
       return this.end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
     if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
-    return this.#rebalancer.next(state, nowMs, wallMs);
+    return (levelOf(state) >= 2 ? this.#quarantines.next(state, nowMs) : undefined) ??
+      this.#rebalancer.next(state, nowMs, wallMs);
   }
 
   /**

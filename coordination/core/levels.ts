@@ -32,6 +32,7 @@ const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze(
   batch: 2,
   storeMany: 2,
   configureStore: 2,
+  quarantine: 2,
 });
 
 /** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */

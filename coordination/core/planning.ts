@@ -12,7 +12,9 @@ import {
   type ReplicaSet,
 } from "../placement/mod.ts";
 import type { Lead } from "./commands.ts";
+import { withDetours } from "./detours.ts";
 import {
+  isLinkBroken,
   type MemberId,
   type MemberRecord,
   type Move,
@@ -22,8 +24,10 @@ import {
 } from "./state.ts";
 
 /** Whether a member can be assigned replicas. */
-export function canHostReplicas({ session, leaving, weight, disk }: MemberRecord): boolean {
-  return session !== undefined && leaving === undefined && weight > 0 && disk !== "fails";
+export function canHostReplicas(member: MemberRecord): boolean {
+  const { session, leaving, weight, disk, quarantine } = member;
+  return session !== undefined && leaving === undefined && weight > 0 && disk !== "fails" &&
+    quarantine === undefined;
 }
 
 /** Whether the same members hold the same shares. */
@@ -38,11 +42,16 @@ export function samePlacementInputs(
   });
 }
 
+/** A member that is down is planned for like any other, so that it counts toward `minReplicas`. */
+function isQuarantined({ quarantine, session }: MemberRecord): boolean {
+  return quarantine !== undefined && session !== undefined;
+}
+
 function placementMembers(members: readonly MemberRecord[]): readonly PlacementMember[] {
   return members.filter(({ isNew }) => isNew === undefined).map((member) => ({
     name: member.name,
     zone: member.zone,
-    weight: member.leaving === "for-good" ? 0 : member.weight,
+    weight: member.leaving === "for-good" || isQuarantined(member) ? 0 : member.weight,
     live: member.session !== undefined && member.leaving !== "returns" && member.disk !== "fails",
   }));
 }
@@ -66,14 +75,16 @@ export function planOf(state: State): Plan {
     replicas,
     Math.max(1, ...state.members.map((member) => member.minReplicas)),
   );
-  const eligible = new Set(state.members.filter(canHostReplicas).map(({ id }) => id));
-  return plan({
+  const hosts = state.members.filter(canHostReplicas);
+  const eligible = new Set(hosts.map(({ id }) => id));
+  const planned = plan({
     members: placementMembers(state.members),
     partitions: state.partitions.length,
     replicas,
     minReplicas,
     current: state.partitions.map((record) => replicaSetOf(record, eligible)),
   });
+  return withDetours(state, planned, hosts);
 }
 
 /** Leaders for partitions that have none. A member whose disk fails is the last resort, for reads. */
@@ -116,13 +127,16 @@ export function moveOf(
   return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
 }
 
-/** Transfers in progress. One to a failed disk makes none, and must not hold up a repair. */
+/** Transfers in progress. One to a failed disk or over a broken link makes none, and must not hold up a repair. */
 export function running({ members, partitions }: State): readonly Transfer[] {
-  const live = new Set(
-    members.flatMap(({ id, session, disk }) => session === undefined || disk === "fails" ? [] : id),
-  );
+  const records = new Map(members.map((member) => [member.id, member]));
+  const makesProgress = (from: MemberId | undefined, id: MemberId) => {
+    const to = records.get(id);
+    return to?.session !== undefined && to.disk !== "fails" &&
+      !isLinkBroken(records.get(from ?? ""), to);
+  };
   return partitions.flatMap(({ leader, synced, behind }, partition) =>
-    behind.filter(({ member }) => live.has(member)).map(({ member }) => ({
+    behind.filter(({ member }) => makesProgress(leader?.member, member)).map(({ member }) => ({
       partition: partition as Transfer["partition"],
       from: undefined,
       to: nameOf(member),

@@ -14,7 +14,7 @@ import {
   running,
   samePlacementInputs,
 } from "./planning.ts";
-import type { MemberId, MemberRecord, Move, State } from "./state.ts";
+import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
 import { TransferWindow } from "./transfer_window.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
@@ -182,9 +182,10 @@ export class Rebalancer {
     }
     for (const { partition, member } of surplus) {
       const record = state.partitions[partition]!;
-      if (changes.has(partition) || record.behind.some((one) => one.member !== ids.get(member))) {
-        continue; // wait until the new replicas are in sync
-      }
+      const isAwaited = ({ member: id }: Replica) =>
+        id !== ids.get(member) && members.get(id)!.quarantine === undefined;
+      // Wait until the new replicas are in sync.
+      if (changes.has(partition) || record.behind.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
       change(partition, {
         synced: without(record.synced, ids.get(member)!),

@@ -17,7 +17,7 @@ import {
 } from "./commands.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { StateDraft } from "./draft.ts";
-import { end, join, lowerMinInSync, open, release } from "./reduce_members.ts";
+import { end, join, lowerMinInSync, open, release, setQuarantine } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 import { levelOf, permits, supports } from "./levels.ts";
@@ -101,6 +101,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       lowerMinInSync(draft, command.reason === "evicted");
       return done;
     }
+    case "quarantine":
+      return setQuarantine(draft, command) ?? done;
     case "pause":
       draft.set({
         pausedUntilMs: command.atMs + command.forMs,

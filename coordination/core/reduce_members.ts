@@ -12,6 +12,7 @@ import {
   type Outcome,
   outdated,
   type Release,
+  type SetQuarantine,
 } from "./commands.ts";
 import type { StateDraft } from "./draft.ts";
 import { incarnationOf, nameOf } from "./state.ts";
@@ -37,7 +38,8 @@ export function join(draft: StateDraft, { member, profile }: Join): Outcome | un
 }
 
 /** A member has at most one session, so a second process with its name cannot displace it. */
-export function open(draft: StateDraft, { member, start, profile, atMs }: Open): Outcome {
+export function open(draft: StateDraft, command: Open): Outcome {
+  const { member, start, profile, atMs, quarantine } = command;
   const before = draft.member(member);
   if (before === undefined) return gone;
   if (!supports(profile, levelOf(draft.before))) return outdated;
@@ -61,6 +63,7 @@ export function open(draft: StateDraft, { member, start, profile, atMs }: Open):
     session: Object.freeze({ number, start }),
     ...(awaitsShare === true && { awaitsShare }),
     ...(isSameProcess && leaving !== undefined && { leaving }),
+    ...(quarantine !== undefined && { quarantine }),
     ...(lastSeenMs !== undefined && { offlineMs: Math.max(0, atMs - lastSeenMs) }),
   });
   if (!profile.durable && before.lastStart !== undefined && before.lastStart !== start) {
@@ -107,6 +110,22 @@ export function end(draft: StateDraft, { member, session, atMs, leads }: End): O
     draft.lead(partition, next);
   });
   for (const [partition, id] of leads) draft.lead(partition, id);
+  return undefined;
+}
+
+/** After a quarantine a member is ready once it holds its share again. */
+export function setQuarantine(
+  draft: StateDraft,
+  { member, session, quarantine }: SetQuarantine,
+): Outcome | undefined {
+  const before = draft.member(member);
+  if (before?.session?.number !== session) return outdated;
+  const { quarantine: _, ...rest } = before;
+  const hasData = draft.partitions.some(({ data }) => data);
+  draft.setMember({
+    ...rest,
+    ...(quarantine !== undefined ? { quarantine } : hasData && { awaitsShare: true }),
+  });
   return undefined;
 }
 

@@ -46,6 +46,13 @@ export interface Session {
   readonly start: string;
 }
 
+/** Why a member must hold no partitions for now. Needs level 2. */
+export type Quarantine =
+  /** It cannot exchange messages with the members of these names. */
+  | { readonly cause: "link"; readonly peers: readonly string[] }
+  /** Its sessions keep expiring, so this one must first last for `forMs`. */
+  | { readonly cause: "crashLoop"; readonly failures: number; readonly forMs: number };
+
 /** A member. */
 export interface MemberRecord extends Profile {
   readonly id: MemberId;
@@ -67,6 +74,8 @@ export interface MemberRecord extends Profile {
    * its leaderships.
    */
   readonly leaving?: "for-good" | "returns";
+  /** It is drained by the controller, and is not ready. */
+  readonly quarantine?: Quarantine;
 }
 
 /** A leadership. */
@@ -228,6 +237,13 @@ export function hasOnlyDurableReplica(state: State, id: MemberId): boolean {
 export function hasHandedOff({ partitions }: State, { id, leaving }: MemberRecord): boolean {
   return leaving === "for-good" &&
     !partitions.some(({ synced }) => synced.some(({ member }) => member === id));
+}
+
+/** Whether one of two members is quarantined because it cannot exchange messages with the other. */
+export function isLinkBroken(a: MemberRecord | undefined, b: MemberRecord | undefined): boolean {
+  const lists = ({ quarantine }: MemberRecord, { name }: MemberRecord) =>
+    quarantine?.cause === "link" && quarantine.peers.includes(name);
+  return a !== undefined && b !== undefined && (lists(a, b) || lists(b, a));
 }
 
 /** The latest departure of a name. It is kept when the member returns. */

@@ -1,11 +1,14 @@
-import type { Readers } from "../../store/values.ts";
+import { tooFewReplicas } from "../../coordination/core/min_replicas.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
 import { chains } from "../chain.ts";
-import { type Failure, failureOf, labelOf } from "../failures.ts";
+import { type Failure, failureOf, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
 import { decodeError } from "../wire/errors.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
+
+type Readers = Pick<MemberContext, "state">;
 
 /** The destination of a request. */
 export interface Target {
@@ -60,11 +63,13 @@ export abstract class PendingRequest<T = unknown> {
 export class PendingCall extends PendingRequest {
   readonly #method: string;
   readonly #args: readonly string[];
+  readonly #readers: Readers;
 
   /** @throws {TypeError | ClusterError} When the arguments cannot be encoded, or are too large. */
   constructor(target: Target, method: string, args: readonly unknown[], readers: Readers) {
     super(target);
     this.#method = method;
+    this.#readers = readers;
     this.#args = args.map((arg) => encodeOptional(arg, readers));
     this.bytes = this.#args.reduce((sum, { length }) => sum + length, method.length);
     assertFits("call a method", "its arguments", this.bytes, MAX_MESSAGE_BYTES);
@@ -80,7 +85,19 @@ export class PendingCall extends PendingRequest {
     this.resolve(decodeOptional(value));
   }
 
+  override threw(message: Message<"threw">): void {
+    const error = decodeError(message);
+    if (error.message === unknownMethodMessage(labelOf(this.target), this.#method)) {
+      Object.assign(error, { reason: "unknownMethod", outcome: "not-done" });
+    }
+    this.reject(error);
+  }
+
   fail(reason: Failure): void {
-    this.reject(failureOf(labelOf(this.target), reason, this.mayHaveRun));
+    const { target, mayHaveRun } = this;
+    const cause = reason === "notSaved" || reason === "notStarted"
+      ? tooFewReplicas(this.#readers.state, target.partition)
+      : undefined;
+    this.reject(failureOf(labelOf(target), reason, mayHaveRun, cause));
   }
 }

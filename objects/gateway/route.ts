@@ -13,7 +13,7 @@ import { RequestQueue } from "./request_queue.ts";
 const FIRST_RETRY_MS = 5;
 const MAX_RETRY_MS = 400;
 
-type RouteContext = Pick<MemberContext, "clock" | "state" | "local" | "leaderships">;
+type RouteContext = Pick<MemberContext, "clock" | "state" | "local" | "leaderships" | "monitor">;
 
 /** What a route needs of its gateway. */
 export interface RouteHost extends SocketRegistry {
@@ -155,6 +155,11 @@ export class Route implements RouteListener, SocketRoute {
     if (!hasNoObjects) this.#loseSockets(); // `ready` and later messages may have been lost
     this.#detach(false);
     this.#retry();
+    const { state, monitor } = this.#context;
+    const leader = state.partitions[this.partition]?.leader;
+    if (!hasNoObjects || leader === undefined || leader.token !== this.#token) return;
+    if (monitor.reportOf(leader.member)?.isStarting !== false) return;
+    for (const pending of this.waiting.take()) this.failed(pending, "unknownKind");
   }
 
   /**

@@ -97,7 +97,9 @@ export async function requestLeaderOf<T>(
     options,
     (signal) => jobServiceOf(context).requestLeader<T>(partition, request, { timeoutMs, signal }),
   ));
-  if (response === null) throw leaderTimeoutError(action, request.name);
+  if (response === null) {
+    throw leaderTimeoutError(action, request.name, { state: context.state, partition });
+  }
   if (response === "full") throw fullError(action, request.name);
   return response;
 }

@@ -5,7 +5,7 @@
  */
 import { detached } from "../../kit/context.ts";
 import { guardedAbortController } from "../../kit/guard.ts";
-import { type Failure, labelOf } from "../failures.ts";
+import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
 import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
@@ -83,10 +83,14 @@ class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
     const isReserved = HANDLERS.has(method) || method in Object.prototype;
     const code = isReserved ? undefined : (handlers as Record<string, unknown>)[method];
     if (typeof code === "function") return code.apply(handlers, args.map(decodeOptional));
-    const cause = isReserved ? "that name cannot be called from outside" : "it has no such method";
-    throw new TypeError(
-      `Cannot call '${method}' of the object ${labelOf(this.request)} as ${cause}`,
-    );
+    const label = labelOf(this.request);
+    if (isReserved) {
+      throw new TypeError(
+        `Cannot call '${method}' of the object ${label} as that name cannot be called from outside`,
+      );
+    }
+    this.services.reportUnknownMethod(this.request.kind, method);
+    throw new TypeError(unknownMethodMessage(label, method));
   }
 
   returned(value: unknown): string {

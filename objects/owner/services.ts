@@ -1,6 +1,8 @@
 import type { Readers } from "../../store/values.ts";
 import { Buffer } from "node:buffer";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { nameOf } from "../../coordination/core/state.ts";
+import { shown } from "../../kit/pure/words.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
 import { TICK_MS } from "../limits.ts";
@@ -8,6 +10,11 @@ import type { ObjectId } from "./slot_id.ts";
 
 /** Blocking the event loop for this long is logged. */
 const BLOCKED_MS = 1_000;
+
+type Context = Pick<
+  MemberContext,
+  "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor"
+>;
 
 /** Time, logging and counters, shared by all objects on a member. */
 export class OwnerServices {
@@ -19,17 +26,35 @@ export class OwnerServices {
   /** Everything that has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
+  readonly #context: Context;
   readonly #throttle = new LogThrottle(10_000);
   #lastCopy: Uint8Array | undefined;
   #tickedMs: number;
 
-  constructor(context: Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger" | "state">) {
+  constructor(context: Context) {
+    this.#context = context;
     this.readers = context;
     this.clock = context.clock;
     this.wallMs = context.wallMs;
     this.defer = context.defer;
     this.logger = context.logger;
     this.#tickedMs = this.clock.now();
+  }
+
+  /** Whether the member has just joined, so that requests wait for it to declare their kind. */
+  get isStarting(): boolean {
+    const { monitor, local } = this.#context;
+    return monitor.reportOf(local.member)!.isStarting;
+  }
+
+  /** Shows in health that an object lacks a method, as it does while a rollout adds one. */
+  reportUnknownMethod(kind: string, method: string): void {
+    const { monitor, local } = this.#context;
+    monitor.raise(
+      `method of ${kind}`,
+      `object kind ${shown(kind)} has no method ${shown(method)} on ${nameOf(local.member)}: ` +
+        "deploy a method to all members before you call it",
+    );
   }
 
   /** A defensive copy. A broadcast gets the same copy for each socket, so that it is sent once. */

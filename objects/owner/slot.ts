@@ -172,6 +172,9 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     }
     if (this.uncommittedWrites > 0) return this.refuse("notSaved", ({ event }) => event.isRequest);
     const pool = this.#pools.get(this.kind);
+    if (pool === undefined && !this.services.isStarting) {
+      return this.refuse("unknownKind", ({ event }) => event.isRequest);
+    }
     if (pool === undefined || partition.phase === "starting") return;
     if (pool.kind.storage && partition.data === undefined) return partition.openData();
     if (!this.#pools.makeRoom()) return this.refuse("overloaded", ({ event }) => event.isRequest);

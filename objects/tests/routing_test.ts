@@ -233,18 +233,6 @@ describe("objects: routing", () => {
     assertEquals(env.gateway.host.gateway.isBusy, false);
   });
 
-  it("a kind that the owner lacks waits for it, and fails after 10 s", async () => {
-    const env = await new TestCluster(() => ({})).start();
-    const declare = ({ cluster }: Member<object>) =>
-      objects(cluster, "new", () => ({ one: () => 1 }));
-    const k = declare(env.gateway).get("k");
-    await assertFails(k.one(), "unknownKind", "not-done");
-    const call = k.one();
-    await env.advance(1_000);
-    declare(env.owner);
-    assertEquals(await call, 1);
-  });
-
   it("refuses wrong declarations and keys, and calls before the start and after the end", async () => {
     const cluster = new Cluster({ coordination: memory(), advertiseAddr: "" });
     const make = () => ({ one: () => 1 });

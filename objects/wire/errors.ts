@@ -121,7 +121,9 @@ export function decodeError({ error: summary, details }: EncodedError): Error {
     error = errorOf({ summary, fields: [], nested: [] });
   }
   // The handler ran, so the call as a whole is never `not-done`.
-  return error instanceof ClusterError ? Object.assign(error, { outcome: "unknown" }) : error;
+  const hasOutcome = error instanceof ClusterError ||
+    ("reason" in error && error.reason === "unknownMethod");
+  return hasOutcome ? Object.assign(error, { outcome: "unknown" }) : error;
 }
 
 function errorOf(details: Details): Error {

@@ -243,8 +243,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A member with weight 0 is assigned partitions.",
     patches: [{
       file: "coordination/core/planning.ts",
-      search: 'weight: member.leaving === "for-good" ? 0 : member.weight,',
-      replace: 'weight: member.leaving === "for-good" ? 0 : Math.max(1, member.weight),',
+      search: "? 0 : member.weight,",
+      replace: "? 0 : Math.max(1, member.weight),",
     }],
   },
   {

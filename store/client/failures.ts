@@ -1,3 +1,4 @@
+import { remedyFor, tooFewReplicas } from "../../coordination/core/min_replicas.ts";
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -38,24 +39,12 @@ function causeOfTimeout(
   if (!local.hasQuorum) {
     return ["noMajority", "this member cannot reach a majority. See cluster.health"];
   }
-  const { leader, synced = [], floor = 1 } = state.partitions[call.partition] ?? {};
+  const { leader, synced = [] } = state.partitions[call.partition] ?? {};
   const members = synced.flatMap(({ member }) => memberOf(state, member) ?? []);
-  const down = members.filter(({ session }) => session === undefined).map(({ name }) =>
-    `"${name}"`
-  );
-  const remedy = down.length > 0
-    ? `Restart or remove ${down.join(", ")}, or add a member`
-    : "Add a member";
-  if (leader === undefined) return ["noLeader", `it has no leader. ${remedy}`];
-  const live = members.length - down.length;
-  if (live < floor) {
-    return [
-      "tooFewReplicas",
-      `${live} ${
-        live === 1 ? "replica is" : "replicas are"
-      } in sync and minReplicas is ${floor}. ${remedy}`,
-    ];
-  }
+  const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
+  if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
+  const tooFew = tooFewReplicas(state, call.partition);
+  if (tooFew !== undefined) return ["tooFewReplicas", tooFew];
   const failed = members.find(({ disk }) => disk === "fails");
   if (failed !== undefined) {
     return ["diskFailed", `the disk of "${failed.name}" accepts no writes. Free space on it`];

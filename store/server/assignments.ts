@@ -4,6 +4,7 @@
  * @module
  */
 import {
+  isLinkBroken,
   type MemberId,
   type MemberRecord,
   NO_STATE,
@@ -61,15 +62,16 @@ export class Assignments {
   /** The assignment of a partition that has a leader. */
   of(partition: number): Assignment {
     const { number, synced, behind, leader, floor = 1 } = this.state.partitions[partition]!;
+    const isDown = ({ member }: ReplicaRecord) =>
+      !this.member(member)?.session ||
+      isLinkBroken(this.member(member), this.member(leader!.member));
     return {
       version: number,
       leader: replicaId(synced.find(({ member }) => member === leader!.member)!),
       epoch: leader!.token,
       inSync: synced.map(replicaId),
       lagging: behind.map(replicaId),
-      down: [...synced, ...behind].filter(({ member }) => !this.member(member)?.session).map(
-        replicaId,
-      ),
+      down: [...synced, ...behind].filter(isDown).map(replicaId),
       minInSync: floor,
     };
   }

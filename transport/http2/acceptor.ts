@@ -115,9 +115,12 @@ export class Acceptor {
   }
 
   #stream(c: Context): Response | Promise<Response> {
-    const status = this.#refusal(c) ??
-      (this.#conns.size >= this.#options.maxConnections ? 503 : undefined);
+    const status = this.#refusal(c);
     if (status !== undefined) return this.#refuse(status);
+    if (this.#conns.size >= this.#options.maxConnections) {
+      this.#options.onConnectionLimit?.();
+      return this.#refuse(503);
+    }
     const gone = Promise.withResolvers<void>();
     const onGone = () => {
       this.#conns.delete(body);

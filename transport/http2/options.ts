@@ -114,6 +114,8 @@ export interface Http2Options {
    * @default {256}
    */
   readonly maxConnections?: number;
+  /** Called when a peer is refused because of `maxConnections`. @default {undefined} */
+  readonly onConnectionLimit?: () => void;
   /**
    * Requests with packets being received at a time; above it peers get 503.
    *
@@ -162,8 +164,8 @@ export interface Http2Options {
 
 /** {@link Http2Options} with every default in place. */
 export type ResolvedHttp2Options =
-  & Required<Omit<Http2Options, "tls" | "httpVersion">>
-  & Pick<Http2Options, "tls" | "httpVersion">
+  & Required<Omit<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">>
+  & Pick<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">
   & { readonly keepAlive?: KeepAlive };
 
 const DEFAULTS = {
@@ -194,7 +196,12 @@ const DEFAULTS = {
  * @throws {TypeError} When there is no option of a name that is given, or keys and certificates are none.
  */
 export function resolveHttp2Options(options: Http2Options): ResolvedHttp2Options {
-  assertKnown("create a transport", options, [...Object.keys(DEFAULTS), "tls", "httpVersion"]);
+  assertKnown("create a transport", options, [
+    ...Object.keys(DEFAULTS),
+    "tls",
+    "httpVersion",
+    "onConnectionLimit",
+  ]);
   const resolved: Record<string, unknown> = {};
   for (const [name, byDefault] of Object.entries(DEFAULTS)) {
     const value = options[name as keyof typeof DEFAULTS] ?? byDefault;
@@ -212,5 +219,8 @@ export function resolveHttp2Options(options: Http2Options): ResolvedHttp2Options
     resolved.tls = options.tls;
   }
   if (options.httpVersion !== undefined) resolved.httpVersion = options.httpVersion;
+  if (options.onConnectionLimit !== undefined) {
+    resolved.onConnectionLimit = options.onConnectionLimit;
+  }
   return Object.freeze(resolved) as unknown as ResolvedHttp2Options;
 }

@@ -1,0 +1,59 @@
+/**
+ * Logs the conditions of a cluster that an operator must act on, once each time they begin.
+ *
+ * @module
+ */
+import type { State } from "../../coordination/core/state.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { describeUnwritable } from "./health.ts";
+import { describeQuarantine } from "./peer_health.ts";
+
+/** A cluster that is starting or restarting has two members for less than this. */
+const TWO_MEMBERS_MS = 60_000;
+
+/** See the module. */
+export class ClusterWarnings {
+  readonly #context: Pick<MemberContext, "clock" | "logger" | "coordination" | "local">;
+  #members: State["members"] = [];
+  #conditions: readonly (string | undefined)[] = [];
+  #twoMembers: string | undefined;
+  #cancel: (() => void) | undefined;
+
+  constructor(context: Pick<MemberContext, "clock" | "logger" | "coordination" | "local">) {
+    this.#context = context;
+  }
+
+  update(state: State): void {
+    if (state.members === this.#members) return;
+    this.#members = state.members;
+    const { clock, logger, coordination, local } = this.#context;
+    const own = state.members.find(({ id }) => id === local.member);
+    const conditions = [describeUnwritable(state), own && describeQuarantine(own)];
+    for (const text of conditions) {
+      if (text !== undefined && !this.#conditions.includes(text)) logger.warn(text);
+    }
+    this.#conditions = conditions;
+    const twoMembers = describeTwoMembers(state, coordination.name);
+    if (twoMembers === this.#twoMembers) return;
+    this.#twoMembers = twoMembers;
+    this.#cancel?.();
+    if (twoMembers === undefined) return;
+    this.#cancel = clock.setTimer(TWO_MEMBERS_MS, () => logger.warn(twoMembers));
+  }
+
+  close(): void {
+    this.#cancel?.();
+  }
+}
+
+/** Why the cluster would not survive the failure of one member, if that is because it has two. */
+export function describeTwoMembers({ members }: State, strategy: string): string | undefined {
+  if (strategy === "gossip" || strategy === "memory") return undefined;
+  if (strategy === "raft" && members.length === 2) {
+    return "this cluster has two members, so raft() cannot tolerate the failure of either: run a third member, or coordinate through postgres() or etcd() with minReplicas: 1";
+  }
+  const holders = members.filter(({ weight }) => weight > 0);
+  return holders.length === 2 && members.some(({ minReplicas }) => minReplicas >= 2)
+    ? "two members hold this cluster's data, so writes wait for minReplicas while either is down: run a third member with a weight, or set minReplicas: 1"
+    : undefined;
+}

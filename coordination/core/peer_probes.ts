@@ -1,0 +1,71 @@
+import type { MemberId, MemberRecord } from "./state.ts";
+
+/** A probe to send. */
+export interface Probe {
+  readonly member: MemberId;
+  readonly session: number;
+  readonly addr: string;
+}
+
+interface Peer {
+  readonly session: number;
+  /** Running time until the next probe. */
+  dueInMs: number;
+  /** Running time since the first probe without a response. */
+  waitedMs: number | undefined;
+  isInFlight: boolean;
+}
+
+/** Probes each live peer once per lease, and four times as often while it does not respond. */
+export class PeerProbes {
+  readonly #leaseMs: number;
+  #peers = new Map<MemberId, Peer>();
+
+  constructor(leaseMs: number) {
+    this.#leaseMs = leaseMs;
+  }
+
+  /**
+   * Advances the timers.
+   *
+   * @param live The other members that have a session.
+   * @param elapsedMs The time for which this process has run, so that its pause counts against no peer.
+   */
+  tick(live: readonly MemberRecord[], elapsedMs: number): readonly Probe[] {
+    const before = this.#peers;
+    this.#peers = new Map();
+    const probes: Probe[] = [];
+    for (const { id, addr, session } of live) {
+      const known = before.get(id);
+      const peer = known?.session === session!.number
+        ? known
+        : { session: session!.number, dueInMs: 0, waitedMs: undefined, isInFlight: false };
+      this.#peers.set(id, peer);
+      peer.dueInMs -= elapsedMs;
+      if (peer.waitedMs !== undefined) peer.waitedMs += elapsedMs;
+      if (peer.dueInMs > 0 || peer.isInFlight) continue;
+      peer.isInFlight = true;
+      peer.waitedMs ??= 0;
+      probes.push({ member: id, session: peer.session, addr });
+    }
+    return probes;
+  }
+
+  /** Records the outcome of a probe. */
+  settled({ member, session }: Probe, hasResponded: boolean): void {
+    const peer = this.#peers.get(member);
+    if (peer?.session !== session) return;
+    peer.isInFlight = false;
+    peer.dueInMs = hasResponded ? this.#leaseMs : this.#leaseMs / 4;
+    if (hasResponded) peer.waitedMs = undefined;
+  }
+
+  /** The peers that have not responded for this many leases. */
+  unreachable(leases: number): readonly MemberId[] {
+    const ids: MemberId[] = [];
+    for (const [id, { waitedMs = 0 }] of this.#peers) {
+      if (waitedMs >= leases * this.#leaseMs) ids.push(id);
+    }
+    return ids;
+  }
+}

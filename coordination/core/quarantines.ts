@@ -1,0 +1,165 @@
+/**
+ * Decides which live members must hold no partitions: one end of each broken link, and members that
+ * keep losing their sessions. Safety never depends on these decisions.
+ *
+ * @module
+ */
+import { type BrokenLink, BrokenLinks } from "./broken_links.ts";
+import type { SetQuarantine } from "./commands.ts";
+import { canHostReplicas } from "./planning.ts";
+import {
+  type MemberId,
+  memberOf,
+  type MemberRecord,
+  type Quarantine,
+  type State,
+} from "./state.ts";
+
+/** This many failures in a row are a crash loop. */
+const CRASH_LOOP_FAILURES = 3;
+/** The first backoff. Each further failure doubles it. */
+const BACKOFF_LEASES = 4;
+/** A member that serves for this long is no longer held to its earlier failures. */
+const STABLE_LEASES = 12;
+const MAX_HISTORIES = 1_024;
+
+/** A member's failures of one kind in a row. */
+interface History {
+  count: number;
+  /** Since when it has been back in service, or will be. `Infinity` until its last failure is dealt with. */
+  servesFromMs: number;
+}
+
+/** The quarantines of one controller term. A new controller starts all backoffs anew. */
+export class Quarantines {
+  readonly #leaseMs: number;
+  readonly #maxBackoffMs: number;
+  readonly #links: BrokenLinks;
+  /** By name, since a restart without persistence changes the id. */
+  readonly #crashes = new Map<string, History>();
+  readonly #linkFailures = new Map<string, History>();
+  /** By session, when a quarantine ends if no link breaks again. */
+  #untilMs = new Map<number, number>();
+
+  constructor(leaseMs: number, maxBackoffMs: number) {
+    this.#leaseMs = leaseMs;
+    this.#maxBackoffMs = maxBackoffMs;
+    this.#links = new BrokenLinks(leaseMs);
+  }
+
+  /** Records a renewal, and the members that its sender cannot reach. */
+  renewed(member: MemberId, unreachable: readonly MemberId[], nowMs: number): void {
+    this.#links.report(member, unreachable, nowMs);
+  }
+
+  /** Records that a session has expired. A graceful shutdown does not count. */
+  expired(name: string, nowMs: number): void {
+    this.#count(this.#crashes, name, nowMs);
+  }
+
+  /** The quarantine in which a member's next session starts, if any. */
+  admit(state: State, id: MemberId, nowMs: number): Quarantine | undefined {
+    const member = memberOf(state, id);
+    const history = member && this.#crashes.get(member.name);
+    if (member === undefined || history === undefined) return undefined;
+    if (this.#isStable(history, nowMs)) return undefined;
+    history.servesFromMs = nowMs;
+    if (history.count < CRASH_LOOP_FAILURES || !canSpare(state, member)) return undefined;
+    const forMs = this.#backoffMs(history.count - CRASH_LOOP_FAILURES);
+    history.servesFromMs += forMs;
+    return { cause: "crashLoop", failures: history.count, forMs };
+  }
+
+  /** The next quarantine to start, change or end. */
+  next(state: State, nowMs: number): SetQuarantine | undefined {
+    const live = state.members.filter(({ session }) => session !== undefined);
+    const links = this.#links.between(live);
+    return this.#review(state, live, links, nowMs) ?? this.#start(state, links, nowMs);
+  }
+
+  #review(
+    state: State,
+    live: readonly MemberRecord[],
+    links: readonly BrokenLink[],
+    nowMs: number,
+  ): SetQuarantine | undefined {
+    const before = this.#untilMs;
+    this.#untilMs = new Map();
+    let command: SetQuarantine | undefined;
+    for (const member of live) {
+      const { quarantine, name, session } = member;
+      if (quarantine === undefined) continue;
+      const peers = peersOf(member, links).filter((peer) => peer.quarantine === undefined);
+      const isLink = quarantine.cause === "link";
+      const history = this.#linkFailures.get(name);
+      const forMs = isLink ? this.#backoffMs((history?.count ?? 1) - 2) : quarantine.forMs;
+      const untilMs = (isLink && peers.length > 0 ? undefined : before.get(session!.number)) ??
+        nowMs + forMs;
+      this.#untilMs.set(session!.number, untilMs);
+      if (isLink && history !== undefined) history.servesFromMs = nowMs;
+      const isOutdated = isLink
+        ? peers.some((peer) => !quarantine.peers.includes(peer.name))
+        : nowMs >= untilMs;
+      if (!canSpare(state, member)) command ??= commandFor(member, []);
+      else if (isOutdated || nowMs >= untilMs) command ??= commandFor(member, peers);
+    }
+    return command;
+  }
+
+  /** Prefers the end with more broken links, then one without partitions, then the unreachable one. */
+  #start(state: State, links: readonly BrokenLink[], nowMs: number): SetQuarantine | undefined {
+    for (const { from, to, isConfirmed } of links) {
+      if (!isConfirmed || from.quarantine !== undefined || to.quarantine !== undefined) continue;
+      const order = peersOf(from, links).length - peersOf(to, links).length;
+      const ends = order > 0 ? [from] : order < 0 ? [to] : from.weight > 0 ? [to, from] : [from];
+      const member = ends.find((end) => canSpare(state, end));
+      if (member === undefined) continue;
+      this.#count(this.#linkFailures, member.name, nowMs);
+      return commandFor(member, peersOf(member, links));
+    }
+    return undefined;
+  }
+
+  #count(histories: Map<string, History>, name: string, nowMs: number): void {
+    const before = histories.get(name);
+    // Its last failure is still being committed.
+    if (before?.servesFromMs === Infinity) return;
+    const count = before === undefined || this.#isStable(before, nowMs) ? 1 : before.count + 1;
+    histories.delete(name);
+    histories.set(name, { count, servesFromMs: Infinity });
+    if (histories.size > MAX_HISTORIES) histories.delete(histories.keys().next().value!);
+  }
+
+  #isStable({ servesFromMs }: History, nowMs: number): boolean {
+    return nowMs - servesFromMs >= STABLE_LEASES * this.#leaseMs;
+  }
+
+  #backoffMs(doublings: number): number {
+    return Math.min(this.#maxBackoffMs, BACKOFF_LEASES * this.#leaseMs * 2 ** doublings);
+  }
+}
+
+/** Quarantines a member for its broken links to these peers; without any, ends its quarantine. */
+function commandFor({ id, session }: MemberRecord, peers: readonly MemberRecord[]): SetQuarantine {
+  const quarantine = { cause: "link", peers: peers.map(({ name }) => name).sort() } as const;
+  return {
+    type: "quarantine",
+    member: id,
+    session: session!.number,
+    ...(peers.length > 0 && { quarantine }),
+  };
+}
+
+function peersOf(member: MemberRecord, links: readonly BrokenLink[]): readonly MemberRecord[] {
+  const peers = links.flatMap(({ from, to }) => from === member ? to : to === member ? from : []);
+  return [...new Set(peers)];
+}
+
+/** Whether `minReplicas` members, and half of those that run, could hold the data without this one. */
+function canSpare({ members }: State, member: MemberRecord): boolean {
+  if (member.weight === 0) return true;
+  const others = members.filter((other) => other !== member);
+  const running = 1 + others.filter(({ session, weight }) => session && weight > 0).length;
+  const minReplicas = Math.max(...members.map((one) => one.minReplicas));
+  return others.filter(canHostReplicas).length >= Math.max(minReplicas, running / 2);
+}

@@ -1,0 +1,192 @@
+/**
+ * Detects what sessions cannot show: a broken link between two live members, a blocked event loop,
+ * and members whose code differs. Members probe each other, and respond with a report on themselves.
+ *
+ * @module
+ */
+import { LogThrottle } from "../kit/logger.ts";
+import { jsonMethod } from "../transport/rpc/method.ts";
+import { levelOf } from "./core/levels.ts";
+import { PeerProbes, type Probe } from "./core/peer_probes.ts";
+import { type MemberId, memberOf } from "./core/state.ts";
+import type { MemberContext } from "./member_context.ts";
+
+/** What a member says about itself. */
+export interface MemberReport {
+  /** Its object kinds. */
+  readonly kinds: readonly string[];
+  /** Whether it has just joined, and may still declare more. */
+  readonly isStarting: boolean;
+  /** Health reasons, which name the member. */
+  readonly problems: readonly string[];
+}
+
+interface Versioned extends MemberReport {
+  readonly version: number;
+}
+
+/** The request is the version that the caller has. The response is `null` if that is current. */
+const PROBE = jsonMethod<number, Versioned | null>("probe", "control");
+
+const MAX_TICK_MS = 250;
+/** How long a member may take to declare its object kinds after it has joined. */
+const STARTUP_MS = 10_000;
+/** A timer that is this late counts as a stall of the event loop. */
+const STALL_MS = 400;
+/** This many stalls within {@link PROBLEM_MS} are a problem. */
+const MAX_STALLS = 3;
+/** How long a problem is reported after it last occurred. */
+const PROBLEM_MS = 30_000;
+/** A peer is reported to the controller after one lease. Health waits until a crash would have ended its session. */
+const LASTING_LEASES = 2.5;
+
+type Context = Pick<MemberContext, "clock" | "logger" | "local" | "rpc" | "state">;
+
+/** Options of {@link PeerMonitor}. */
+export interface PeerMonitorOptions {
+  /** Whether to probe. Without consensus there is no controller to act on the result. */
+  readonly probes: boolean;
+  /** Called when a report or the reachability of a peer has changed. */
+  readonly changed: () => void;
+}
+
+/** See the module. */
+export class PeerMonitor {
+  readonly #context: Context;
+  readonly #options: PeerMonitorOptions;
+  readonly #probes: PeerProbes;
+  readonly #reports = new Map<MemberId, Versioned & { readonly session: number }>();
+  readonly #problems = new Map<string, { readonly text: string; readonly untilMs: number }>();
+  readonly #stalls: { readonly atMs: number; readonly forMs: number }[] = [];
+  readonly #throttle = new LogThrottle(PROBLEM_MS);
+  #own: Versioned = { version: 1, kinds: [], isStarting: true, problems: [] };
+  #lasting: readonly MemberId[] = [];
+  #runningMs = 0;
+  #cancelTick: (() => void) | undefined;
+
+  constructor(context: Context, options: PeerMonitorOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#probes = new PeerProbes(context.local.leaseMs);
+    context.rpc.serve(
+      PROBE,
+      (version, reply) => reply.resolve(version === this.#own.version ? null : this.#own),
+    );
+  }
+
+  /** The live members that do not respond, for the controller. */
+  get unreachable(): readonly MemberId[] {
+    return this.#probes.unreachable(1);
+  }
+
+  /** The live members that have not responded for longer than a failover takes. */
+  get lastingUnreachable(): readonly MemberId[] {
+    return this.#lasting;
+  }
+
+  /** A live member's latest report. Members of protocol level 1 send none. */
+  reportOf(member: MemberId): MemberReport | undefined {
+    return member === this.#context.local.member ? this.#own : this.#reports.get(member);
+  }
+
+  /** Announces an object kind of this member. */
+  declareKind(name: string): void {
+    this.#update({ kinds: [...this.#own.kinds, name] });
+  }
+
+  /** Shows a problem in the health of all members for 30 s. It replaces one of the same `key`, of which there must be few. */
+  raise(key: string, text: string): void {
+    const { clock, logger } = this.#context;
+    this.#problems.set(key, { text, untilMs: clock.now() + PROBLEM_MS });
+    if (this.#throttle.pass(key, clock.now()) !== undefined) logger.warn(text);
+  }
+
+  /** Called once the member has joined. */
+  start(): void {
+    const { clock, local } = this.#context;
+    const tickMs = Math.min(MAX_TICK_MS, local.leaseMs / 8);
+    const dueMs = clock.now() + tickMs;
+    this.#cancelTick = clock.setTimer(tickMs, () => {
+      const lateMs = clock.now() - dueMs;
+      this.start();
+      if (lateMs >= STALL_MS) this.#stalled(lateMs + tickMs / 2);
+      this.#updateOwn(tickMs);
+      this.#probe(tickMs);
+    });
+  }
+
+  close(): void {
+    this.#cancelTick?.();
+  }
+
+  #stalled(forMs: number): void {
+    const { clock, state, local } = this.#context;
+    const stalls = this.#stalls;
+    if (stalls.push({ atMs: clock.now(), forMs }) > MAX_STALLS) stalls.shift();
+    if (stalls.length < MAX_STALLS || clock.now() - stalls[0]!.atMs > PROBLEM_MS) return;
+    const name = memberOf(state, local.member)?.name ?? "this member";
+    const seconds = (Math.max(...stalls.map((stall) => stall.forMs)) / 1_000).toFixed(1);
+    this.raise(
+      "event loop",
+      `the event loop of ${name} keeps blocking, for up to ${seconds} s: move long synchronous work to a worker, give it more CPU, or set weight: 0`,
+    );
+  }
+
+  #updateOwn(elapsedMs: number): void {
+    const nowMs = this.#context.clock.now();
+    this.#runningMs += elapsedMs;
+    if (this.#own.isStarting && this.#runningMs >= STARTUP_MS) this.#update({ isStarting: false });
+    const problems: string[] = [];
+    for (const [key, { text, untilMs }] of this.#problems) {
+      if (nowMs < untilMs) problems.push(text);
+      else this.#problems.delete(key);
+    }
+    if (!isSame(problems, this.#own.problems)) this.#update({ problems });
+  }
+
+  #update(changes: Partial<MemberReport>): void {
+    this.#own = { ...this.#own, ...changes, version: this.#own.version + 1 };
+    this.#options.changed();
+  }
+
+  #probe(elapsedMs: number): void {
+    const { state, local } = this.#context;
+    // Without a quorum the member list may be stale, and the fault is likely this member's own.
+    const live = this.#options.probes && levelOf(state) >= 2 && local.hasQuorum
+      ? state.members.filter(({ id, session }) => session !== undefined && id !== local.member)
+      : [];
+    const sessions = new Map(live.map(({ id, session }) => [id, session!.number]));
+    for (const [id, { session }] of this.#reports) {
+      if (sessions.get(id) !== session) this.#reports.delete(id);
+    }
+    for (const probe of this.#probes.tick(live, elapsedMs)) this.#send(probe);
+    const before = this.#lasting;
+    this.#lasting = this.#probes.unreachable(LASTING_LEASES);
+    if (!isSame(before, this.#lasting)) this.#options.changed();
+  }
+
+  #send(probe: Probe): void {
+    const { member, session, addr } = probe;
+    const version = this.#reports.get(member)?.version ?? 0;
+    this.#context.rpc.connect(addr, PROBE.lane).call(PROBE, version, {
+      resolve: (report) => {
+        this.#probes.settled(probe, true);
+        if (!isReport(report)) return;
+        this.#reports.set(member, { ...report, session });
+        this.#options.changed();
+      },
+      reject: () => this.#probes.settled(probe, false),
+    });
+  }
+}
+
+function isSame(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((one, i) => one === b[i]);
+}
+
+function isReport(value: unknown): value is Versioned {
+  const { kinds, problems } = Object(value) as Partial<Versioned>;
+  return [kinds, problems].every((list) =>
+    Array.isArray(list) && list.every((one) => typeof one === "string")
+  );
+}

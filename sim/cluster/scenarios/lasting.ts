@@ -1,0 +1,69 @@
+import type { ClusterBug } from "../../planted/cluster.ts";
+import { LastingFaults } from "../lasting_faults.ts";
+import type { Scenario } from "../scenario.ts";
+import { StoreClients } from "../store/clients.ts";
+
+const QUARANTINES = "coordination/core/quarantines.ts";
+
+function bug(
+  name: string,
+  what: string,
+  trips: string,
+  [file, search, replace]: readonly [string, string, string],
+): ClusterBug {
+  return { name, what, trips, patches: [{ file, search, replace }] };
+}
+
+const bugs: readonly ClusterBug[] = [
+  bug("link-not-reported", "Members do not report unreachable peers.", "no progress", [
+    "coordination/controller/session.ts",
+    "unreachable.length > 0 &&",
+    "false &&",
+  ]),
+  bug("both-ends-quarantined", "Both ends of a broken link are quarantined.", "unready", [
+    QUARANTINES,
+    "if (!isConfirmed || from.quarantine !== undefined || to.quarantine !== undefined) continue;",
+    "if (!isConfirmed || to.quarantine !== undefined) continue;",
+  ]),
+  bug("quarantine-ends-early", "A quarantine ends while the link is broken.", "", [
+    QUARANTINES,
+    "else if (isOutdated || nowMs >= untilMs) command ??= commandFor(member, peers);",
+    "else if (isOutdated || nowMs >= (before.get(session!.number) ?? Infinity) - forMs / 2 || isLink) command ??= commandFor(member, []);",
+  ]),
+  bug("quarantine-never-ends", "A quarantine outlasts its cause.", "quarantined", [
+    QUARANTINES,
+    "else if (isOutdated || nowMs >= untilMs)",
+    "else if (isOutdated)",
+  ]),
+  bug("no-detour", "A sole replica can only move over the broken link.", "no progress", [
+    "coordination/core/detours.ts",
+    "reachable.length === 0 ||",
+    "true ||",
+  ]),
+  bug("no-backoff", "A member in a crash loop gets partitions at once.", "no progress", [
+    QUARANTINES,
+    "const CRASH_LOOP_FAILURES = 3;",
+    "const CRASH_LOOP_FAILURES = 300;",
+  ]),
+  bug("stalls-not-shared", "Only the blocked member itself reports its stalls.", "lacks", [
+    "coordination/peer_monitor.ts",
+    "version: this.#own.version + 1",
+    "version: this.#own.version",
+  ]),
+  bug("reads-wait-for-commit", "A new leader serves no read before it commits.", "no progress", [
+    "store/core/executor.ts",
+    "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, 0);",
+    "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, this.#readyIndex);",
+  ]),
+  bug("reads-uncommitted", "A read shows a change that is not committed.", "", [
+    "store/core/executor.ts",
+    "this.#respondToRead(caller, value, this.#tail.pendingIndex(key));",
+    "this.#respondToRead(caller, value, 0);",
+  ]),
+];
+
+/** Clients of a store, first under random faults, then under a partial failure that lasts. */
+export const scenario: Scenario = {
+  workloads: (world) => [new LastingFaults(world), new StoreClients(world)],
+  bugs,
+};
