@@ -30,7 +30,7 @@
  */
 
 // Partitions with leaders.
-export { Cluster, ClusterError, etcd, gossip, memory, raft } from "./cluster/mod.ts";
+export { Cluster, ClusterError, etcd, gossip, memory, postgres, raft } from "./cluster/mod.ts";
 export type { ClusterHealth, ClusterOptions, JoinOptions, MemberOptions } from "./cluster/mod.ts";
 export type { ClusterEventMap, ClusterListeners, PartitionMove, Rebalance } from "./cluster/mod.ts";
 export type {
@@ -53,7 +53,14 @@ export type {
   WriteOptions,
 } from "./cluster/mod.ts";
 export type { Coordination, MemoryCoordination, MemoryOptions } from "./cluster/mod.ts";
-export type { ClusterFailure, EtcdOptions, RaftCoordinationOptions } from "./cluster/mod.ts";
+export type {
+  ClusterFailure,
+  EtcdOptions,
+  PostgresClient,
+  PostgresOptions,
+  PostgresPool,
+  RaftCoordinationOptions,
+} from "./cluster/mod.ts";
 
 // A member of a cluster that needs no agreement.
 export { Node, participantObserver } from "./membership/mod.ts";

@@ -2,7 +2,7 @@
 /**
  * `deno task bench:etcd [--runtime node|bun|deno] [--rounds N]`: failover with `etcd()` beside `raft()`, all clusters at the same time, and what
  * an idle cluster asks of etcd. Needs `etcd` and `etcdctl`, and about 45 s a round. `--write-ms N`: only `etcd()`, and each write takes
- * so much longer.
+ * so much longer. `--lease-ms N`: only `etcd()`, with that lease.
  *
  * @module
  */
@@ -40,11 +40,13 @@ const { values } = understood("measure", () =>
     options: {
       runtime: { type: "string", default: "node" },
       rounds: { type: "string", default: "5" },
+      "lease-ms": { type: "string" },
       "write-ms": { type: "string", default: "0" },
     },
   }));
 const rounds = whole("measure", "rounds", values.rounds, 1);
 const writeMs = whole("measure", "write-ms", values["write-ms"]);
+const leaseMs = whole("measure", "lease-ms", values["lease-ms"] ?? "5000", 500);
 if (values.runtime !== "deno") await packages();
 const binary = await runtime(values.runtime as RuntimeName);
 
@@ -127,14 +129,19 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 const etcd = await startEtcd({ members: 3 });
 if (writeMs > 0) {
   const relays = await Promise.all(etcd.endpoints.map((url) => slowWrites(url, () => writeMs)));
-  const settings = { leaseMs: 5_000, endpoints: relays.map(({ url }) => url) };
+  const settings = { leaseMs, endpoints: relays.map(({ url }) => url) };
   console.log((await failovers(`\`etcd()\`, writes of ${writeMs} ms`, settings)).row);
   process.exit(0);
 }
 const results = await Promise.all([
-  failovers("`etcd()`, lease 5,000", { leaseMs: 5_000, endpoints: etcd.endpoints }),
-  failovers("`raft()`, lease 5,000", { leaseMs: 5_000 }),
-  failovers("`raft()`, lease 2,500", { leaseMs: 2_500 }),
+  failovers(`\`etcd()\`, lease ${leaseMs.toLocaleString("en")}`, {
+    leaseMs,
+    endpoints: etcd.endpoints,
+  }),
+  ...values["lease-ms"] !== undefined ? [] : [
+    failovers("`raft()`, lease 5,000", { leaseMs: 5_000 }),
+    failovers("`raft()`, lease 2,500", { leaseMs: 2_500 }),
+  ],
 ]);
 console.log(
   `| median (slowest), ms | ${ENDS.map(([what]) => what).join(" | ")} | others stepped down |`,

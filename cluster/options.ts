@@ -141,7 +141,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   const coordination = options.coordination ?? raft();
   const backend = backendOf(coordination);
   if (backend === undefined) {
-    fail("coordination", "must be made by raft(), etcd(), gossip() or memory()", coordination);
+    fail(
+      "coordination",
+      "must be made by raft(), etcd(), postgres(), gossip() or memory()",
+      coordination,
+    );
   }
   const isSimulated = backend.simulatedHost !== undefined;
   // The members of a test share one environment, which was not meant for them.
@@ -149,7 +153,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   const clusterName = text("clusterName", options.clusterName) ??
     text("CK_CLUSTER_NAME", variable("CK_CLUSTER_NAME"));
   if (backend.servers !== undefined && clusterName === undefined) {
-    fail("clusterName", "must be given with etcd(), which others may use, too", undefined);
+    fail(
+      "clusterName",
+      `must be given with ${coordination.name}(), which others may use, too`,
+      undefined,
+    );
   }
   if (!isSimulated) {
     const split = splitHostPort(String(options.advertiseAddr).replace(/^:/, "0.0.0.0:"));
@@ -174,7 +182,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   const hooks = hooksOf(options, backend);
   const provide = providerOf(options);
   if (provide !== undefined && backend.hasConsensus === false) {
-    fail("coordination", "must be etcd() or raft() beside 'provide'", `${coordination.name}()`);
+    fail(
+      "coordination",
+      "must be postgres(), etcd() or raft() beside 'provide'",
+      `${coordination.name}()`,
+    );
   }
   const { rebalanceDelayMs = backend.hasConsensus === false ? 0 : BALANCE_DELAY_MS } = options;
   if (rebalanceDelayMs !== 0 && backend.hasConsensus === false) {

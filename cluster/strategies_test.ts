@@ -16,6 +16,13 @@ import {
 } from "../coordination/external/_harness_backends.ts";
 import { EtcdGateway, etcdKeyValue } from "../coordination/etcd/mod.ts";
 import { inMemory, memory } from "../coordination/memory/memory.ts";
+import {
+  needsPostgres,
+  startPostgres,
+  type TestPostgres,
+} from "../coordination/postgres/_harness.ts";
+import { PostgresKeyValue } from "../coordination/postgres/mod.ts";
+import { systemClock } from "../kit/clock.ts";
 import type { ClusterOptions } from "./options.ts";
 
 const namesOf = (members: Cluster["members"]) => members.map(({ name }) => name);
@@ -49,6 +56,21 @@ describe("Cluster with etcd()", needsEtcd(), () => {
       );
     });
   after(async () => await (await etcd)?.close());
+  whoeverDecides(test);
+  whereMembersAgree(test);
+});
+
+describe("Cluster with postgres(), through PgBouncer", needsPostgres(), () => {
+  let server: Promise<TestPostgres> | undefined;
+  const it = sideBySide();
+  const test: It = (name, test) =>
+    it(name, async () => {
+      const started = await (server ??= startPostgres());
+      const pool = await started.pool({ connectionString: started.bouncerUrl });
+      const options = { pool, table: "ck_cluster", clock: systemClock(), leaseMs: 5_000 };
+      await run(test, externalBackend(() => new PostgresKeyValue(options)));
+    });
+  after(async () => await (await server)?.close());
   whoeverDecides(test);
   whereMembersAgree(test);
 });

@@ -50,7 +50,7 @@ export interface SimulatedHost extends Environment {
 /** The key under which a coordination stores its backend. */
 const BACKEND = Symbol.for("@ck/cluster/backend");
 
-/** A coordination strategy, created by `raft()`, `etcd()`, `gossip()` or `memory()`. */
+/** A coordination strategy, created by `raft()`, `etcd()`, `postgres()`, `gossip()` or `memory()`. */
 export interface Coordination {
   /** The strategy's name, such as `raft`. */
   readonly name: string;

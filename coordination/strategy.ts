@@ -117,7 +117,7 @@ export interface Strategy {
     readonly position: readonly number[];
     readonly members: readonly { readonly name: string; readonly addr: string }[];
   } | undefined;
-  /** Latencies of etcd calls, by operation. */
+  /** Latencies of calls to etcd or PostgreSQL, by operation. */
   readonly operations?: ReadonlyMap<string, Durations>;
   /** Re-bootstraps the cluster without the members that are permanently lost. */
   recover(): Promise<void>;

@@ -8,6 +8,12 @@ import process from "node:process";
 import { setTimeout as lasting } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Members, settled } from "../coordination/external/_harness.ts";
+import {
+  LONG_MS,
+  outage,
+  runFailures,
+  spreads,
+} from "../coordination/external/_harness_failures.ts";
 import { Witness } from "../coordination/external/_harness_witness.ts";
 import type { Cluster } from "../cluster/mod.ts";
 import {
@@ -27,9 +33,6 @@ interface Trial {
   readonly witness: Witness;
 }
 
-/** Longer than a lease. */
-const LONG_MS = 6_000;
-
 /** Each resolves with what the members logged, once etcd is well again. */
 const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   async "its leader is killed"({ etcd, members, all, witness }) {
@@ -38,6 +41,22 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
     await etcd.start();
     assertEquals(witness.downs, []);
     return await members.logged(/etcd has elected a leader/);
+  },
+  async "its leader is killed under short leases"({ etcd }) {
+    await using members = new Members({ endpoints: etcd.endpoints });
+    const before = await members.join("l", { partitions: 4 });
+    const short = await Promise.all(
+      ["m", "n"].map((name) => members.join(name, {}, { leaseMs: 500 })),
+    );
+    await before.store("s").set("key", "kept");
+    const line = await members.logged(/[mn]: is the controller now/);
+    await before.close();
+    await etcd.kill(await etcd.leader());
+    assertEquals(await short[0]!.store("s").get("key"), "kept");
+    await spreads(short);
+    await etcd.start();
+    await settled(short);
+    return line;
   },
   async "its leader is frozen, and wakes"({ etcd, members, all, witness }) {
     const frozen = await etcd.leader();
@@ -141,37 +160,6 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   },
 };
 
-/** A change reaches all. */
-async function spreads(all: readonly Cluster[]): Promise<number> {
-  const value = Math.random();
-  await all[0]!.setting("probe").set(value, { signal: AbortSignal.timeout(45_000) });
-  await eventually(() => all.forEach((one) => assertEquals(one.setting("probe").value, value)));
-  return value;
-}
-
-/** Routing goes on, leaders step down, and nobody is taken for dead. */
-async function outage(trial: Trial, said: RegExp, mend: () => unknown): Promise<string> {
-  const { all, members, witness } = trial;
-  const routes = () => all.map((one) => one.partitions.map(({ leader }) => leader!.name));
-  const held = () =>
-    all.flatMap((one) => one.partitions.flatMap(({ id }) => one.leadership(id) ?? []));
-  const before = { routes: routes(), held: held() };
-  await lasting(LONG_MS);
-  assertEquals([routes(), held()], [before.routes, []]);
-  assert(before.held.length > 0 && before.held.every(({ signal }) => signal.aborted));
-  await eventually(() => {
-    for (const { health } of all) {
-      assertEquals([health.status, health.ready], ["critical", false]);
-      assertMatch(health.reasons.join(), said);
-    }
-  });
-  const line = await members.logged(/^\w: etcd at/);
-  await mend();
-  await settled(all);
-  assertEquals(witness.downs, []);
-  return line;
-}
-
 async function loss({ etcd, members, all }: Trial, lose: () => Promise<void>): Promise<string> {
   const value = await spreads(all);
   await lose();
@@ -210,24 +198,8 @@ async function meet(names: readonly string[]): Promise<number> {
   await settled(all);
   const witness = new Witness(all);
   await witness.writes();
-  for (const [passed, name] of names.entries()) {
-    const beganMs = performance.now();
-    members.log.length = 0;
-    try {
-      witness.downs.length = 0;
-      const line = await FAILURES[name]!({ etcd, members, all, witness });
-      await settled(all);
-      await witness.check();
-      console.log(
-        `ok ${name} (${((performance.now() - beganMs) / 1_000).toFixed(1)} s)\n   ${line}`,
-      );
-    } catch (error) {
-      console.log(`FAIL ${name}\n${members.log.join("\n")}\n`, error);
-      console.log(`  again: deno task etcd:failures --only "${name}"`);
-      return passed;
-    }
-  }
-  return names.length;
+  const trial = { etcd, members, all, witness };
+  return await runFailures("etcd:failures", names, trial, (name) => FAILURES[name]!(trial));
 }
 
 help(import.meta.url);

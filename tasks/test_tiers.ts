@@ -7,7 +7,7 @@
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
   /^examples\//,
-  /\/(browser|etcd|fuzz|scale|faults|processes)_test/,
+  /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(commands|secret|up)_test/,
   /^client\/(call|client)_test/,
   /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,

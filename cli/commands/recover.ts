@@ -43,7 +43,7 @@ export async function recover(invocation: Invocation): Promise<Outcome> {
 export function newestOf(
   { members, coordination }: Pick<Status, "members" | "coordination">,
 ): MemberStatus {
-  if (coordination === "etcd" || coordination === "gossip") {
+  if (["etcd", "postgres", "gossip"].includes(coordination)) {
     throw new Failure(
       "failed",
       `with ${coordination}() members need no majority of their own: there is nothing to recover`,

@@ -119,7 +119,11 @@ function counters({ cluster, runtime, counts }: HttpContext): Table<PulledOption
     ],
     etcd_operations_total: [
       "Calls to etcd",
-      () => by("op", runtime()?.strategy.operations).map(([op, { stats }]) => [op, stats.count]),
+      () => operations(runtime, "etcd").map(([op, { stats }]) => [op, stats.count]),
+    ],
+    postgres_operations_total: [
+      "Queries to PostgreSQL",
+      () => operations(runtime, "postgres").map(([op, { stats }]) => [op, stats.count]),
     ],
   };
 }
@@ -130,7 +134,17 @@ function histograms({ runtime, counts }: HttpContext): Table<() => Labelled<Dura
     hook_duration_seconds: ["How long hooks took", () => by("hook", counts.hookDurations)],
     etcd_operation_duration_seconds: [
       "How long calls to etcd took",
-      () => by("op", runtime()?.strategy.operations),
+      () => operations(runtime, "etcd"),
+    ],
+    postgres_operation_duration_seconds: [
+      "How long queries to PostgreSQL took",
+      () => operations(runtime, "postgres"),
     ],
   };
+}
+
+/** Calls to the coordination service, if the member uses the named strategy. */
+function operations(runtime: HttpContext["runtime"], strategy: string): Labelled<Durations> {
+  const member = runtime();
+  return member?.options.coordination.name === strategy ? by("op", member.strategy.operations) : [];
 }

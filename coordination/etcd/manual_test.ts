@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { needsEtcd, sideBySide, startEtcd } from "./client/_harness.ts";
 import { Members } from "../external/_harness.ts";
+import { runFirstProgram } from "../external/_harness_manual.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -16,26 +17,10 @@ describe("docs/operating/etcd.md", needsEtcd(), () => {
   it("has a program that runs, and ends by itself", async () => {
     await using server = await startEtcd();
     const { endpoints } = server;
-    const [, program] = /```ts ignore\n([^]*?)```/.exec(
-      await readFile(`${root}docs/operating/etcd.md`, "utf8"),
-    )!;
-    const flags = "Deno" in globalThis
-      ? ["run", "-A"]
-      : "Bun" in globalThis
-      ? ["run"]
-      : ["--conditions=source", "--input-type=module-typescript"];
-    const printed = await new Promise<string>((resolve, reject) => {
-      const options = { cwd: root, timeout: 90_000, killSignal: "SIGKILL" } as const;
-      execFile(
-        process.execPath,
-        [...flags, "-"],
-        options,
-        (error, out) => error ? reject(error) : resolve(out),
-      )
-        .stdin!.end(
-          program!.replace(/endpoints: \[.*\]/, `endpoints: ${JSON.stringify(endpoints)}`),
-        );
-    });
+    const printed = await runFirstProgram(
+      "docs/operating/etcd.md",
+      (program) => program.replace(/endpoints: \[.*\]/, `endpoints: ${JSON.stringify(endpoints)}`),
+    );
     assertMatch(printed, /led by 127\.0\.0\.1:\d+/);
   });
 

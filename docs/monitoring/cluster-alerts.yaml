@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: "No member of {{ $labels.job }} hears who decides."
           description: >-
-            Nobody leads and nothing is written. Start the missing members, or etcd. If they are gone for good, run recover.
+            Nobody leads and nothing is written. Start the missing members, etcd or PostgreSQL. If they are gone for good, run recover.
 
       - alert: ClusterMemberCutOff
         expr: |

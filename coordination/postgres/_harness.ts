@@ -1,0 +1,184 @@
+/**
+ * A real PostgreSQL and PgBouncer for tests, on free ports of 127.0.0.1 and in a temporary directory.
+ *
+ * @module
+ */
+import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { chown, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import process from "node:process";
+import { promisify } from "node:util";
+import type { Pool, PoolConfig } from "pg";
+import { needs } from "../../tests/_needs.ts";
+import { listenablePorts } from "../etcd/client/_harness.ts";
+
+const PGBOUNCER = "/usr/sbin/pgbouncer";
+/** Neither program runs as root. */
+const NOBODY = { uid: 65_534, gid: 65_534 };
+
+function program(name: string): string {
+  return `${spawnSync("pg_config", ["--bindir"], { encoding: "utf8" }).stdout?.trim()}/${name}`;
+}
+
+/** Options for `describe`. Without PostgreSQL and PgBouncer, tests are skipped; in CI they fail. */
+export function needsPostgres(): { readonly skip: string | false } {
+  const { skip } = needs("net", "run", "read", "write", "env", "sys");
+  if (skip || process.env["CI"] === "true") return { skip };
+  const isMissing = !existsSync(program("initdb")) || !existsSync(PGBOUNCER);
+  return {
+    skip: isMissing && "needs PostgreSQL and PgBouncer: apt-get install postgresql pgbouncer",
+  };
+}
+
+/** Resolves when both accept connections. The superuser is `app`, with the password `hunter2`. */
+export async function startPostgres(): Promise<TestPostgres> {
+  const [port, bouncerPort] = await listenablePorts(2);
+  const directory = await mkdtemp(`${tmpdir()}/ck-postgres-`);
+  const server = new TestPostgres(directory, port!, bouncerPort!);
+  try {
+    await server.create();
+    return server;
+  } catch (error) {
+    await server.close();
+    throw error;
+  }
+}
+
+/** Ends its pools and processes on disposal. */
+export class TestPostgres {
+  readonly url: string;
+  /** Through PgBouncer in transaction mode, which shares two server connections among all clients. */
+  readonly bouncerUrl: string;
+  readonly #directory: string;
+  readonly #port: number;
+  readonly #bouncerPort: number;
+  readonly #user = process.getuid?.() === 0 ? NOBODY : undefined;
+  readonly #pools: Pool[] = [];
+  #server: ChildProcess | undefined;
+  #bouncer: ChildProcess | undefined;
+  readonly #atExit = () => {
+    this.signal("SIGKILL");
+    this.#bouncer?.kill("SIGKILL");
+    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
+  };
+
+  constructor(directory: string, port: number, bouncerPort: number) {
+    this.#directory = directory;
+    this.#port = port;
+    this.#bouncerPort = bouncerPort;
+    this.url = `postgres://app:hunter2@127.0.0.1:${port}/postgres`;
+    this.bouncerUrl = this.url.replace(`:${port}`, `:${bouncerPort}`);
+    process.on("exit", this.#atExit);
+  }
+
+  async create(): Promise<void> {
+    const directory = this.#directory;
+    if (this.#user) await chown(directory, NOBODY.uid, NOBODY.gid);
+    await writeFile(`${directory}/password`, "hunter2");
+    await writeFile(`${directory}/users`, '"app" "hunter2"\n');
+    await writeFile(
+      `${directory}/pgbouncer.ini`,
+      [
+        `[databases]\npostgres = host=127.0.0.1 port=${this.#port}`,
+        `[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = ${this.#bouncerPort}`,
+        "unix_socket_dir =\nauth_type = md5\nauth_file = users\nmax_client_conn = 300",
+        "pool_mode = transaction\ndefault_pool_size = 2\nserver_login_retry = 1\n",
+      ].join("\n"),
+    );
+    await this.#run("initdb", "-Ddata", "-Uapp", "-Amd5", "--pwfile=password", "-N", "-EUTF8");
+    await this.start();
+    await this.#spawn(PGBOUNCER, ["pgbouncer.ini"], /process up/, (child) => this.#bouncer = child);
+  }
+
+  /** Starts the database, and resolves when it accepts connections. */
+  start(): Promise<void> {
+    const args = ["-Ddata", "-h127.0.0.1", `-p${this.#port}`, "-k", "", "-F", "-clc_messages=C"];
+    const ready = /ready to accept/;
+    return this.#spawn(program("postgres"), args, ready, (child) => this.#server = child);
+  }
+
+  /** Shuts down cleanly, or with `SIGQUIT` as in a crash. */
+  async stop(signal: "SIGINT" | "SIGQUIT" = "SIGINT"): Promise<void> {
+    this.signal("SIGCONT");
+    await end(this.#server, signal);
+  }
+
+  /** Signals the postmaster and its children, which have their own process groups. */
+  signal(signal: NodeJS.Signals): void {
+    if (!isRunning(this.#server)) return;
+    const pid = this.#server.pid!;
+    process.kill(pid, "SIGSTOP"); // so that it forks and reaps no more
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+    for (const one of [...children, pid]) process.kill(Number(one), signal);
+  }
+
+  async pool(config: PoolConfig = {}): Promise<Pool> {
+    const { default: pg } = await import("pg");
+    const pool = new pg.Pool({ connectionString: this.url, ...config });
+    this.#pools.push(pool);
+    return pool;
+  }
+
+  /** Runs statements as the superuser. */
+  async sql(text: string): Promise<string> {
+    return (await this.#run("psql", "-XAtq", "-vON_ERROR_STOP=1", "-c", text, this.url)).trim();
+  }
+
+  async backUp(): Promise<void> {
+    await this.#run("pg_basebackup", "-Dbackup", "-cfast", "-N", "-d", this.url);
+  }
+
+  /** Replaces the stopped database's files with the backup. */
+  async restore({ standby = false } = {}): Promise<void> {
+    await rm(`${this.#directory}/data`, { recursive: true });
+    await rename(`${this.#directory}/backup`, `${this.#directory}/data`);
+    if (standby) await writeFile(`${this.#directory}/data/standby.signal`, "");
+  }
+
+  async close(): Promise<void> {
+    for (const pool of this.#pools) if (!pool.on("error", () => {}).ending) void pool.end();
+    await Promise.all([this.stop("SIGQUIT"), end(this.#bouncer, "SIGKILL")]);
+    process.off("exit", this.#atExit);
+    this.#atExit();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #run(name: string, ...args: readonly string[]): Promise<string> {
+    const options = { cwd: this.#directory, timeout: 90_000, ...this.#user };
+    return (await promisify(execFile)(program(name), args, options)).stdout;
+  }
+
+  #spawn(
+    path: string,
+    args: readonly string[],
+    ready: RegExp,
+    keep: (child: ChildProcess) => void,
+  ): Promise<void> {
+    const options = { cwd: this.#directory, ...this.#user };
+    const child = spawn(path, args, { ...options, stdio: ["ignore", "ignore", "pipe"] });
+    keep(child);
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    let log = "";
+    const fail = () => reject(new Error(`${path} did not start: ${log}`));
+    const timer = setTimeout(fail, 45_000);
+    child.stderr!.on("data", (chunk) => ready.test(log = log.slice(-1_000) + chunk) && resolve());
+    child.on("error", reject).on("close", fail);
+    return promise.finally(() => clearTimeout(timer));
+  }
+}
+
+function isRunning(child: ChildProcess | undefined): child is ChildProcess {
+  return child?.pid !== undefined && child.exitCode === null && child.signalCode === null;
+}
+
+async function end(child: ChildProcess | undefined, signal: NodeJS.Signals): Promise<void> {
+  if (!isRunning(child)) return;
+  const exit = once(child, "exit");
+  process.kill(child.pid!, signal);
+  await exit;
+}

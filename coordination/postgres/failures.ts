@@ -1,0 +1,54 @@
+/**
+ * Translates PostgreSQL, PgBouncer and network errors into cause and remedy.
+ *
+ * @module
+ */
+import { KeyValueError, type KeyValueFailure } from "../external/key_value.ts";
+
+// Matched against the SQLSTATE and the message, since PgBouncer reports most errors as 08P01.
+const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meaning: string])[] = [
+  [
+    /^28|authentication failed|no such user|^\S* SASL/,
+    "refused",
+    "refuses the user: correct the pool's user, password or 'ssl'",
+  ],
+  [/^3D000|no such database/, "refused", "has no such database: correct the pool's 'database'"],
+  [/^3F000/, "refused", "has no schema for TABLE: create one, or correct 'table'"],
+  [
+    /^42501/,
+    "refused",
+    "denies access: grant CREATE on the schema, or create TABLE and grant SELECT, INSERT, UPDATE and DELETE on it",
+  ],
+  [/^(42|23502)/, "refused", "has a table TABLE with other columns: choose another 'table'"],
+  [
+    /certificate|not support SSL|SSL required/i,
+    "refused",
+    "and this member do not agree on TLS: correct the pool's 'ssl'",
+  ],
+  [/^53100/, "full", "is full, so nothing in the cluster can change: free disk space"],
+  [/^25006/, "away", "is read-only: connect the pool to a primary that accepts writes"],
+  [
+    /^53300|max_client_conn/,
+    "away",
+    "has no free connection: raise its limit, or shrink the pools",
+  ],
+  [/^(55P03|57014)/, "away", "is overloaded, or another session holds a lock on TABLE"],
+];
+
+/** Converts what `pg` threw. */
+export function postgresError(error: unknown, table: string): KeyValueError {
+  if (error instanceof KeyValueError) return error;
+  const { code = "", message = "" } = Object(error) as Partial<Error & { code: string }>;
+  const detail = `${code} ${message}`.replace(/\p{C}+/gu, " ").slice(0, 160);
+  const [, reason, meaning] = KNOWN.find(([pattern]) => pattern.test(detail)) ??
+    [undefined, "away", "does not answer: start it, or correct the pool's host and port"];
+  return new KeyValueError(
+    reason,
+    `PostgreSQL ${meaning.replace("TABLE", table)} (${detail.trim()})`,
+  );
+}
+
+/** Whether a statement failed because the table does not exist. */
+export function isMissingTable(error: unknown): boolean {
+  return Object(error).code === "42P01";
+}

@@ -1,0 +1,8 @@
+/**
+ * The PostgreSQL strategy's implementation, loaded when a member starts.
+ *
+ * @module
+ */
+export { keysOf } from "../external/document.ts";
+export { ExternalStrategy } from "../external/external_strategy.ts";
+export { PostgresKeyValue } from "./postgres_key_value.ts";

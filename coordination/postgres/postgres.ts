@@ -1,0 +1,119 @@
+/**
+ * The `postgres()` strategy. Its implementation loads when a member starts.
+ *
+ * @module
+ */
+import { readVariable } from "../../kit/environment.ts";
+import { hostPort, isLoopback, parseIp } from "../../kit/ip.ts";
+import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import { type Coordination, coordination } from "../coordination.ts";
+import type { PostgresPool } from "./pool.ts";
+
+/** Options of {@link postgres}. */
+export interface PostgresOptions {
+  /**
+   * A `Pool` of the `pg` package, connected to the primary. A member keeps one of its connections,
+   * and the controller two. End it after the member has closed.
+   */
+  readonly pool: PostgresPool;
+  /**
+   * `name` or `schema.name`, of letters, digits and underscores, and case-sensitive. The table is
+   * created if it is missing. Clusters with different names can share it.
+   *
+   * @default {"ck_cluster"}
+   */
+  readonly table?: string;
+  /**
+   * A persistent directory, one per member, for the data of stores and objects.
+   *
+   * @default {undefined} all in memory
+   */
+  readonly dir?: string;
+  /**
+   * After a crash, keys have a new leader within twice this. 500 to 60,000 ms. Leaders pause when
+   * the database does not respond for over half of it.
+   *
+   * @default {2500}
+   */
+  readonly leaseMs?: number;
+}
+
+const ACTION = "coordinate by PostgreSQL";
+const TABLE = /^([a-z_]\w{0,62}\.)?[a-z_]\w{0,62}$/i;
+
+/**
+ * Coordinates through a PostgreSQL table, also behind PgBouncer in transaction mode. Members discover
+ * each other there and need no majority, so one of two can fail. `clusterName` is required, since
+ * the database may be shared. Startup waits while the database is unavailable, and fails with the
+ * reason `postgresRefused` if it denies access.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, postgres } from "@ck/cluster";
+ * import { assertEquals } from "@std/assert";
+ * import pg from "pg";
+ *
+ * const pool = new pg.Pool({ connectionString: "postgres://app@127.0.0.1/shop" });
+ * const coordination = postgres({ pool });
+ * await using cluster = new Cluster({ clusterName: "shop", advertiseAddr: ":8080", coordination });
+ * assertEquals(cluster.config.coordination, "postgres"); // `start()` connects
+ * ```
+ *
+ * @throws {TypeError} When an option is unknown or of the wrong kind.
+ * @throws {RangeError} When `leaseMs` is out of range, or the pool allows only one connection.
+ */
+export function postgres(options: PostgresOptions): Coordination {
+  // Checked first, so that `postgres(pool)` and `postgres(url)` get this message.
+  const pool = options?.pool;
+  if (typeof pool?.connect !== "function" || typeof pool.totalCount !== "number") {
+    throw new TypeError(
+      `Cannot ${ACTION} as 'pool' must be a Pool of the package pg: use postgres({ pool: new pg.Pool(…) })`,
+    );
+  }
+  assertKnown(ACTION, options, ["pool", "table", "dir", "leaseMs"]);
+  const { table = "ck_cluster", dir, leaseMs = 2_500 } = options;
+  if (typeof table !== "string" || !TABLE.test(table)) {
+    const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";
+    throw new TypeError(misuse(ACTION, rule, table));
+  }
+  if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
+    throw new TypeError(misuse(ACTION, "'dir' must be a path", dir));
+  }
+  if (typeof leaseMs !== "number" || !(leaseMs >= 500 && leaseMs <= 60_000)) {
+    throw new RangeError(misuse(ACTION, "'leaseMs' must be from 500 to 60,000", leaseMs));
+  }
+  const max = pool.options?.max ?? Infinity;
+  if (max < 2) throw new RangeError(misuse(ACTION, "the pool's 'max' must be at least 2", max));
+  return coordination("postgres", {
+    durable: dir !== undefined,
+    dir,
+    leaseMs,
+    servers: remoteServersOf(pool),
+    load: async () => {
+      const { ExternalStrategy, keysOf, PostgresKeyValue } = await import("./mod.ts");
+      const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
+      return (strategyOptions) => {
+        const { name, clusterName, clock } = strategyOptions;
+        return new ExternalStrategy({
+          ...strategyOptions,
+          leaseMs,
+          keyValue: new PostgresKeyValue({ pool, table, clock, leaseMs }),
+          keys: keysOf("", clusterName),
+          stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
+        });
+      };
+    },
+  });
+}
+
+/** Only a remote database implies that members are remote too, and on which network. */
+function remoteServersOf({ options = {} }: PostgresPool): readonly string[] {
+  const { connectionString: text = "" } = options;
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const named = url?.searchParams.get("host") || url?.hostname || options.host ||
+    readVariable("PGHOST") || "localhost";
+  const host = named.replace(/^\[(.*)\]$/, "$1");
+  const ip = parseIp(host);
+  const isLocal = ip === undefined ? /^(localhost$|\/|%2f)/i.test(host) : isLoopback(ip);
+  return isLocal ? [] : [hostPort(host, Number(url?.port || options.port || 5432))];
+}
