@@ -145,9 +145,8 @@ export class ControllerKey {
     const value = new TextEncoder().encode(JSON.stringify(holder));
     for (;;) {
       try {
-        if (!await keyValue.swap({ key, expected: this.#value, value, changes }, signal)) {
-          this.end();
-        }
+        const swap = { key, expected: this.#value, value, changes };
+        if (!await keyValue.swap(swap, signal)) this.end();
         break;
       } catch (error) {
         signal.throwIfAborted();

@@ -19,6 +19,7 @@ const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meanin
     "refused",
     "denies access: grant CREATE on the schema, or create TABLE and grant SELECT, INSERT, UPDATE and DELETE on it",
   ],
+  [/^(42P07|42710|23505)/, "away", "is creating TABLE in another session"],
   [/^(42|23502)/, "refused", "has a table TABLE with other columns: choose another 'table'"],
   [
     /certificate|not support SSL|SSL required/i,

@@ -160,8 +160,8 @@ export const scenario: Scenario = {
     ]),
     bug("etcd-unfenced", "The controller continues after a failed compare-and-swap.", [
       "external/controller_key.ts",
-      "changes }, signal)) this.end();",
-      "changes }, signal)) break;",
+      "(swap, signal)) this.end();",
+      "(swap, signal)) break;",
     ]),
     bug("etcd-outage-is-silence", "An etcd outage expires sessions.", [
       "external/term.ts",
