@@ -42,7 +42,7 @@ const bugs = understood(
     values.bug?.split(",").map((name) => clusterBugOf(scenario, name)) ??
       (values.planted === true ? scenario.bugs ?? [] : []),
 );
-const count = whole(ACTION, "seeds", values.seeds ?? "60", 1);
+const count = whole(ACTION, "seeds", values.seeds ?? (values.planted === true ? "300" : "60"), 1);
 const from = whole(ACTION, "from", values.from ?? "1");
 const options = {
   workers: whole(ACTION, "workers", values.workers ?? "1", 1),
