@@ -1,0 +1,70 @@
+/**
+ * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
+ * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `tutorial`, `pm2` and `next`; the default is all.
+ * It downloads about 500 packages and takes minutes, so CI does not run it.
+ *
+ * @module
+ */
+import { packages, rootFolder, run, runtime } from "./runtimes.ts";
+import { bundles, logs, oldNode, packageShape, tests, typescript } from "./tools/libraries.ts";
+import { Project } from "./tools/project.ts";
+import { next, pm2, tutorial } from "./tools/servers.ts";
+import { help, usage } from "./usage.ts";
+
+help(import.meta.url);
+
+/** Each check has a project of its own, so that no tool's dependency hides a missing one. */
+const CHECKS: Readonly<
+  Record<string, readonly [(project: Project) => Promise<void>, ...string[]]>
+> = {
+  package: [packageShape, "publint@0.3", "@arethetypeswrong/cli@0.18"],
+  typescript: [typescript, "typescript@5.7", "@types/node@22"],
+  tests: [tests, "jest@30", "vitest@5"],
+  bundles: [bundles, "esbuild@0.28"],
+  logs: [logs, "pino@10", "typescript@5", "@types/node@24"],
+  "old-node": [
+    oldNode,
+    `node20@npm:node-${Deno.build.os}-${Deno.build.arch === "x86_64" ? "x64" : "arm64"}@20`,
+  ],
+  tutorial: [tutorial],
+  pm2: [pm2, "pm2@7"],
+  next: [
+    next,
+    "next@16",
+    "react@19",
+    "react-dom@19",
+    "typescript@5",
+    "@types/node@24",
+    "@types/react@19",
+  ],
+};
+
+const names = Deno.args.length > 0 ? Deno.args : Object.keys(CHECKS);
+const unknown = names.find((name) => !Object.hasOwn(CHECKS, name));
+if (unknown !== undefined) usage(`There is no check ${unknown}: see --help`);
+
+await packages();
+const node = await runtime("node");
+const place = await Deno.makeTempDir({ prefix: "tools-" });
+let failed = 0;
+try {
+  await run("npm", ["pack", "--silent", `--pack-destination=${place}`], rootFolder);
+  const tarball = `${place}/${[...Deno.readDirSync(place)][0]!.name}`;
+  for (const name of names) {
+    const [check, ...tools] = CHECKS[name]!;
+    const sinceMs = performance.now();
+    try {
+      await using project = new Project({ folder: `${place}/${name}`, node, tarball });
+      await project.install(tools);
+      await check(project);
+      console.log(`ok     ${name} (${Math.round((performance.now() - sinceMs) / 1_000)} s)`);
+    } catch (error) {
+      failed++;
+      console.log(`FAILED ${name}:`, error);
+    }
+  }
+} finally {
+  await Deno.remove(place, { recursive: true });
+}
+console.log(`tools: ${names.length - failed} passed, ${failed} failed`);
+Deno.exit(failed > 0 ? 1 : 0);
