@@ -228,7 +228,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * Starts the member and resolves when it can serve. Unreachable seeds are logged and retried until `signal`
    * aborts.
    *
-   * @param seeds `host:port` each; all members may share one list. Default: `CLUSTER_SEEDS`, comma-separated. Without seeds it bootstraps a cluster.
+   * @param seeds `host:port` each; all members may share one list. Default: `CK_SEEDS` or `CLUSTER_SEEDS`, comma-separated. Without seeds it bootstraps a cluster.
    * @throws {ClusterError} When the cluster rejects the member: `nameTaken`, `otherSettings`.
    * @throws {TypeError} When a seed is no address.
    */

@@ -80,7 +80,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly listeners?: ClusterListeners;
   /** Migrates data stored in your own files or tables. Requires `replicas`; not with `gossip()`. */
   readonly provide?: DataProvider;
-  /** Authenticates members. Line breaks around it are dropped. @default {CLUSTER_SECRET} or none: anyone who reaches the port can join */
+  /** Authenticates members. Line breaks around it are dropped. @default {CK_SECRET} or `CLUSTER_SECRET`, or none: anyone who reaches the port can join */
   readonly secret?: string;
   /**
    * Up to 8 more secrets that members and HTTP callers may present, to rotate `secret` without downtime.

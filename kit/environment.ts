@@ -21,7 +21,8 @@ export type MemberVariable =
   | "CK_MEMBER"
   | "CK_DIR"
   | "CK_SEEDS"
-  | "CK_SECRET";
+  | "CK_SECRET"
+  | "CK_ACCEPTED_SECRETS";
 
 interface DenoPermissions {
   readonly permissions: { querySync(permission: object): { readonly state: string } };

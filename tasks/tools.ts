@@ -1,12 +1,20 @@
 /**
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
- * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `tutorial`, `pm2` and `next`; the default is all.
+ * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2` and `next`; the default is all.
  * It downloads about 500 packages and takes minutes, so CI does not run it.
  *
  * @module
  */
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
-import { bundles, logs, oldNode, packageShape, tests, typescript } from "./tools/libraries.ts";
+import {
+  bundles,
+  logs,
+  oldNode,
+  packageShape,
+  signals,
+  tests,
+  typescript,
+} from "./tools/libraries.ts";
 import { Project } from "./tools/project.ts";
 import { next, pm2, tutorial } from "./tools/servers.ts";
 import { help, usage } from "./usage.ts";
@@ -26,6 +34,7 @@ const CHECKS: Readonly<
     oldNode,
     `node20@npm:node-${Deno.build.os}-${Deno.build.arch === "x86_64" ? "x64" : "arm64"}@20`,
   ],
+  signals: [signals, "signal-exit@4", "signal-exit-3@npm:signal-exit@3"],
   tutorial: [tutorial],
   pm2: [pm2, "pm2@7"],
   next: [

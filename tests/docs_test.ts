@@ -79,10 +79,11 @@ describe("programs in the README", needs("net", "read", "write", "run", "env"), 
     it(name, async () => {
       const blocks = [...readFileSync(`${root}README.md`, "utf8").matchAll(/```ts.*\n([^]*?)```/g)];
       assert(blocks.length === uses.length, "each program has its test");
-      const ask = `await (await fetch("http://127.0.0.1:8080" + ${request})).text()`;
+      const ask = `await (await fetch("http://127.0.0.1:3000" + ${request})).text()`;
       const shown = (blocks[index]![1]! + (request && `console.log(${ask}, ${ask});`))
         .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
-        .replaceAll("8080", String(await freePort()));
+        .replace("process.env.PORT ?? ", "")
+        .replaceAll("3000", String(await freePort()));
       await prints(shown, expected);
     });
   }

@@ -37,7 +37,7 @@ const FISH = `function __ck_cluster
   ${PROGRAM} __complete -- (commandline -opc)[2..] "$last" 2>/dev/null
 end
 complete -c ${PROGRAM} -f -a '(__ck_cluster)'
-complete -c ${PROGRAM} -F -n 'contains -- (commandline -opc)[-1] --${PATHS.join(" --")}'`;
+complete -c ${PROGRAM} -F -n 'contains -- (commandline -opc)[-1] up --${PATHS.join(" --")}'`;
 
 const SCRIPTS = new Map([["bash", BASH], ["zsh", ZSH], ["fish", FISH]]);
 

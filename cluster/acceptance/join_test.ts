@@ -45,7 +45,14 @@ describe("Cluster.join()", needs("net", "read", "write", "env", "sys"), () => {
     const [port] = await freePorts(1);
     const listen = `127.0.0.1:${port}`;
     const a = await join({ listen });
-    const b = await join({ listen });
+    const warnings = [];
+    const b = await join({
+      listen,
+      logger: { ...console, info() {}, debug() {}, warn: (line) => warnings.push(line) },
+    });
+    assert(
+      warnings.some((line) => line.startsWith(`replacing this process's member on ${listen}`)),
+    );
     await assertRejects(() => a.pauseRebalancing(0), Error, "stopped");
     assert(b.isLeader("x"));
     await b.close();

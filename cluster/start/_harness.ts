@@ -67,8 +67,13 @@ export class Machine {
   readonly #all: Started[] = [];
 
   /** Starts a program without waiting for it. */
-  spawn(env: Readonly<Record<string, string>> = {}, file = mainFile("server"), cwd = "."): Started {
-    const flags = "Deno" in globalThis ? ["run", "-A", "--quiet", "--no-check"] : [];
+  spawn(
+    env: Readonly<Record<string, string>> = {},
+    file = mainFile("server"),
+    cwd = ".",
+    permissions: readonly string[] = ["-A"],
+  ): Started {
+    const flags = "Deno" in globalThis ? ["run", ...permissions, "--quiet", "--no-check"] : [];
     const place = { cwd, env: { TMPDIR: this.tmp, ...env } };
     const started = new Started([], place, [process.execPath, ...flags, file]);
     this.#all.push(started);

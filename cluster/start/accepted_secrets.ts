@@ -1,4 +1,4 @@
-import { readVariable, trimSecret } from "../../kit/environment.ts";
+import { memberVariable, trimSecret } from "../../kit/environment.ts";
 import { text } from "./option_checks.ts";
 
 /** Each costs an HMAC per handshake. */
@@ -15,7 +15,9 @@ export function acceptedSecretsOf(
 ): readonly string[] {
   const source = given === undefined ? "CK_ACCEPTED_SECRETS" : "'acceptedSecrets'";
   const error = (rule: string) => new TypeError(`Cannot create a member as ${source} ${rule}`);
-  const secrets = given === undefined ? readVariable(source)?.match(/[^\r\n]+/g) ?? [] : given;
+  const secrets = given === undefined
+    ? memberVariable("CK_ACCEPTED_SECRETS")?.match(/[^\r\n]+/g) ?? []
+    : given;
   if (!Array.isArray(secrets) || secrets.length > MAX_ACCEPTED_SECRETS) {
     throw error(`must be a list of up to ${MAX_ACCEPTED_SECRETS} secrets`);
   }

@@ -90,6 +90,20 @@ describe("copies of a program", ALL, () => {
     assertMatch(err, /7946.*do not find each other, as .* is not private/);
   });
 
+  it(
+    "run alone without Deno's permissions",
+    { ...SLOW, skip: !("Deno" in globalThis) },
+    async () => {
+      await using machine = new Machine();
+      const narrow = ["--allow-net", "--allow-read", "--allow-env", "--no-prompt"];
+      const enough = [...narrow, "--allow-write", "--allow-sys=uid"];
+      const start = (flags) => machine.start({}, mainFile("server"), ".", flags);
+      const alone = await start(narrow);
+      await formed(...await Promise.all([start(enough), start(enough)]));
+      await formed(alone);
+    },
+  );
+
   it("are configured by CK_ variables", SLOW, async () => {
     await using machine = new Machine();
     const addr = await freeAddr();
@@ -140,7 +154,7 @@ describe("a program that drains on SIGTERM", ALL, () => {
     it(`keeps its calls after the handoff, and then exits${name}`, SLOW, async () => {
       await using machine = new Machine();
       const [a, b, c] = await Promise.all(
-        [1, 2, 3].map(() => machine.start({ DRAIN: "1", ...env })),
+        ["1", "idle", "idle"].map((DRAIN) => machine.start({ DRAIN, ...env })),
       );
       await formed(a, b, c);
       assertEquals(await count(b), "1");
@@ -153,6 +167,8 @@ describe("a program that drains on SIGTERM", ALL, () => {
       assert(!a.process.out.includes("still runs"));
       await formed(b, c);
       assertEquals(await count(c), "4");
+      assertEquals(await Promise.all([b, c].map((one) => kill(one, "SIGTERM"))), [0, 0]);
+      for (const one of [b, c]) assert(!/still runs|waits up to/.test(one.process.out));
     });
   }
 

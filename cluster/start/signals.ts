@@ -9,10 +9,9 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
+import { MEMBER_LISTENER, passiveListenerCount, ProgramListeners } from "./program_listeners.ts";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
-/** Marks the listeners of members, in whichever copy of this module. */
-const MEMBER_LISTENER = Symbol.for("@ck/cluster signal");
 /** A member that left within this time is assumed to be restarting. */
 const RESTART_MS = 60_000;
 
@@ -25,29 +24,32 @@ const RESTART_MS = 60_000;
 export function closeOnSignals(cluster: Closable): () => void {
   const { process } = globalThis;
   const force = new AbortController();
-  // The program's `once` listeners may already be removed when this listener runs.
-  const onceSignals = SIGNALS.filter((signal) =>
-    process.rawListeners(signal).some((one) => "listener" in one)
-  );
   let closing = false;
   let endStandby = () => {};
   const stop = () => {
+    program.close();
     for (const signal of SIGNALS) process.removeListener(signal, onSignal);
     endStandby();
   };
   const onSignal = Object.assign((signal: NodeJS.Signals) => {
-    const isProgramListening = onceSignals.some((one) => one === signal) ||
-      process.listeners(signal).some((listener) => !(MEMBER_LISTENER in listener));
+    const isProgramListening = program.has(signal);
     const end = () => {
       stop();
       // Of several members the last one ends the process.
-      if (!isProgramListening && process.listenerCount(signal) === 0) {
+      if (!isProgramListening && process.listenerCount(signal) <= passiveListenerCount()) {
         process.kill(process.pid, signal);
       }
     };
-    const close = () => void keepAliveDuring(closeAfterSignal(cluster, force)).then(end, end);
+    const runtime = runtimeOf(cluster);
+    // Decided now: members that get the signal together are not restarting.
+    const awaitsPeer = runtime !== undefined && expectsRestartingPeer(runtime);
+    const close = () => {
+      const closed = awaitsPeer
+        ? closeAfterSignal(cluster, force)
+        : cluster.close({ signal: force.signal });
+      keepAliveDuring(closed).then(end, end);
+    };
     if (!closing) {
-      const runtime = runtimeOf(cluster);
       if (isProgramListening && runtime?.strategy.session) {
         endStandby = standBy(cluster, runtime, close);
       } else close();
@@ -60,6 +62,7 @@ export function closeOnSignals(cluster: Closable): () => void {
   }, { [MEMBER_LISTENER]: true });
   // First, as Bun does not tell which were added with `once`; Deno does, but ignores the order.
   for (const signal of SIGNALS) process.prependListener(signal, onSignal);
+  const program = new ProgramListeners(SIGNALS);
   return stop;
 }
 

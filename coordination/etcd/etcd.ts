@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { memberVariable } from "../../kit/environment.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import type { ClientTlsOptions } from "../../transport/http2.ts";
 import { type Coordination, coordination } from "../coordination.ts";
@@ -38,7 +39,7 @@ export interface EtcdOptions {
   /**
    * A persistent directory, one per member, for the data of stores and objects.
    *
-   * @default {undefined} all in memory
+   * @default {CK_DIR} or none: all in memory
    */
   readonly dir?: string;
   /**
@@ -75,7 +76,14 @@ const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
  */
 export function etcd(options: EtcdOptions = {}): Coordination {
   assertKnown(ACTION, options, ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs"]);
-  const { prefix = "/clusterkit", username, password, tls, dir, leaseMs = 5_000 } = options;
+  const {
+    prefix = "/clusterkit",
+    username,
+    password,
+    tls,
+    dir = memberVariable("CK_DIR"),
+    leaseMs = 5_000,
+  } = options;
   for (const name of STRING_OPTIONS) {
     const value = options[name];
     if (value === undefined || (typeof value === "string" && value !== "")) continue;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { memberVariable } from "../../kit/environment.ts";
 import { readVariable } from "../../kit/environment.ts";
 import { hostPort, isLoopback, parseIp } from "../../kit/ip.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
@@ -26,7 +27,7 @@ export interface PostgresOptions {
   /**
    * A persistent directory, one per member, for the data of stores and objects.
    *
-   * @default {undefined} all in memory
+   * @default {CK_DIR} or none: all in memory
    */
   readonly dir?: string;
   /**
@@ -71,7 +72,7 @@ export function postgres(options: PostgresOptions): Coordination {
     );
   }
   assertKnown(ACTION, options, ["pool", "table", "dir", "leaseMs"]);
-  const { table = "ck_cluster", dir, leaseMs = 2_500 } = options;
+  const { table = "ck_cluster", dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (typeof table !== "string" || !TABLE.test(table)) {
     const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";
     throw new TypeError(misuse(ACTION, rule, table));

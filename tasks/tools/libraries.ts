@@ -129,6 +129,23 @@ export async function logs(project: Project): Promise<void> {
   assert(typeof msg === "string");
 }
 
+/** SIGTERM ends a server whose only listeners are those of `signal-exit`, which many packages load. */
+export async function signals(project: Project): Promise<void> {
+  project.write(
+    "app.mjs",
+    `import { onExit } from "signal-exit";
+    import onExit3 from "signal-exit-3";
+    import { Cluster, listen } from "@ck/cluster";
+    for (const add of [onExit, onExit3]) add((_, signal) => console.log(signal));
+    await Cluster.join({ listen: "127.0.0.1:0" });
+    await listen({ fetch: () => new Response() });
+    process.kill(process.pid, "SIGTERM");
+    setTimeout(() => process.exit(1), 20_000);`,
+  );
+  const app = project.start(["node", "app.mjs"]);
+  assertEquals([await app.ended, app.output], [null, "SIGTERM\nSIGTERM\n"]);
+}
+
 /** Node 20 is told which version it needs. */
 export async function oldNode(project: Project): Promise<void> {
   const node = "node_modules/node20/bin/node";

@@ -43,11 +43,11 @@ if (WORKERS && workers.isPrimary) {
     const { port } = server.address() as { port: number };
     say({ url: `http://127.0.0.1:${port}`, addr: cluster.self.addr, pid: process.pid });
   });
-  if (DRAIN) {
-    process.once("SIGTERM", () =>
-      server.close(async () => {
-        say({ last: await count().catch(String) });
-        if (DRAIN === "close") await cluster.close();
-      }));
-  }
+  const drain = () =>
+    server.close(async () => {
+      if (DRAIN !== "idle") say({ last: await count().catch(String) });
+      if (DRAIN === "close") await cluster.close();
+    });
+  if (DRAIN === "close" && "Deno" in globalThis) Deno.addSignalListener("SIGTERM", drain);
+  else if (DRAIN) process.once("SIGTERM", drain);
 }

@@ -1,0 +1,65 @@
+/**
+ * Tells whether the program has signal listeners of its own.
+ *
+ * @module
+ */
+
+/** Marks the listeners of members, in whichever copy of this package. */
+export const MEMBER_LISTENER: unique symbol = Symbol.for("@ck/cluster signal");
+
+type DenoListen = (signal: string, listener: () => void) => void;
+
+interface Globals {
+  readonly Deno?: Record<"addSignalListener" | "removeSignalListener", DenoListen>;
+}
+
+/** Watches the program's listeners. Create it after the member has added its own. */
+export class ProgramListeners {
+  /** A `once` listener may already be removed when the member's listener runs. */
+  readonly #once: readonly NodeJS.Signals[];
+  readonly #native = new Map<string, Set<() => void>>();
+  readonly #undo: (() => void)[] = [];
+
+  constructor(signals: readonly NodeJS.Signals[]) {
+    const { process } = globalThis;
+    this.#once = signals.filter((signal) =>
+      process.rawListeners(signal).some((one) => "listener" in one)
+    );
+    for (const signal of signals) this.#native.set(signal, new Set());
+    this.#observeDeno("addSignalListener", "add");
+    this.#observeDeno("removeSignalListener", "delete");
+  }
+
+  /** Whether the program decides what a signal does. */
+  has(signal: NodeJS.Signals): boolean {
+    const others = globalThis.process.listeners(signal).filter((one) => !(MEMBER_LISTENER in one));
+    return this.#once.includes(signal) || this.#native.get(signal)!.size > 0 ||
+      others.length > passiveListenerCount();
+  }
+
+  close(): void {
+    for (const act of this.#undo.splice(0)) act();
+  }
+
+  /** Deno cannot list its own signal listeners, so only those that are added from now on are seen. */
+  #observeDeno(name: keyof NonNullable<Globals["Deno"]>, change: "add" | "delete"): void {
+    const { Deno } = globalThis as Globals;
+    if (Deno === undefined) return;
+    const original = Deno[name];
+    const observed: DenoListen = (signal, listener) => {
+      original(signal, listener);
+      this.#native.get(signal)?.[change](listener);
+    };
+    Reflect.set(Deno, name, observed);
+    this.#undo.push(() => Deno[name] === observed && Reflect.set(Deno, name, original));
+  }
+}
+
+/** The listeners of the package `signal-exit` (4 and 3), which ends the process only if no other listener exists. */
+export function passiveListenerCount(): number {
+  const emitters = [
+    Reflect.get(globalThis, Symbol.for("signal-exit: emitter")),
+    Reflect.get(globalThis.process, "__signal_exit_emitter__"),
+  ];
+  return emitters.reduce((sum, emitter) => sum + (emitter?.count ?? 0), 0);
+}
