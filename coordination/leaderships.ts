@@ -127,6 +127,14 @@ export class Leaderships {
     this.#watch();
   }
 
+  /** Stops leading a partition at once, before a command that takes it from this member. */
+  abandon(partition: number): void {
+    const leadership = this.#led.get(partition);
+    if (leadership === undefined) return;
+    this.#givenUp.set(partition, { token: leadership.held.token, requested: true });
+    this.#end(partition, leadership);
+  }
+
   /** Gives up all leaderships for shutdown. */
   releaseAll(): void {
     this.isEnding = true;

@@ -32,7 +32,10 @@ export interface MemberContext extends Environment {
   readonly view: ClusterView;
   /** Notifies of state changes, which may be coalesced, and of the member's shutdown. */
   readonly watchers: Pick<Watchers, "subscribe">;
-  readonly leaderships: Pick<Leaderships, "of" | "tokenOf" | "countOf" | "add" | "isEnding">;
+  readonly leaderships: Pick<
+    Leaderships,
+    "of" | "tokenOf" | "countOf" | "add" | "abandon" | "isEnding"
+  >;
   /** What members report about themselves. */
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise">;
   /** Named requests between members. */

@@ -54,8 +54,8 @@ export type ControllerRequest = JoinRequest | RenewRequest | CommandRequest | De
 /** All requests between members of `raft()`. */
 export type PeerRequest =
   | { readonly type: "hello"; readonly hello: Hello }
-  /** Returns the process id. */
-  | { readonly type: "who" }
+  /** Returns the process id, or with `member` its whereabouts. */
+  | { readonly type: "who"; readonly member?: MemberId }
   /** A request for the layers above the strategy. */
   | { readonly type: "member"; readonly question: unknown }
   | ControllerRequest;

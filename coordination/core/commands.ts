@@ -177,6 +177,12 @@ export interface SetQuarantine {
   readonly quarantine?: Quarantine;
 }
 
+/** Makes all later command numbers, and so epochs and fencing tokens, exceed a number. Needs level 2. */
+export interface Advance {
+  readonly type: "advance";
+  readonly past: number;
+}
+
 /** Commands that members send for individual partitions. Their only failure is `outdated`. */
 export type BatchedCommand = Copied | Release | BeginStore | BeginStores;
 
@@ -202,6 +208,7 @@ export type Command =
   | SetSetting
   | BeginStore
   | Upgrade
+  | Advance
   | Batch
   | BeginStores
   | SetQuarantine

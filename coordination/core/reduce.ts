@@ -32,8 +32,11 @@ export interface Reduced {
 /** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
   if (command.type === "found") return bootstrap(state, command, index);
-  const number = state.base + index;
-  const draft = new StateDraft(state, number);
+  const base = command.type === "advance" && command.past > state.base + index
+    ? command.past - index
+    : state.base;
+  const draft = new StateDraft(state, base + index);
+  if (base !== state.base) draft.set({ base });
   const outcome = state.cluster === "" || !permits(state, command)
     ? outdated
     : applied(draft, command);
@@ -119,6 +122,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       const results = command.commands.map((one) => applied(draft, one).done);
       return results.includes(true) ? { ...done, applied: results } : outdated;
     }
+    case "advance":
+      return done;
     case "upgrade": {
       const { level } = command;
       const isSupported = draft.before.members.every((member) => supports(member, level));

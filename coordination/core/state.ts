@@ -166,7 +166,7 @@ export interface StoreRecord {
 export interface State {
   /** The cluster id, which changes at a re-bootstrap. Empty before the first command. */
   readonly cluster: string;
-  /** A command's number is this plus its log index, so numbers increase across re-bootstraps. */
+  /** A command's number is this plus its log index, so numbers increase across re-bootstraps and restores. */
   readonly base: number;
   /** Number of the last command that changed anything. */
   readonly version: number;

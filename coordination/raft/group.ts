@@ -15,6 +15,7 @@ import { ClusterStateMachine } from "./state_machine.ts";
 import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
+import { levelOf } from "../core/levels.ts";
 import { ClusterError } from "../errors.ts";
 
 /** Options of {@link RaftGroup}. */
@@ -28,6 +29,8 @@ export interface RaftGroupOptions {
   readonly stores: RaftStores;
   /** Whether it bootstraps the group as the only voter. */
   readonly bootstraps: boolean;
+  /** Whether an earlier process wrote the stores, which may since have been restored from a snapshot. */
+  readonly isResumed: boolean;
   /** At a bootstrap: the protocol level that the waiting peers support. */
   readonly peerLevel: number | undefined;
   readonly leaseMs: number;
@@ -108,6 +111,7 @@ export class RaftGroup {
       snapshotEntries,
       trailingEntries: snapshotEntries / 4,
       learnerHeartbeatIntervalMs: 2 * electionTimeoutMs,
+      ...(options.isResumed && { minTerm: secondsOf(wallMs()) }),
       electionTimeoutMs,
       heartbeatIntervalMs: electionTimeoutMs / 3,
       clock,
@@ -180,6 +184,14 @@ export class RaftGroup {
     });
   }
 
+  /** The addresses in the log's configuration, this member's first. */
+  get storedAddrs(): readonly string[] {
+    const { id, config } = this.node.status;
+    return config.addresses.toSorted(([a], [b]) => +(b === id) - +(a === id)).map(([, addr]) =>
+      addr
+    );
+  }
+
   /** Persistent members may all restart at new addresses, which only their hellos reveal. */
   observeHello({ name, life, addr }: Hello): void {
     for (const [id, known] of this.node.status.config.addresses) {
@@ -210,13 +222,13 @@ export class RaftGroup {
 async function completeBootstrap(
   node: RaftNode<Outcome>,
   machine: ClusterStateMachine,
-  { cluster, member, strategyOptions }: RaftGroupOptions,
+  { cluster, member, isResumed, strategyOptions }: RaftGroupOptions,
 ): Promise<void> {
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {
     await node.barrier();
     const base = Math.max(
-      Math.floor((wallMs() - VERSION_EPOCH_MS) / 1_000) * 2 ** 20,
+      secondsOf(wallMs()) * 2 ** 20,
       machine.state.version + 2 ** 20,
     );
     await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
@@ -224,6 +236,15 @@ async function completeBootstrap(
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
   }
+  // Restored disks have forgotten the numbers that were issued after their snapshots.
+  const past = secondsOf(wallMs()) * 2 ** 20;
+  if (isResumed && levelOf(machine.state) >= 2 && past > machine.state.version) {
+    await node.propose(encodeCommand({ type: "advance", past }));
+  }
+}
+
+function secondsOf(wallMs: number): number {
+  return Math.max(0, Math.floor((wallMs - VERSION_EPOCH_MS) / 1_000));
 }
 
 /** Elections are shorter than a lease, so they cost no partition its leader. */

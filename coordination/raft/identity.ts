@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InconsistentLogError } from "../../raft/inconsistent_log_error.ts";
 import type { Transport } from "../../transport/transport.ts";
 import {
   type ClusterSummary,
@@ -32,6 +33,8 @@ export interface RaftIdentityOptions extends StrategyOptions {
   readonly led: () => void;
   /** Called when the Raft node has halted, as after a failed log write. */
   readonly halted: (error: Error) => void;
+  /** Called when the local log has lost entries, or has some that the cluster has forgotten. */
+  readonly inconsistent: (cluster: string, hasHalted: boolean) => void;
   readonly queryReplicas: QueryReplicas;
 }
 
@@ -101,7 +104,7 @@ export class RaftIdentity {
     this.#incarnation = identity.life;
     this.#only = identity.only;
     if (identity.cluster === undefined) return;
-    await this.#open(identity.cluster, { id: identity.raftId! });
+    await this.#open(identity.cluster, { id: identity.raftId!, isResumed: true });
     const group = this.#group!;
     if (group.position !== NO_POSITION) {
       return logger.info("resumed its membership", { cluster: identity.cluster });
@@ -162,11 +165,11 @@ export class RaftIdentity {
   }
 
   /** After an eviction, starts a new incarnation that rejoins the same cluster. */
-  async forget(cluster: string): Promise<void> {
+  async forget(cluster: string, why = "this member was evicted"): Promise<void> {
     const { stores, logger, groupChanged } = this.#options;
     const group = this.#group;
     if (group?.cluster !== cluster) return;
-    logger.warn("this member was evicted and is rejoining", { cluster });
+    logger.warn(`${why} and is rejoining`, { cluster });
     this.#group = undefined;
     // Without persistence that cluster may disappear permanently, so any other will do.
     if (stores.durable) this.#only = cluster;
@@ -197,8 +200,8 @@ export class RaftIdentity {
 
   async #open(
     cluster: string,
-    { bootstraps = false, id, peerLevel }: Partial<
-      Pick<RaftGroupOptions, "bootstraps" | "id" | "peerLevel">
+    { bootstraps = false, isResumed = false, id, peerLevel }: Partial<
+      Pick<RaftGroupOptions, "bootstraps" | "isResumed" | "id" | "peerLevel">
     >,
   ): Promise<void> {
     const { stores, profile, leaseMs, groupChanged, led, logger } = this.#options;
@@ -214,6 +217,7 @@ export class RaftIdentity {
         ? await stores.fresh({ ...this.#identity, cluster, raftId: this.#raftId })
         : stores.reopen(),
       bootstraps,
+      isResumed,
       peerLevel,
       snapshotEntries: this.#options.snapshotEntries,
       leaseMs,
@@ -236,7 +240,14 @@ export class RaftIdentity {
     events.addEventListener("role", ({ detail }) => {
       if (detail.leader !== undefined) led();
     });
+    events.addEventListener("refused", ({ detail }) => {
+      const isFollower = group.node.status.role !== "leader";
+      if (detail.reason === "beyondLog" && isFollower) this.#options.inconsistent(cluster, false);
+    });
     events.addEventListener("halted", ({ detail }) => {
+      if (isResumed && [detail, detail.cause].some((one) => one instanceof InconsistentLogError)) {
+        return this.#options.inconsistent(cluster, true);
+      }
       const error = group.failure ?? detail;
       logger.error("this member has halted and must be restarted", { error });
       group.controller.close();

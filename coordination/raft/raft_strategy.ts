@@ -14,6 +14,8 @@ import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
+import { awaitOriginalDown, dialingAfter, type Whereabouts } from "./original.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
 import { RaftIdentity } from "./identity.ts";
 import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
@@ -46,13 +48,15 @@ export class RaftStrategy implements Strategy {
   readonly #identity: RaftIdentity;
   readonly #controller: RaftControllerClient;
   readonly #session: MemberSession;
-  /** Resolves once the persisted identity is loaded. */
+  /** Resolves once the persisted identity is loaded, and no other process runs with it. */
   readonly #loaded = Promise.withResolvers<void>();
+  #isLoaded = false;
   #ledSinceMs = 0;
   #closed = false;
 
   constructor(options: RaftStrategyOptions) {
     this.#options = options;
+    this.#loaded.promise.catch(() => {});
     const { clock, transport, leaseMs } = options;
     this.protocols = new Protocols(transport);
     const rpcTransport = this.protocols.transport("cluster");
@@ -67,7 +71,7 @@ export class RaftStrategy implements Strategy {
     });
     this.#identity = new RaftIdentity({
       ...options,
-      raftTransport: () => this.protocols.transport("raft"),
+      raftTransport: () => dialingAfter(this.#loaded.promise, this.protocols.transport("raft")),
       changed: (state) => {
         options.changed(state);
         this.#bootstrapDriver.changed();
@@ -79,7 +83,17 @@ export class RaftStrategy implements Strategy {
       queryReplicas: (addr, request) =>
         addr === options.profile().addr
           ? options.handleRequest(request)
-          : this.request(addr, request),
+          : this.#loaded.promise.then(() => this.request(addr, request)),
+      // A lease proves that the quorum works without this member, whose log may be needed otherwise.
+      inconsistent: (cluster, hasHalted) => {
+        if (!hasHalted && !this.holdsLease) return;
+        void this.#session.transition(() =>
+          this.#identity.forget(
+            cluster,
+            "this member's directory is from another moment than the cluster's,",
+          )
+        );
+      },
       // A halted member sees no more commits, so it must not count as live.
       halted: (error) => {
         this.#bootstrapDriver.stop();
@@ -200,6 +214,20 @@ export class RaftStrategy implements Strategy {
         await (signal ? abortable(checked, signal) : checked);
       }
       if (!this.#closed) await this.#identity.load();
+      const addrs = this.#identity.group?.storedAddrs ?? [];
+      if (addrs.length > 0 && addrs[0] !== profile().addr) {
+        const { member } = this;
+        const isStopped = () => this.#closed;
+        const down = awaitOriginalDown({
+          ...this.#options,
+          member,
+          addrs,
+          rpc: this.#rpc,
+          isStopped,
+        });
+        await (signal ? abortable(down, signal) : down);
+      }
+      this.#isLoaded = true;
       this.#loaded.resolve();
       if (!this.#closed) this.#bootstrapDriver.start();
     }, signal);
@@ -215,7 +243,7 @@ export class RaftStrategy implements Strategy {
   }
 
   async recover(): Promise<void> {
-    await this.#loaded.promise;
+    await this.#loaded.promise.catch(() => {});
     if (!this.hasQuorum && !this.#closed) await this.#bootstrap();
   }
 
@@ -225,8 +253,8 @@ export class RaftStrategy implements Strategy {
     this.#session.abandon();
     if (this.hasQuorum && this.#identity.state.members.length > 1) await this.#depart(returns);
     this.#closed = true;
-    this.#loaded.resolve();
     this.#session.close();
+    this.#loaded.reject(new StoppedError("start"));
     await this.#identity.close();
     this.#rpc.close();
     await this.protocols.close();
@@ -266,10 +294,20 @@ export class RaftStrategy implements Strategy {
     this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap
   }
 
+  #whereabouts(member: MemberId): Whereabouts {
+    const { session, addr } = memberOf(this.#identity.state, member) ?? {};
+    return {
+      isSelf: this.#isLoaded && member === this.member,
+      liveAt: this.hasQuorum && session !== undefined ? addr : undefined,
+    };
+  }
+
   async #handle(request: PeerRequest): Promise<unknown> {
     const { group, state } = this.#identity;
     if (request.type === "member") return await this.#options.handleRequest(request.question);
-    if (request.type === "who") return this.#session.start;
+    if (request.type === "who") {
+      return request.member === undefined ? this.#session.start : this.#whereabouts(request.member);
+    }
     if (request.type !== "hello") {
       // A member from before a re-bootstrap keeps its incarnation and data. A hello makes it
       // rejoin.

@@ -65,7 +65,7 @@ export function receiveTimeoutNow(s: RaftState, m: TimeoutNowMessage): void {
 /** Begins a term as its candidate. `transfer`: at the leader's wish, so that leases do not stand in the way. */
 function runForLeader(s: RaftState, transfer: boolean): void {
   s.role = "candidate";
-  s.term++;
+  s.term = nextTerm(s);
   s.votedFor = s.id;
   followLeader(s, undefined);
   resetElectionTimer(s);
@@ -73,6 +73,10 @@ function runForLeader(s: RaftState, transfer: boolean): void {
   // The write of this step; the own vote counts once it is durable (E13).
   s.candidacyToken = s.log.token + 1;
   askForVotes(s, false, transfer);
+}
+
+function nextTerm(s: RaftState): number {
+  return Math.max(s.term + 1, s.settings.minTerm);
 }
 
 function askForVotes(s: RaftState, preVote: boolean, transfer: boolean): void {
@@ -86,7 +90,7 @@ function askForVotes(s: RaftState, preVote: boolean, transfer: boolean): void {
       type: "vote",
       from: s.id,
       to,
-      term: preVote ? s.term + 1 : s.term,
+      term: preVote ? nextTerm(s) : s.term,
       lastIndex: s.log.last,
       lastTerm: s.log.lastTerm,
       preVote,
@@ -161,7 +165,7 @@ function campaignSooner(s: RaftState): void {
  */
 export function receiveVote(s: RaftState, m: VoteReplyMessage): void {
   if (m.preVote) {
-    if (s.role !== "preCandidate" || (m.granted && m.term !== s.term + 1)) return;
+    if (s.role !== "preCandidate" || (m.granted && m.term !== nextTerm(s))) return;
   } else if (s.role !== "candidate") return;
   if (!isVoter(s.configs.latest.config, m.from)) return;
   countVote(s, m.from, m.granted);

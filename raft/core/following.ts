@@ -67,8 +67,9 @@ export function receiveAppend(s: RaftState, m: AppendMessage): void {
  */
 function contradictsCommitted(s: RaftState, m: AppendMessage): boolean {
   const differs = (index: Index, term: Term) => {
-    const own = s.log.term(index);
-    if (own === undefined || own === term || index > s.commit) return false;
+    // Terms never fall along a log, so that of the commit index bounds those that were compacted.
+    const own = s.log.term(index) ?? Math.min(term, s.log.term(s.commit) ?? term);
+    if (own === term || index > s.commit) return false;
     halt(s, `${m.from} has term ${term} at ${index}, which is committed in term ${own}`);
     return true;
   };

@@ -12,6 +12,8 @@ export interface RaftOptions {
    * More than `heartbeatMs`; ten times that, and ten times the 99.9th percentile of the event loop's lag, is sound. @default {1000}
    */
   readonly electionTimeoutMs?: number;
+  /** The lowest term in which this node campaigns. 0 or more. @default {0} */
+  readonly minTerm?: number;
   /** Whether a node asks if it would win before it begins a term (thesis §9.6): a node that comes back deposes nobody. @default {true} */
   readonly preVote?: boolean;
   /** Whether a leader without a quorum steps down, and voters that hear a leader refuse to vote (thesis §6.2). @default {true} */
@@ -70,6 +72,7 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   heartbeatMs: 100,
   learnerHeartbeatMs: 0,
   electionTimeoutMs: 1000,
+  minTerm: 0,
   preVote: true,
   checkQuorum: true,
   leaseReads: false,
@@ -124,7 +127,7 @@ export function raftSettings(options: RaftOptions = {}): RaftSettings {
   for (const name of counts) {
     if (!(Number.isSafeInteger(settings[name]) && settings[name] >= 1)) fail(name, "1 or more");
   }
-  for (const name of ["trailingEntries", "trailingBytes"] as const) {
+  for (const name of ["trailingEntries", "trailingBytes", "minTerm"] as const) {
     if (!(Number.isSafeInteger(settings[name]) && settings[name] >= 0)) fail(name, "0 or more");
   }
   const { maxEntryBytes, maxClockDrift } = settings;

@@ -28,6 +28,7 @@ export function createCore<Result>(
     now: options.clock.now(),
     heartbeatMs: options.heartbeatIntervalMs,
     learnerHeartbeatMs: options.learnerHeartbeatIntervalMs,
+    minTerm: options.minTerm,
     electionTimeoutMs: options.electionTimeoutMs,
     leaseReads: options.leaseReads,
     maxClockDrift: options.maxClockDrift,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InconsistentLogError } from "../inconsistent_log_error.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { DeadlineTimer, isStall } from "../../kit/deadline.ts";
 import type { RaftCoreContract, RaftEffect, RaftInput } from "../core/contract.ts";
@@ -151,7 +152,7 @@ export class RaftDriver {
       if (this.#state !== "running") return;
       const effect = effects[at]!;
       if (effect.type === "persist") return this.#persist(effect, effects, at + 1);
-      if (effect.type === "halt") return this.#halt(new Error(effect.detail));
+      if (effect.type === "halt") return this.#halt(new InconsistentLogError(effect.detail));
       this.#options.perform(effect);
     }
   }

@@ -62,6 +62,11 @@ export interface RaftNodeOptions<Result = unknown> {
    */
   readonly learnerHeartbeatIntervalMs?: number;
   /**
+   * The lowest term in which this node campaigns. Derive it from the wall clock if disks may be restored from snapshots: the group
+   * then never repeats a term that it has forgotten. 0 or more. @default {0}
+   */
+  readonly minTerm?: number;
+  /**
    * Silence after which a new leader is elected; the real timeout is drawn from one to two of it. At least 2 heartbeats. @default {600}
    */
   readonly electionTimeoutMs?: number;
@@ -146,6 +151,7 @@ export type RaftNodeNumbers = Required<
     RaftNodeOptions,
     | "heartbeatIntervalMs"
     | "learnerHeartbeatIntervalMs"
+    | "minTerm"
     | "electionTimeoutMs"
     | "enqueueTimeoutMs"
     | "timeoutMs"
@@ -184,6 +190,7 @@ export type ResolvedRaftNodeOptions<Result> =
 const NUMBERS: RaftNodeNumbers = {
   heartbeatIntervalMs: 60,
   learnerHeartbeatIntervalMs: 0,
+  minTerm: 0,
   // Two followers draw from one to two of it, so that the next leader commits after about 1.3 of it: within a second.
   electionTimeoutMs: 600,
   enqueueTimeoutMs: 5_000,
@@ -209,7 +216,7 @@ const MOST: Partial<RaftNodeNumbers> = {
   maxBatchCommands: 32_768,
 };
 
-const MAY_BE_ZERO = ["trailingEntries", "lingerMs", "learnerHeartbeatIntervalMs"];
+const MAY_BE_ZERO = ["trailingEntries", "lingerMs", "learnerHeartbeatIntervalMs", "minTerm"];
 
 const OTHERS = [
   "id",

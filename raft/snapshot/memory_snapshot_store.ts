@@ -91,7 +91,7 @@ export class MemorySnapshotStore implements SnapshotStore {
    * @param before A closed store, whose snapshots this one takes over, as a restart with a disk would.
    */
   constructor(before?: MemorySnapshotStore) {
-    if (before !== undefined) this.#held = before.#held;
+    if (before !== undefined) this.#held = new Map(before.#held);
   }
 
   /** {@inheritDoc SnapshotStore.open} */

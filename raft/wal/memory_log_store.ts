@@ -36,7 +36,7 @@ export class MemoryLogStore implements LogStore {
    * @param before A closed store, whose log this one takes over, as a restart with a disk would.
    */
   constructor(before?: MemoryLogStore) {
-    this.#image = before === undefined ? new LogImage() : before.#image;
+    this.#image = before === undefined ? new LogImage() : before.#image.copy();
     this.#storageId = before === undefined ? randomUUID() : before.#storageId;
     this.#known = before === undefined ? [] : before.#known;
   }

@@ -13,7 +13,9 @@ export interface CheckerOptions {
 /** Checks the invariants of all members after every instant. */
 export class Checker {
   readonly #options: CheckerOptions;
-  readonly #states: StateChecker;
+  #states: StateChecker;
+  /** States up to this version may belong to a history that a restore has abandoned. */
+  #abandonedVersion = -1;
   readonly #bootstraps: BootstrapChecker;
   /** The latest leadership of each partition: its token, and whose it was. */
   readonly #latest: { readonly token: number; readonly holder: Process | undefined }[];
@@ -48,6 +50,12 @@ export class Checker {
     if (!this.excused) this.#failure ??= what;
   }
 
+  /** Disks went back in time: all of them from this version, or one (-1). Tokens must still grow. */
+  restored(version: number): void {
+    this.#abandonedVersion = version;
+    this.#states = new StateChecker(this.#options.living, true);
+  }
+
   /** Starts checking a process. */
   follow(process: Process): void {
     this.#eventCheckers.set(process, new EventChecker(process.cluster));
@@ -55,7 +63,7 @@ export class Checker {
 
   /** A member observed a state. */
   committed(process: Process, state: State, nowMs: number): void {
-    this.fail(this.#states.committed(process, state));
+    if (state.version > this.#abandonedVersion) this.fail(this.#states.committed(process, state));
     if (!this.#clusters.has(state.cluster)) this.#bootstrapped(process, state);
     process.state = state;
     this.#changed = true;

@@ -41,6 +41,18 @@ export class PersistentStorage implements MemberStorage {
     return { log: this.#log, snapshots: this.#snapshots };
   }
 
+  /** Takes a volume snapshot of everything. @returns Puts it back, while no process runs. */
+  snapshot(): () => void {
+    const identity = this.#identity;
+    const log = new MemoryLogStore(this.#log);
+    const snapshots = new MemorySnapshotStore(this.#snapshots);
+    const restoreData = this.data.snapshot();
+    return () => {
+      [this.#identity, this.#log, this.#snapshots] = [identity, log, snapshots];
+      restoreData();
+    };
+  }
+
   close(): Promise<void> {
     return Promise.resolve();
   }

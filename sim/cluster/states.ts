@@ -15,7 +15,11 @@ export class StateChecker {
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
 
-  constructor(living: () => readonly Process[]) {
+  readonly #isRestored: boolean;
+
+  /** @param isRestored Whether disks may lack replicas that the state lists. */
+  constructor(living: () => readonly Process[], isRestored = false) {
+    this.#isRestored = isRestored;
     this.#living = living;
   }
 
@@ -120,7 +124,12 @@ export class StateChecker {
         session !== undefined && session.number === memberOf(next, id)?.session?.number ? id : []
       ),
     );
-    const whole = before.synced.filter(({ member }) => live.has(member));
+    const whole = before.synced.filter(({ member }) =>
+      live.has(member) &&
+      !(this.#isRestored && this.#living().some((process) =>
+        process.strategy?.member === member && replicaOf(process, partition) === undefined
+      ))
+    );
     if (before.data !== true || whole.length === 0) return undefined;
     return after.synced.some(({ added, member }) =>
         whole.some((one) => one.added === added && one.member === member)

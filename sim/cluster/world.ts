@@ -86,6 +86,11 @@ export class ClusterWorld {
     for (const workload of this.workloads) workload.committed?.(state, process);
   }
 
+  /** Disks went back in time: all of them from this version, or one (-1). */
+  restored(version: number): void {
+    this.#checker.restored(version);
+  }
+
   /** Whether bytes go from one address to another. */
   reaches(from: string, to: string): boolean {
     return this.#cut.size === 0 || !this.#cut.has(`${from} ${to}`);

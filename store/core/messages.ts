@@ -102,5 +102,7 @@ export type ReplicaResponse =
   | Ack
   /** The member has no such replica, as of that assignment version. */
   | { readonly type: "missing"; readonly version: number }
+  /** The leader's log contradicts what the follower has committed: one of their disks was restored. */
+  | { readonly type: "diverged"; readonly committed: Mark }
   /** The follower has seen a later epoch. */
   | { readonly type: "fenced"; readonly epoch: number };

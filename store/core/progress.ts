@@ -48,6 +48,8 @@ export class Followers {
       // A promotion that was proposed for an older version cannot be committed any more.
       if (version !== this.#version) follower.isPromoting = false;
       follower.isInSync = inSync.includes(id);
+      // Its disk may have gone back in time while it was down: the next append checks its log.
+      if (follower.isDown && !down.includes(id)) follower.announcedIndex = -1;
       follower.isDown = down.includes(id);
       return follower;
     });

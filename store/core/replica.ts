@@ -133,9 +133,14 @@ export class Replica {
   }
 
   /** Keeps the log a prefix of some leader's log. */
-  #append({ epoch, previous, changes, commitIndex }: Append): Ack {
+  #append({ epoch, previous, changes, commitIndex }: Append): ReplicaResponse {
     const { log } = this;
     this.fence(epoch);
+    const lastCommitted =
+      changes[Math.min(changes.length, log.commitIndex - previous.position) - 1];
+    if (this.#contradicts(lastCommitted ?? previous)) {
+      return { type: "diverged", committed: log.markAt(log.commitIndex) };
+    }
     if (previous.position > log.commitIndex && log.epochAt(previous.position) !== previous.epoch) {
       return this.#ack(undefined);
     }
@@ -148,6 +153,14 @@ export class Replica {
     this.#completeSnapshot();
     if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
     return this.#ack(matchIndex);
+  }
+
+  /** Epochs never fall along a log, so that of the commit index bounds those that were trimmed. */
+  #contradicts({ position, epoch }: Mark): boolean {
+    const { log } = this;
+    if (position > log.commitIndex) return false;
+    const own = log.epochAt(position);
+    return own === undefined ? epoch > log.epochAt(log.commitIndex)! : epoch !== own;
   }
 
   #startSnapshot({ epoch, snapshot, from, timeMs }: SnapshotStart): Ack {

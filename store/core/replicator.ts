@@ -1,4 +1,5 @@
 import { assert } from "@std/assert";
+import { compareMarks, type Mark } from "./change.ts";
 import {
   type Append,
   type Assignment,
@@ -19,8 +20,9 @@ export interface Proposal {
   /**
    * `promote`: it has caught up. `demote`: it is unreachable. `lost`: its member lacks the data.
    * `invalidate`: it became unreachable during its promotion, which a new version cancels.
+   * `yield`: it has committed changes that this leader's disk has lost, so it must lead.
    */
-  readonly type: "promote" | "demote" | "lost" | "invalidate";
+  readonly type: "promote" | "demote" | "lost" | "invalidate" | "yield";
   readonly replica: ReplicaId;
   readonly version: number;
 }
@@ -177,6 +179,7 @@ export class Replicator {
       if (!isInSync) this.#startSnapshot(follower, nowMs);
       else if (response.version >= version) this.#propose("lost", follower);
     }
+    if (response.type === "diverged") return this.#diverged(follower, response.committed, nowMs);
     if (response.type !== "ack") return;
     follower.waitingSinceMs = undefined;
     const { matchIndex, commitIndex, isComplete, snapshot, handoffVersion = version } = response;
@@ -187,7 +190,10 @@ export class Replicator {
       ? !isComplete
       : compareSnapshots(snapshot, transfer.snapshot) !== 0;
     if (hasOtherSnapshot || isTooFarBehind) return this.#startSnapshot(follower, nowMs);
-    if (matchIndex === undefined) return void (follower.sentIndex = commitIndex);
+    if (matchIndex === undefined) {
+      follower.matchIndex = Math.min(follower.matchIndex, commitIndex);
+      return void (follower.sentIndex = commitIndex);
+    }
     follower.sentIndex = Math.max(matchIndex, follower.sentIndex ?? 0);
     if (!isComplete) return this.#startSnapshot(follower, nowMs);
     if (isInSync) follower.transfer = undefined;
@@ -198,6 +204,16 @@ export class Replicator {
     if (follower.isPromoting && follower.matchIndex >= log.commitIndex) {
       this.#propose("promote", follower);
     }
+  }
+
+  /** The later commit wins. Once this epoch has committed a change, that is always the leader's. */
+  #diverged(follower: Progress, committed: Mark, nowMs: number): void {
+    const { log } = this.#replica;
+    follower.waitingSinceMs = undefined;
+    follower.matchIndex = 0;
+    if (!follower.isInSync) return this.#startSnapshot(follower, nowMs);
+    const isAhead = compareMarks(committed, log.markAt(log.commitIndex)) > 0;
+    this.#propose(isAhead ? "yield" : "lost", follower);
   }
 
   /** Demotes followers that missed the acknowledgement deadline. */

@@ -89,6 +89,7 @@ export class DataPlane implements LeaderHost {
       proposals,
       budget,
       member: () => local.member,
+      abandonLeadership: (partition) => context.leaderships.abandon(partition),
     });
     const handlers: PeerHandlers = {
       execute: ({ partition, version, body }, reply) => {

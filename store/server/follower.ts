@@ -17,6 +17,7 @@ export interface FollowerOptions {
   readonly proposals: Proposals;
   readonly budget: MemoryBudget;
   readonly member: () => MemberId;
+  readonly abandonLeadership: (partition: number) => void;
   /** Whether hooks or the provider have fetched the application's own data of a replica. */
   readonly isHandedOff: (partition: number, added: number) => boolean;
 }
@@ -92,10 +93,11 @@ export class Follower {
     } // A replica that was assigned before the first write is complete while it is empty.
     else if (local === undefined && own.added < stored) {
       replicas.apply(["make", partition, id, stored, true]);
-    } else {proposals.add(partition, { type: "lost", replica: id, version }, {
-        inSync: synced.map(replicaId),
-        lagging: [],
-      });}
+    } else {
+      this.#options.abandonLeadership(partition);
+      const assignment = { inSync: synced.map(replicaId), lagging: [] };
+      proposals.add(partition, { type: "lost", replica: id, version }, assignment);
+    }
   }
 
   /** Once a partition has data, only a leader's snapshot creates a replica, never an assignment. */

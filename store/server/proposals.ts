@@ -27,6 +27,7 @@ export class Proposals {
     this.#inFlight.add(key);
     if (type === "invalidate") return this.#assign(key, { partition, on });
     const { member, added } = parseReplicaId(replica);
+    if (type === "yield") return this.#assign(key, { partition, on, next: member });
     if (type === "promote") {
       return void this.#propose({ type: "copied", member, copies: [[partition, added]], on }, [
         key,

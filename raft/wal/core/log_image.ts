@@ -29,6 +29,16 @@ export class LogImage {
     this.#firstIndex = firstIndex;
   }
 
+  /** An image with the same content that changes independently. */
+  copy(): LogImage {
+    const { entries, hardState, marks } = this;
+    return Object.assign(new LogImage(this.#firstIndex), {
+      entries: [...entries],
+      hardState,
+      marks,
+    });
+  }
+
   /** Where the first entry stands, or would. */
   get firstIndex(): Index {
     return this.#firstIndex;

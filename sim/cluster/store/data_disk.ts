@@ -16,6 +16,12 @@ export class DataDisk {
     this.#disk = undefined;
   }
 
+  /** Takes a volume snapshot. @returns Puts it back. */
+  snapshot(): () => void {
+    const copy = this.#disk?.fork();
+    return () => this.#disk = copy?.fork();
+  }
+
   /** Opens the disk for the member's next process. */
   opener(random: Prng): OpenDisk {
     return (clock) => {

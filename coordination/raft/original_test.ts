@@ -1,0 +1,36 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { describe, it } from "node:test";
+import { Cluster, ClusterError, raft } from "../../cluster/mod.ts";
+import { freePorts } from "../../tests/_harness_members.ts";
+import { needs } from "../../tests/_needs.ts";
+
+describe("a copy of a member's directory", needs("net", "read", "write", "env", "sys"), () => {
+  it("starts at another address only when its member is down", { timeout: 90_000 }, async () => {
+    const root = await mkdtemp(`${tmpdir()}/copy-`);
+    const [live, trial] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const join = (listen, dir) =>
+      Cluster.join({
+        name: "a",
+        listen,
+        coordination: raft({ dir }),
+        partitions: 2,
+        logger: false,
+      });
+    try {
+      const first = await join(live, `${root}/live`);
+      await first.store("s").set("key", "old");
+      await first.close();
+      await cp(`${root}/live`, `${root}/copy`, { recursive: true });
+      await using original = await join(live, `${root}/live`);
+      const error = await assertRejects(() => join(trial, `${root}/copy`), ClusterError, live);
+      assertEquals([error.reason, original.self.addr], ["nameTaken", live]);
+      await original.close();
+      await using copy = await join(trial, `${root}/copy`);
+      assertEquals(await copy.store("s").get("key"), "old");
+    } finally {
+      await rm(root, { recursive: true, force: true });
+    }
+  });
+});

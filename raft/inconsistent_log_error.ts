@@ -1,0 +1,2 @@
+/** The leader's log contradicts what this node has committed, as after a disk was restored. */
+export class InconsistentLogError extends Error {}

@@ -1,0 +1,37 @@
+import type { Scenario } from "../scenario.ts";
+import { Rollback } from "../store/rollback.ts";
+
+/** Disks are restored from volume snapshots while clients write. */
+export const scenario: Scenario = {
+  diskChance: 1,
+  workloads: (world) => [new Rollback(world)],
+  bugs: [
+    {
+      name: "divergence-ignored",
+      what: "A follower acknowledges changes at positions where it has committed others.",
+      patches: [{
+        file: "store/core/replica.ts",
+        search: "if (position > log.commitIndex) return false;",
+        replace: "if (position >= 0) return false;",
+      }],
+    },
+    {
+      name: "epochs-reused",
+      what: "A restored cluster issues the epochs again that it has forgotten.",
+      patches: [{
+        file: "coordination/raft/group.ts",
+        search: "if (isResumed && levelOf",
+        replace: "if (false && levelOf",
+      }],
+    },
+    {
+      name: "stale-raft-log-kept",
+      what: "A member keeps a Raft log from another moment than the cluster's.",
+      patches: [{
+        file: "coordination/raft/raft_strategy.ts",
+        search: "if (!hasHalted && !this.holdsLease) return;",
+        replace: "return;",
+      }],
+    },
+  ],
+};

@@ -1,0 +1,151 @@
+import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { storeNamespace } from "../../../store/core/keys.ts";
+import { replicaId } from "../../../store/server/assignments.ts";
+import { Losses } from "../losses.ts";
+import { partitionOf, type Process, replicaOf, sleep, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+
+/** Volume snapshots of one backup are taken within this time. */
+const BACKUP_MS = 1_500;
+
+/**
+ * Disks go back in time: one of them, or all to different moments. A write that is acknowledged
+ * afterwards is never lost, nor an earlier one if the other disks are intact, and replicas converge.
+ */
+export class Rollback implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #losses: Losses;
+  readonly #acknowledged = new Set<string>();
+  /** Changes whenever acknowledged writes may have been lost. */
+  #era = 0;
+  #serial = 0;
+  #latest: State = NO_STATE;
+  #rewound: { readonly addr: string; readonly keys: readonly string[] } | undefined;
+  #isOver = false;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#losses = new Losses(world.living);
+    this.#whenHealthy(() => this.#backUp());
+  }
+
+  committed(state: State): void {
+    if (state.version > this.#latest.version) {
+      this.#excuseUnreachable(this.#latest, state);
+      this.#latest = state;
+    }
+    for (const partition of this.#losses.committed(state)) {
+      this.#era++;
+      for (const key of this.#acknowledged) {
+        if (partitionOf(key) === partition) this.#acknowledged.delete(key);
+      }
+    }
+  }
+
+  async run(process: Process, random: Prng): Promise<void> {
+    while (!process.closing && !this.#isOver) {
+      const [key, era] = [`${++this.#serial}`, this.#era];
+      await process.cluster.store("s").set(key, key).then(() => {
+        if (era === this.#era) this.#acknowledged.add(key);
+      }, () => {});
+      await sleep(process, random() * 300);
+    }
+  }
+
+  async finish(): Promise<string | undefined> {
+    this.#isOver = true;
+    const processes = [...this.#world.living.values()];
+    await sleep(processes[0]!, 2 * TIMES.leaseMs);
+    const found = new Map(await Array.fromAsync(processes[0]!.cluster.store("s").list()));
+    const lost = this.#acknowledged.values().find((key) => !found.has(key));
+    if (lost !== undefined) return `the acknowledged write ${lost} is lost`;
+    for (const [partition, { synced }] of processes[0]!.state!.partitions.entries()) {
+      const contents = processes.flatMap((process) => replicaOf(process, partition) ?? [])
+        .filter(({ id }) => synced.some((place) => replicaId(place) === id))
+        .map(({ replica }) => replica.entries.keys().sort().join());
+      if (new Set(contents).size > 1) return `the replicas of partition ${partition} differ`;
+    }
+    return undefined;
+  }
+
+  /** Nothing reveals a rewound disk whose member leads while the intact replicas are unreachable. */
+  #excuseUnreachable(before: State, after: State): void {
+    const { addr = "", keys = [] } = this.#rewound ?? {};
+    const process = this.#world.living.get(addr);
+    for (const key of keys) {
+      const partition = partitionOf(key);
+      const { leader, synced } = after.partitions[partition]!;
+      const isShrinking = synced.length < before.partitions[partition]!.synced.length;
+      if (!isShrinking || memberOf(after, leader?.member ?? "")?.addr !== addr) continue;
+      const entries = process && replicaOf(process, partition)?.replica.entries;
+      if (entries?.peek(storeNamespace("s") + key).text === null) this.#acknowledged.delete(key);
+    }
+  }
+
+  #whenHealthy(act: () => void): void {
+    const world = this.#world;
+    world.after(100 + 400 * world.random(), () => {
+      const isHealthy = world.living.size >= 3 &&
+        world.living.values().every(({ cluster, closing, sim }) =>
+          cluster.health.status === "healthy" && !closing && sim.awake
+        );
+      if (isHealthy) act();
+      else this.#whenHealthy(act);
+    });
+  }
+
+  #backUp(): void {
+    const world = this.#world;
+    const before = this.#configuration();
+    const restores = new Map<string, () => void>();
+    for (const addr of world.living.keys()) {
+      world.after(BACKUP_MS * world.random(), () => {
+        const restore = world.disks!.get(addr)?.snapshot();
+        if (restore !== undefined) restores.set(addr, restore);
+      });
+    }
+    world.after(BACKUP_MS, () => {
+      // Snapshots that disagree on the voters may have no majority, and then need `recover`.
+      if (this.#configuration() !== before) return this.#whenHealthy(() => this.#backUp());
+      if (world.chance(0.4)) this.#whenHealthy(() => this.#restoreOne(restores));
+      else world.after(3_000 * world.random(), () => this.#restoreAll(restores));
+    });
+  }
+
+  #configuration(): string {
+    return [...this.#world.living.values()]
+      .map(({ strategy }) => `${strategy?.member} ${strategy?.hasVote}`).sort().join();
+  }
+
+  #restoreOne(restores: ReadonlyMap<string, () => void>): void {
+    const world = this.#world;
+    const [addr, restore] = [...restores][world.int(restores.size)]!;
+    const process = world.living.get(addr);
+    if (process === undefined) return;
+    world.say(`rewinds the disk of ${process.name}`);
+    world.kill(process);
+    restore();
+    world.restored(-1);
+    this.#rewound = { addr, keys: [...this.#acknowledged] };
+    world.start(process);
+  }
+
+  #restoreAll(restores: ReadonlyMap<string, () => void>): void {
+    const world = this.#world;
+    world.say("restores all disks");
+    for (const process of [...world.living.values()]) world.kill(process);
+    for (const addr of world.disks!.keys()) if (!restores.has(addr)) world.disks!.delete(addr);
+    for (const restore of restores.values()) restore();
+    world.restored(this.#latest.version);
+    this.#era++;
+    this.#acknowledged.clear();
+    for (const slot of world.slots.filter(({ addr }) => restores.has(addr))) {
+      // Epochs are derived from the wall clock in seconds.
+      world.after(1_000 + 2_000 * world.random() ** 2, () => {
+        if (!world.living.has(slot.addr)) world.start(slot);
+      });
+    }
+  }
+}

@@ -1,0 +1,71 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { range } from "../_harness.ts";
+import { runtimeOf, withDisks } from "./_harness.ts";
+
+const NAMES = ["a", "b", "c"];
+const write = (member, prefix) =>
+  Promise.all(range(30).map((i) => member.store("s").set(prefix + i, i)));
+const countsOf = (members) =>
+  Promise.all(members.map(async (one) => (await Array.fromAsync(one.store("s").entries())).length));
+
+async function started() {
+  const setup = withDisks();
+  const members = [];
+  for (const name of NAMES) members.push(await setup.join(name));
+  await setup.world.advance(5_000);
+  await write(members[0], "first");
+  await setup.world.advance(2_000);
+  return { ...setup, members };
+}
+
+describe("restored disks", () => {
+  for (const order of ["abc", "cab", "bca"]) {
+    it(`from different moments, ${order}, converge on the newest and keep later writes`, async () => {
+      const { world, disks, join, members } = await started();
+      const restores = [];
+      for (const name of order) {
+        await write(members[0], name);
+        await world.advance(2_000);
+        restores.push(disks.get(name).snapshot());
+      }
+      for (const name of NAMES) world.crash(name);
+      for (const restore of restores) restore();
+      const [a, b, c] = await Promise.all(NAMES.map((name) => join(name)));
+      await world.advance(10_000);
+      await write(a, "new");
+      await world.advance(2_000);
+      assertEquals(await countsOf([a, b, c]), [150, 150, 150]);
+    });
+  }
+
+  it("of one member catch up before anything is written", async () => {
+    const { world, disks, join, members: [a, b] } = await started();
+    const restore = disks.get("c").snapshot();
+    await write(a, "second");
+    world.crash("c");
+    restore();
+    const c = await join("c");
+    await world.advance(15_000);
+    assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
+  });
+
+  it("with a Raft log that is ahead of the cluster's rejoin, and tokens keep growing", async () => {
+    const { world, disks, join, members } = await started();
+    const restores = ["a", "b"].map((name) => disks.get(name).snapshot());
+    world.crash("a");
+    await join("a"); // an election that the snapshots do not know
+    for (const i of range(20)) await members[2].setting("n").set(i);
+    await world.advance(5_000);
+    const { version } = runtimeOf(members[2]).state;
+    for (const name of NAMES) world.crash(name);
+    for (const restore of restores) restore();
+    const [a, b] = await Promise.all([join("a"), join("b")]);
+    await write(a, "new");
+    const c = await join("c");
+    await world.advance(20_000);
+    assertEquals([a.health.status, c.health.status, c.settings], ["healthy", "healthy", []]);
+    assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
+    assert(runtimeOf(a).state.partitions.every(({ leader }) => leader.token > version));
+  });
+});
