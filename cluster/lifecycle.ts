@@ -5,7 +5,8 @@ import { systemClock } from "../kit/clock.ts";
 import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
-import { type Http2Transport, memberHttp2 } from "../transport/http2.ts";
+import { http2, type Http2Transport } from "../transport/http2.ts";
+import { KEEP_ALIVE } from "../transport/http2/options.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import { handOff } from "./handoff/shutdown.ts";
 import { reachableAt } from "../coordination/environment.ts";
@@ -67,11 +68,12 @@ export class Lifecycle {
     }
     this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
     this.transport = this.simulatedHost === undefined
-      ? memberHttp2({
+      ? http2({
         ...(tls !== undefined && { tls }),
         maxConnections: MAX_STREAMS,
         onConnectionLimit: () => this.#reportStreamLimit(),
-      }, this.keepAlive)
+        ...{ [KEEP_ALIVE]: this.keepAlive },
+      })
       : undefined;
     this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
     defineInternals(this.#cluster, {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { KeepAlive } from "../kit/keep_alive.ts";
 import { timeout } from "../kit/timeout.ts";
 import { type Conn, type DialOptions, UnreachableError } from "./transport.ts";
 
@@ -17,7 +18,12 @@ export interface Life {
 /** The dialled connections of one transport. */
 export class Dialled {
   readonly #lives = new Set<AbortController>();
+  readonly #keepAlive: KeepAlive | undefined;
   #closed = false;
+
+  constructor(keepAlive?: KeepAlive) {
+    this.#keepAlive = keepAlive;
+  }
 
   /** Dials by `open`, which keeps to the life that it is given. @throws What `open` throws, and {@link UnreachableError} once closed. */
   async dial(
@@ -34,7 +40,9 @@ export class Dialled {
     const late = () =>
       life.abort(new UnreachableError(to, `${to} was not done within ${timeoutMs} ms`));
     const timer = timeoutMs === Infinity ? undefined : timeout(timeoutMs, late);
+    const untrack = typeof timer === "object" ? this.#keepAlive?.add(timer) : undefined;
     const release = () => {
+      untrack?.();
       clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
       this.#lives.delete(life);

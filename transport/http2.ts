@@ -4,7 +4,6 @@
  * @module
  */
 import type { Hono as App } from "hono";
-import type { KeepAlive } from "../kit/keep_alive.ts";
 import { type Counters, counters } from "./_counters.ts";
 import { Dialled, type Life } from "./_dialled.ts";
 import { framed } from "./_framed.ts";
@@ -13,6 +12,7 @@ import { suspicionOf } from "./http2/certificate_fault.ts";
 import type { Called } from "./http2/client.ts";
 import {
   type Http2Options,
+  KEEP_ALIVE,
   type ResolvedHttp2Options,
   resolveHttp2Options,
 } from "./http2/options.ts";
@@ -74,12 +74,10 @@ export interface Http2Transport extends Transport {
  * @throws {TypeError} When there is no option of a name that is given, or keys and certificates are none.
  */
 export function http2(options: Http2Options = {}): Http2Transport {
-  return new Http2(resolveHttp2Options(options));
-}
-
-/** {@link http2} for a member, which may stop keeping the process alive. */
-export function memberHttp2(options: Http2Options, keepAlive: KeepAlive): Http2Transport {
-  return new Http2({ ...resolveHttp2Options(options), keepAlive });
+  return new Http2({
+    ...resolveHttp2Options(options),
+    keepAlive: Reflect.get(options, KEEP_ALIVE),
+  });
 }
 
 /** A stream whose status 200 has arrived. */
@@ -94,7 +92,7 @@ class Http2 implements Http2Transport {
   readonly #pool: SessionPool;
   readonly #sender: PacketSender;
   readonly #acceptor: Acceptor;
-  readonly #dialled = new Dialled();
+  readonly #dialled: Dialled;
   #served = false;
   #closed = false;
   readonly fetch: (request: Request, env?: unknown) => Promise<Response>;
@@ -102,6 +100,7 @@ class Http2 implements Http2Transport {
   constructor(options: ResolvedHttp2Options) {
     const counters = this.#counters;
     this.#options = options;
+    this.#dialled = new Dialled(options.keepAlive);
     this.#pool = new SessionPool(options);
     this.#sender = new PacketSender({ pool: this.#pool, counters, options });
     this.#acceptor = new Acceptor({ counters, options });

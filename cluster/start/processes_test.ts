@@ -76,9 +76,12 @@ describe("copies of a program", ALL, () => {
     },
   );
 
-  it("form one cluster with gossip()", SLOW, async () => {
+  it("form one cluster with gossip(), which also lets a drained copy exit", SLOW, async () => {
     await using machine = new Machine();
-    await formed(...await Promise.all([1, 2].map(() => machine.start({ GOSSIP: "1" }))));
+    const two = await Promise.all([1, 2].map(() => machine.start({ GOSSIP: "1", DRAIN: "idle" })));
+    await formed(...two);
+    assertEquals(await kill(two[0], "SIGTERM"), 0);
+    assert(!two[0].process.out.includes("still runs"));
   });
 
   it("do not meet in a directory that others can write to", SLOW, async () => {

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertLessOrEqual, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { internalsOf } from "../../cluster/internals.ts";
 import type { ObjectsOptions } from "../mod.ts";
 import { never, range, TestCluster } from "./_harness.ts";
 import { Client } from "../../sim/objects/client.ts";
@@ -131,6 +132,14 @@ describe("objects: sockets", () => {
     const client = await new Client().connect(env.third.get("k"));
     await env.third.cluster.close();
     assertEquals([client.closedWith?.[0], seen.closed], [1012, [1012]]);
+  });
+
+  it("a gateway whose application drains disconnects its clients, and still serves calls", async () => {
+    const { env } = await room(0);
+    const client = await new Client().connect(env.third.get("k"));
+    await internalsOf(env.third.cluster, "test").standBy();
+    await env.advance(1_000);
+    assertEquals([client.closedWith?.[0], await env.third.get("k").stored()], [1012, 0]);
   });
 
   it("a client that is 1 MiB behind and reads nothing is closed with 1013; one that reads stays", async () => {

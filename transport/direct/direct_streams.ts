@@ -23,13 +23,14 @@ const MAX_ACCEPTED = 4_096;
 export class DirectStreams {
   readonly #tls: ClientTlsOptions | undefined;
   readonly #keepAlive: KeepAlive | undefined;
-  readonly #dialled = new Dialled();
+  readonly #dialled: Dialled;
   readonly #accepted = new Set<Socket>();
   readonly #fallbackUntilMs = new Map<string, number>();
   #handlers: TransportHandlers | undefined;
 
   constructor(tls: ClientTlsOptions | undefined, keepAlive?: KeepAlive) {
     this.#keepAlive = keepAlive;
+    this.#dialled = new Dialled(keepAlive);
     this.#tls = tls;
   }
 

@@ -168,6 +168,9 @@ export type ResolvedHttp2Options =
   & Pick<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">
   & { readonly keepAlive?: KeepAlive };
 
+/** The key of an internal option of `http2()`: the {@link KeepAlive} of the member that owns the transport. */
+export const KEEP_ALIVE: unique symbol = Symbol("keepAlive");
+
 const DEFAULTS = {
   connectTimeoutMs: 2_000,
   packetTimeoutMs: 5_000,
