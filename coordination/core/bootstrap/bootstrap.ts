@@ -26,6 +26,9 @@ import {
 import { belongsTo, type Hello, isAfter } from "./hello.ts";
 import { memberId } from "../state.ts";
 
+/** With more addresses than this, probes from all to all would keep an overloaded cluster from recovering. */
+const MAX_FULL_PROBE = 16;
+
 /** The latest probe result for an address. */
 interface Reply {
   readonly sentMs: number;
@@ -156,7 +159,7 @@ export class Bootstrap {
       ? probesSeeds ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
       : [
         ...new Set([
-          ...this.#requiredAddrs(nowMs),
+          ...this.#relevantAddrs(nowMs),
           ...voters.map(([, addr]) => addr),
         ]),
       ];
@@ -170,21 +173,33 @@ export class Bootstrap {
     return addrs.length === 0 ? [] : [{ type: "ask", round: this.#round, addrs }];
   }
 
-  /** Addresses that must respond before a bootstrap: the seeds and all that a hello names. */
-  #requiredAddrs(nowMs: number): readonly string[] {
-    const hellos = [
-      ...this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs),
-      ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs),
+  /**
+   * The seeds and all addresses that a hello names, which must respond before a bootstrap. While a
+   * known cluster rules one out, the seeds and the voters stand in for a large number of members.
+   */
+  #relevantAddrs(nowMs: number): readonly string[] {
+    const responses = this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs);
+    const hellos = [...responses, ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)];
+    const { hello: own } = this.#local;
+    const addrs = new Set([own.addr, ...this.#seeds]);
+    for (const { addr, seeds, askers } of hellos) {
+      for (const one of [addr, ...seeds]) addrs.add(one);
+      for (const [, one] of askers) addrs.add(one);
+    }
+    if (addrs.size <= MAX_FULL_PROBE) return [...addrs];
+    const current = [
+      ...responses.filter(({ start }) => start !== own.start),
+      ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
     ];
-    return [
-      ...new Set([
-        this.#local.hello.addr,
-        ...this.#seeds,
-        ...hellos.flatMap((
-          { addr, seeds, askers },
-        ) => [addr, ...seeds, ...askers.map(([, at]) => at)]),
-      ]),
-    ];
+    if (this.#survivingClusters(current, nowMs).length === 0) return [...addrs];
+    const voters = [own, ...current].flatMap(({ cluster }) => cluster?.voters ?? []);
+    return [...new Set([own.addr, ...this.#seeds, ...voters.map(([, addr]) => addr)])];
+  }
+
+  /** The known clusters that are not provably lost. Any one of them rules out a bootstrap. */
+  #survivingClusters(hellos: readonly Hello[], nowMs: number): readonly string[] {
+    const ids = new Set([this.#local.hello, ...hellos].flatMap((one) => belongsTo(one) ?? []));
+    return [...ids].filter((id) => !this.#isLost(id, hellos, nowMs));
   }
 
   #decide(nowMs: number): readonly BootstrapEffect[] {
@@ -245,7 +260,7 @@ export class Bootstrap {
   ): readonly BootstrapEffect[] {
     const { hello: own } = this.#local;
     const hellos = [...responses, ...probers];
-    const requiredAddrs = this.#requiredAddrs(nowMs);
+    const requiredAddrs = this.#relevantAddrs(nowMs);
     const disk = own.disk || hellos.some((one) => one.disk);
     const isSeed = this.#seeds.some((addr) =>
       addr === own.addr || this.#replies.get(addr)?.hello?.start === own.start
@@ -257,8 +272,7 @@ export class Bootstrap {
     const unreachable = requiredAddrs.filter((addr) =>
       !responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused)
     );
-    const others = [own, ...hellos].map(belongsTo)
-      .filter((id) => id !== undefined && !this.#isLost(id, hellos, nowMs)) as readonly string[];
+    const others = this.#survivingClusters(hellos, nowMs);
     const needed = Math.max(
       own.minClusterSize,
       ...hellos.map(({ minClusterSize }) => minClusterSize),

@@ -114,3 +114,36 @@ describe("survivors of a lost cluster join one with a quorum", () => {
     });
   }
 });
+
+describe("a member without a leader", () => {
+  const voters = [1, 2, 3].map((n) => [`v${n}~1`, `v${n}:1`] as const);
+  const helloOf = (name: string) => ({
+    name,
+    life: 1,
+    start: name,
+    addr: `${name}:1`,
+    clusterName: "default",
+    minClusterSize: 1,
+    disk: false,
+    cluster: { id: "1.1", voters, position: [1, 1, 1], works: false } as const,
+  });
+
+  /** Whom it probes after its seed has named some others, and the voters have refused or not. */
+  function probed(others: number, refused: boolean): readonly string[] {
+    const own = { hello: helloOf("a"), memberAddrs: new Set<string>(), probesSeeds: true };
+    const bootstrap = new Bootstrap(own, 0);
+    bootstrap.step({ type: "seeds", addrs: ["seed:1"], partial: false }, 0);
+    bootstrap.step({ type: "timeout" }, 0);
+    const askers = Array.from({ length: others }, (_, n) => [`m${n}~1`, `m${n}:1`] as const);
+    const hello = { ...helloOf("seed"), seeds: [], askers };
+    bootstrap.step({ type: "answer", round: 1, addr: "seed:1", hello }, 1);
+    for (const [, addr] of voters) bootstrap.step({ type: "failed", round: 1, addr, refused }, 1);
+    return bootstrap.step({ type: "timeout" }, 500)
+      .flatMap((effect) => effect.type === "ask" ? effect.addrs : []);
+  }
+
+  it("probes only seeds and voters in a large cluster, until that is lost", () => {
+    assertEquals(probed(100, false), ["a:1", "seed:1", "v1:1", "v2:1", "v3:1"]);
+    assertEquals([probed(100, true).length, probed(10, false).length], [105, 15]);
+  });
+});
