@@ -31,7 +31,7 @@ const PROBE = jsonMethod<number, Versioned | null>("probe", "control");
 const MAX_TICK_MS = 250;
 /** How long a member may take to declare its object kinds after it has joined. */
 const STARTUP_MS = 10_000;
-/** A timer that is this late counts as a stall of the event loop. */
+/** A timer that is this late, or a sixth of a longer lease, counts as a stall of the event loop. */
 const STALL_MS = 400;
 /** This many stalls within {@link PROBLEM_MS} are a problem. */
 const MAX_STALLS = 3;
@@ -109,7 +109,7 @@ export class PeerMonitor {
     this.#cancelTick = clock.setTimer(tickMs, () => {
       const lateMs = clock.now() - dueMs;
       this.start();
-      if (lateMs >= STALL_MS) this.#stalled(lateMs + tickMs / 2);
+      if (lateMs >= Math.max(STALL_MS, local.leaseMs / 6)) this.#stalled(lateMs + tickMs / 2);
       this.#updateOwn(tickMs);
       this.#probe(tickMs);
     });

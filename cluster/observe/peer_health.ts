@@ -14,6 +14,8 @@ import { listed, shown } from "../../kit/pure/words.ts";
 
 type Peers = Pick<PeerMonitor, "reportOf" | "lastingUnreachable">;
 
+const MAX_REASONS = 16;
+
 /** Names quarantines, broken links, missing object kinds, and the problems that members report. */
 export function peerProblems(
   state: State,
@@ -23,7 +25,7 @@ export function peerProblems(
   const live = state.members.filter(({ session }) => session !== undefined);
   const unreachable = peers.lastingUnreachable.flatMap((id) => memberOf(state, id) ?? [])
     .filter((peer) => peer.session !== undefined && !isLinkBroken(own, peer));
-  return [
+  const reasons = [
     ...state.members.flatMap((member) => describeQuarantine(member) ?? []),
     ...own === undefined || unreachable.length === 0 ? [] : [
       `${own.name} cannot reach ${namesOf(unreachable)}: check the network between them`,
@@ -31,6 +33,8 @@ export function peerProblems(
     ...missingKinds(state, live, peers),
     ...live.flatMap(({ id }) => peers.reportOf(id)?.problems ?? []),
   ];
+  const more = reasons.length - MAX_REASONS;
+  return more > 0 ? [...reasons.slice(0, MAX_REASONS), `and ${more} more problems`] : reasons;
 }
 
 /** The cause and remedy of a member's quarantine, if it has one. */

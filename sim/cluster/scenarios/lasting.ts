@@ -27,8 +27,8 @@ const bugs: readonly ClusterBug[] = [
   ]),
   bug("quarantine-ends-early", "A quarantine ends while the link is broken.", "", [
     QUARANTINES,
-    "else if (isOutdated || nowMs >= untilMs) command ??= commandFor(member, peers);",
-    "else if (isOutdated || nowMs >= (before.get(session!.number) ?? Infinity) - forMs / 2 || isLink) command ??= commandFor(member, []);",
+    ".filter((peer) => peer.quarantine === undefined);",
+    ".slice(0, 0);",
   ]),
   bug("quarantine-never-ends", "A quarantine outlasts its cause.", "quarantined", [
     QUARANTINES,
@@ -55,7 +55,7 @@ const bugs: readonly ClusterBug[] = [
     "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, 0);",
     "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, this.#readyIndex);",
   ]),
-  bug("reads-uncommitted", "A read shows a change that is not committed.", "", [
+  bug("reads-uncommitted", "A read shows a change that is not committed.", "takes effect", [
     "store/core/executor.ts",
     "this.#respondToRead(caller, value, this.#tail.pendingIndex(key));",
     "this.#respondToRead(caller, value, 0);",

@@ -1,0 +1,79 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { Log } from "./_harness.ts";
+import { ControllerTerm } from "./controller_term.ts";
+import { memberNamed } from "./state.ts";
+
+const LEASE_MS = 1_000;
+
+/** A controller whose members renew every quarter of a lease. */
+function controllerOf(members, level = 2) {
+  const log = new Log().bootstrap();
+  for (const [name, profile] of Object.entries(members)) {
+    log.join(`${name}~1`, { protocols: [1, level], ...profile });
+  }
+  const term = new ControllerTerm(log.state, { leaseMs: LEASE_MS, evictAfterMs: 60_000 }, 0);
+  let nowMs = 0;
+  /** @param reports The peers that each member cannot reach; `null`: it does not renew. */
+  const run = (ms, reports = {}) => {
+    for (const endMs = nowMs + ms; nowMs < endMs; nowMs += LEASE_MS / 4) {
+      for (const { id, name, session, protocols } of log.state.members) {
+        if (reports[name] === null || session === undefined) continue;
+        const unreachable = [...reports[name] ?? ""].map((peer) => `${peer}~1`);
+        const request = { member: id, start: session.start, profile: { protocols }, unreachable };
+        term.renewed(log.state, request, nowMs);
+      }
+      for (let command; (command = term.next(log.state, nowMs, nowMs, level));) {
+        assert(log.do(command).done, JSON.stringify(command));
+      }
+    }
+    return log.state.members.filter(({ quarantine }) => quarantine).map(({ name }) => name).join(
+      "",
+    );
+  };
+  run(LEASE_MS);
+  return { log, run };
+}
+
+const three = { a: {}, b: {}, c: {} };
+
+describe("quarantines for broken links", () => {
+  it("hit the unreachable member, unless the other has no partitions to give up", () => {
+    assertEquals(controllerOf(three).run(1_000, { b: "c" }), "c");
+    assertEquals(controllerOf({ ...three, d: { weight: 0 } }).run(1_000, { d: "c" }), "d");
+  });
+
+  it("hit a member that accuses all others", () => {
+    assertEquals(controllerOf({ ...three, d: {} }).run(5_000, { d: "abc" }), "d");
+  });
+
+  it("spare a member that has not renewed since it was reported", () => {
+    assertEquals(controllerOf(three).run(750, { b: "c", c: null }), "");
+  });
+
+  it("ignore reports about the sender or about strangers, and need level 2", () => {
+    assertEquals(controllerOf(three).run(2_000, { b: "bz" }), "");
+    assertEquals(controllerOf(three, 1).run(2_000, { b: "c" }), "");
+  });
+
+  it("end at once when the member is needed for minReplicas", () => {
+    const { log, run } = controllerOf(three);
+    assertEquals(run(1_000, { b: "c" }), "c");
+    assertEquals(run(1_250, { a: null, b: "c" }), "");
+    assertEquals(memberNamed(log.state, "a").session, undefined);
+  });
+
+  it("leave half of the members in service", () => {
+    const members = Object.fromEntries([..."abcdef"].map((name) => [name, { minReplicas: 1 }]));
+    const reports = { b: "cdef", c: "bdef", d: "bcef", e: "bcdf", f: "bcde" };
+    assertEquals(controllerOf(members).run(5_000, reports).length, 3);
+  });
+
+  it("last twice as long each time the link breaks again", () => {
+    const { run } = controllerOf(three);
+    for (const holdMs of [2_000, 4_000, 8_000]) {
+      assertEquals(run(1_000, { b: "c" }), "c");
+      assertEquals([run(holdMs - 250), run(500)], ["c", ""]);
+    }
+  });
+});
