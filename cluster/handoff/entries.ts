@@ -74,7 +74,10 @@ export function wireOf(entry: unknown): { readonly wire: WireEntry; readonly byt
       } as it must have at most 1 MiB: current value is ${bytes}`,
     );
   }
-  return { wire: isBytes ? [key, encodeBase64(value), 1] : [key, value as string], bytes };
+  if (!isBytes) return { wire: [key, value as string], bytes };
+  // The encoder detaches `value.slice()`, which for a `Buffer` is the provider's own memory.
+  const view = new Uint8Array(value.buffer, value.byteOffset, value.length);
+  return { wire: [key, encodeBase64(view), 1], bytes };
 }
 
 /** CRC-32 of entries, continuing from the previous checksum. */

@@ -69,5 +69,5 @@ export function storageIdBytes(storageId: string): Uint8Array {
 
 /** The digits of 16 bytes. */
 export function storageIdText(bytes: Uint8Array): string {
-  return encodeHex(bytes);
+  return encodeHex(new Uint8Array(bytes)); // it would detach a Buffer
 }
