@@ -15,6 +15,7 @@ import {
 } from "../coordination/placement/mod.ts";
 import type { Hono } from "../transport/http2.ts";
 import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
+import type { BackupOptions } from "./backup/types.ts";
 import type { ApiOptions } from "./http/limits.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
@@ -216,6 +217,55 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       name,
       (action) => this.#lifecycle.running(action),
       (promise) => this.#lifecycle.waiting(promise),
+    );
+  }
+
+  /**
+   * Streams a backup of stores, settings, objects and jobs while the cluster runs. It has everything that was
+   * acknowledged before the call, and each partition as it was at one moment. Not with `gossip()`.
+   *
+   * @throws {ClusterError} `upgradePending`. The stream fails with `noLeader`, `noMajority` or `restoring`.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using old = await Cluster.join({ coordination: memory() });
+   * await old.store("users").set("ada", 36);
+   * const backup = await new Response(old.backup()).blob();
+   *
+   * await using fresh = await Cluster.join({ coordination: memory(), partitions: 256 });
+   * await fresh.restore(backup.stream());
+   * assertEquals(await fresh.store("users").get("ada"), 36);
+   * ```
+   */
+  backup(options: BackupOptions = {}): ReadableStream<Uint8Array> {
+    this.#lifecycle.assertConsensus("back up");
+    const { backups } = this.#lifecycle.running("back up");
+    return backups.backup(options, (promise) => this.#lifecycle.waiting(promise));
+  }
+
+  /**
+   * Loads a {@link backup} into a cluster of any size, partition count and coordination that has no data of stores
+   * or objects. Meanwhile their calls fail with `restoring`, and jobs and locks wait. A failed restore deletes what
+   * it has loaded.
+   *
+   * @throws {ClusterError} `notEmpty`, `badBackup`, `full`, `restoring`, `noLeader`, `upgradePending`.
+   */
+  async restore(stream: ReadableStream<Uint8Array>, options: BackupOptions = {}): Promise<void> {
+    this.#lifecycle.assertConsensus("restore");
+    await this.#lifecycle.waiting(
+      this.#lifecycle.running("restore").backups.restore(stream, options),
+    );
+  }
+
+  /** Ends an unfinished {@link restore}, such as one whose process has died, and deletes what it has loaded. */
+  async cancelRestore({ signal }: CallOptions = {}): Promise<void> {
+    this.#lifecycle.assertConsensus("cancel a restore");
+    signal?.throwIfAborted();
+    await this.#lifecycle.waiting(
+      this.#lifecycle.running("cancel a restore").backups.cancelRestore(signal),
     );
   }
 

@@ -12,6 +12,7 @@ import {
   NO_STATE,
   type State,
 } from "../coordination/core/state.ts";
+import { Backups } from "./backup/backups.ts";
 import { confirmedView, downMembers } from "./observe/confirmed.ts";
 import type { ClusterEvent } from "./observe/event_map.ts";
 import { EventFeed, type LocalView } from "./observe/events.ts";
@@ -76,6 +77,7 @@ export class MemberRuntime implements DataContext {
   readonly sender: PartitionSender;
   readonly calls: Calls = new Calls();
   readonly requests: StoreClient;
+  readonly backups: Backups;
   readonly persistence: Persistence;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
   readonly clock: StrategyOptions["clock"];
@@ -174,6 +176,7 @@ export class MemberRuntime implements DataContext {
       checkHealth: () => this.#checkHealth(),
     });
     this.requests = new StoreClient(this, this.data, options.writer);
+    this.backups = new Backups(this);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     // A partition's leader coordinates its locks and jobs, even if this process declares none.
     this.rpc.respond(JOBS, async (request) => {
@@ -231,6 +234,7 @@ export class MemberRuntime implements DataContext {
       dataProblems: [
         ...this.data.healthReasons,
         ...this.requests.healthReasons,
+        ...this.backups.healthReasons,
         ...peerProblems(this.state, memberOf(this.state, this.strategy.member), this.monitor),
       ],
     });
@@ -273,6 +277,7 @@ export class MemberRuntime implements DataContext {
     this.monitor.close();
     this.#warnings.close();
     this.requests.close();
+    this.backups.close();
     this.assignments.close();
     this.sender.close();
     this.data.close();

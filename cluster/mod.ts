@@ -24,6 +24,7 @@ export {
 export type { HookEvent, Hooks } from "./hooks.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./handoff/provider.ts";
 export type { ApiOptions } from "./http/limits.ts";
+export type { BackupOptions, BackupProgress } from "./backup/types.ts";
 export type { Setting } from "./setting.ts";
 export type {
   EntriesOptions,

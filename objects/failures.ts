@@ -13,6 +13,7 @@ const CAUSES = {
   notStarted:
     "it did not start within 10 s: its 'make' hangs, or too few replicas of its data are available",
   overloaded: "it or its member has too many pending requests: try again later",
+  restoring: "a restore is in progress: try again after it",
   ownerLost: "its owner was lost before it responded",
   notSaved: "its write was rejected, or not committed within 10 s: see the owner's log",
 } as const;

@@ -92,6 +92,10 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     return this.#part.host!.gateway;
   }
 
+  get #isRestoring(): boolean {
+    return this.#gateway.readers.state.restore !== undefined;
+  }
+
   #call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
     try {
       const target = this.#target(key);
@@ -99,6 +103,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
         if (this.#part.host?.gateway.isDraining) throw new StoppedError("call an object");
         throw failureOf(labelOf({ kind: this.#kind.name, key }), "notRunning", false);
       }
+      if (this.#isRestoring) throw failureOf(labelOf(target), "restoring", false);
       const call = new PendingCall(target, method, args, this.#gateway.readers);
       this.#gateway.route(target.partition).submit(call);
       return this.#waiting(call.promise);
@@ -114,6 +119,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     }
     const target = this.#target(key);
     if (target === undefined) return unavailable("notRunning", false);
+    if (this.#isRestoring) return unavailable("restoring", false);
     return await this.#waiting(
       request.headers.get("upgrade")?.toLowerCase() === "websocket"
         ? openAt(this.#gateway, target, this.#kind.sockets === "resend", request, env)

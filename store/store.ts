@@ -18,6 +18,7 @@ import {
   warnOnce,
 } from "./client/arguments.ts";
 import type { ResultHandler, Served } from "./client/call.ts";
+import { restoring } from "./client/failures.ts";
 import { SingleFlight } from "./client/get_or_set.ts";
 import type { StoreContext, StoreHost } from "./client/member.ts";
 import { declarePolicy } from "./client/policy.ts";
@@ -63,6 +64,7 @@ export function storeOf<V>(
   /** @param method Given for a method that needs protocol 2. */
   function enter(options: unknown, known: readonly string[], method?: string): StoreContext {
     const context = host.running(known === WRITE_OPTIONS ? "write" : "read");
+    if (context.state.restore !== undefined) throw restoring("use a store");
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
     if (method !== undefined && context.data.level < 2) {
       throw upgradePending(context.state, `call ${method}()`);

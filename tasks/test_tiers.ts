@@ -27,7 +27,7 @@ const SLOW: readonly RegExp[] = [
   /^shard\/(bundle|movement_laws|plain_engine)_test/,
   /^sim\/(cluster|objects|planted|protocols)\//,
   /^sim\/(campaign|churn|determinism|shrink)_test/,
-  /^store\/guarantees_test/,
+  /^(store\/(guarantees|wal\/rollback)|cluster\/backup\/backup|coordination\/raft\/original)_test/,
   /^tasks\/(sim|usage|runtimes)_test/,
   /^tests\/(cluster|cluster_members|docs|monitoring|readme|sharded_cache|interop\/driver)_test/,
   /^transport\/(http2\w*|listen_faults)_test/,

@@ -86,6 +86,12 @@ const isCommand = byType({
   store: shape({ partition: isCount, token: isCount }),
   storeMany: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
   configureStore: shape({ name: isString, evict: isFlag, maxBytes: optional(isCount) }),
+  advance: shape({ past: (value) => isCount(value) && (value as number) < 2 ** 52 }),
+  restore: shape({
+    id: isString,
+    phase: (value) => value === "begin" || value === "load" || value === "end",
+    replaces: optional(isString),
+  }),
   set: shape({
     name: isString,
     text: (value) => value === null || (typeof value === "string" && value.length <= 2 ** 21),

@@ -183,6 +183,16 @@ export interface Advance {
   readonly past: number;
 }
 
+/** Moves a restore to its next phase. Needs level 2. */
+export interface SetRestore {
+  readonly type: "restore";
+  readonly id: string;
+  /** `load`: the cluster is empty, so all data from now on is the backup's. */
+  readonly phase: "begin" | "load" | "end";
+  /** With `begin`: the unfinished restore that this one takes over. */
+  readonly replaces?: string;
+}
+
 /** Commands that members send for individual partitions. Their only failure is `outdated`. */
 export type BatchedCommand = Copied | Release | BeginStore | BeginStores;
 
@@ -209,6 +219,7 @@ export type Command =
   | BeginStore
   | Upgrade
   | Advance
+  | SetRestore
   | Batch
   | BeginStores
   | SetQuarantine

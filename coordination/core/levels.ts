@@ -30,6 +30,7 @@ const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze(
   // If a version 1 member joins first, it skips this command and all others reject it.
   upgrade: 1,
   advance: 2,
+  restore: 2,
   batch: 2,
   storeMany: 2,
   configureStore: 2,

@@ -19,6 +19,7 @@ import { compareNames } from "../../kit/pure/names.ts";
 import { StateDraft } from "./draft.ts";
 import { end, join, lowerMinInSync, open, release, setQuarantine } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
+import { setRestore } from "./reduce_restore.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 import { levelOf, permits, supports } from "./levels.ts";
 import { beginStores, configureStore } from "./reduce_stores.ts";
@@ -122,6 +123,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       const results = command.commands.map((one) => applied(draft, one).done);
       return results.includes(true) ? { ...done, applied: results } : outdated;
     }
+    case "restore":
+      return setRestore(draft, command) ?? done;
     case "advance":
       return done;
     case "upgrade": {

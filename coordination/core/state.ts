@@ -190,6 +190,10 @@ export interface State {
   readonly departed: readonly Departed[];
   /** Sorted by name. */
   readonly settings: readonly SettingRecord[];
+  /** An unfinished restore. `hasData`: all data of stores and objects is from its backup. */
+  readonly restore?: { readonly id: string; readonly hasData?: true } | undefined;
+  /** The id of the last restore that ended. */
+  readonly lastRestore?: string;
   /** The protocol level; 1 if absent. */
   readonly level?: number;
   /** Stores with a policy other than the default. The array keeps its identity while unchanged. */

@@ -188,6 +188,8 @@ export class StoreClient {
     // A leader whose disk fails hands off within a lease, if another replica can take over.
     const isFinal = reason === "full" || reason === "unsupported" ||
       (reason === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||
+      // The leader may not know yet that a restore has ended.
+      (reason === "restoring" && this.#state.restore !== undefined) ||
       (reason === "diskFailed" && ageMs >= local.leaseMs);
     if (isFinal) this.#fail(call, failureOf(call, this.#context));
     else this.#retries.set(call, clock.now() + Math.min(MAX_BACKOFF_MS, ageMs / 4));

@@ -4,6 +4,14 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Call } from "./call.ts";
 
+/** The error of a call that starts during a restore. */
+export function restoring(action: string): ClusterError {
+  return new ClusterError(
+    "restoring",
+    `Cannot ${action} as a restore is in progress: try again after it`,
+  );
+}
+
 /** Explains why a call was refused or has timed out. */
 export function failureOf(call: Call, context: MemberContext): ClusterError {
   const { partition, refusal, operation: { type } } = call;
@@ -22,6 +30,7 @@ export function failureOf(call: Call, context: MemberContext): ClusterError {
   if (refusal === "diskFailed") {
     return fail(refusal, "failed: its leader's disk accepts no writes. Free space on it.");
   }
+  if (refusal === "restoring") return fail(refusal, "was refused: a restore is in progress.");
   if (refusal === "unsupported") {
     return fail("upgradePending", "was refused: its leader runs an older release. Upgrade it.");
   }

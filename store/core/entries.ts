@@ -3,6 +3,7 @@ import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
 import { isGrouped, namespaceOf } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
+import { PointInTime } from "./point_in_time.ts";
 import type { Usage } from "./usage.ts";
 
 /** The objects and the first buffers of a table. */
@@ -16,6 +17,7 @@ export class Entries {
   readonly #groups = new Map<string, Set<string>>();
   readonly #usage: Usage;
   readonly #hash: KeyHash;
+  readonly #views = new Set<PointInTime>();
   #lastTable: Table | undefined;
   /** The memory of tables and groups themselves. It counts for the member, and for no store. */
   #indexBytes = 0;
@@ -83,7 +85,19 @@ export class Entries {
     return [...this.#groups.get(group) ?? []];
   }
 
+  /** A view of the entries as they are now, until {@link closeView} or {@link clear}. */
+  openView(): PointInTime {
+    const view = new PointInTime(this, this.#hash);
+    this.#views.add(view);
+    return view;
+  }
+
+  closeView(view: PointInTime): void {
+    this.#views.delete(view);
+  }
+
   apply(key: string, text: Write[1], position: number, expiresAtMs: number = Infinity): void {
+    if (this.#views.size > 0) { for (const view of this.#views) view.beforeWrite(key); }
     const table = this.tableOf(key) ?? (typeof text === "string" ? this.#addTable(key) : undefined);
     if (table === undefined) return;
     const { bytes, size } = table;
@@ -108,6 +122,7 @@ export class Entries {
     this.#addIndexBytes(-this.#indexBytes);
     this.tables.clear();
     this.#groups.clear();
+    this.#views.clear();
     this.#lastTable = undefined;
   }
 

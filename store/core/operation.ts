@@ -96,6 +96,7 @@ export const REFUSALS = [
   "followerFull",
   "diskFailed",
   "unsupported",
+  "restoring",
 ] as const;
 
 /** The request was not served. */

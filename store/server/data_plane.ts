@@ -140,14 +140,30 @@ export class DataPlane implements LeaderHost {
   }
 
   /** Whether the partition has ever been written to. If not, it moves without a snapshot. */
-  isStored(partition: number): boolean {
+  hasData(partition: number): boolean {
     return this.assignments.state.partitions[partition]?.stored !== undefined;
   }
 
-  /** Waits until everything in the partition's log is committed. `undefined`: that leadership has ended. */
+  /** True during a restore, so that objects and jobs wait in {@link lead}. */
+  isStored(partition: number): boolean {
+    return this.hasData(partition) || this.assignments.state.restore !== undefined;
+  }
+
+  /** The data of objects and jobs. A restore ends with a new epoch, so during one there is none. */
   async lead(partition: number, epoch: number): Promise<PartitionData | undefined> {
+    if (this.assignments.state.restore === undefined) {
+      return await this.settledLeader(partition, epoch);
+    }
+    await this.context.until(() => this.epochOf(partition) !== epoch, "wait for a restore").catch(
+      () => {},
+    );
+    return undefined;
+  }
+
+  /** Waits until everything in the partition's log is committed. `undefined`: that leadership has ended. */
+  async settledLeader(partition: number, epoch: number): Promise<PartitionLeader | undefined> {
     if (this.epochOf(partition) !== epoch) return undefined;
-    if (!this.isStored(partition)) await this.proposals.markStored(partition, epoch);
+    if (!this.hasData(partition)) await this.proposals.markStored(partition, epoch);
     const leader = this.#leaders.get(partition);
     if (leader?.token !== epoch) return undefined;
     await leader.settled(); // also when it is ready: earlier work in this epoch may have left changes
@@ -233,10 +249,11 @@ export class DataPlane implements LeaderHost {
   }
 
   #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
+    if (this.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
     const leader = this.#leaders.get(partition);
     if (leader !== undefined) return leader.execute(operation, reply);
     const epoch = this.epochOf(partition);
-    if (epoch === undefined || this.isStored(partition)) return reply.resolve(REFUSED.notLeader);
+    if (epoch === undefined || this.hasData(partition)) return reply.resolve(REFUSED.notLeader);
     const result = EMPTY_RESULTS[operation.type];
     if (result !== undefined) return reply.resolve(result);
     void this.proposals.markStored(partition, epoch).then(() => {

@@ -1,0 +1,61 @@
+import { decodeBase64 } from "@std/encoding";
+import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { restoring } from "../../store/client/failures.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import { encodeFrame, writeBackup } from "./format.ts";
+import type { LeaderService, Page } from "./leader_service.ts";
+import type { BackupOptions } from "./types.ts";
+
+/** The bytes of a backup. */
+export function backUp(
+  context: StoreContext,
+  leaders: LeaderService,
+  options: BackupOptions,
+): AsyncGenerator<Uint8Array> {
+  if (levelOf(context.state) < 2) throw upgradePending(context.state, "back up");
+  return writeBackup(framesOf(context, leaders, options));
+}
+
+async function* framesOf(
+  context: StoreContext,
+  leaders: LeaderService,
+  { signal, onProgress }: BackupOptions,
+): AsyncGenerator<Uint8Array> {
+  // After a commit, this member's state has every setting that was acknowledged before.
+  await context.propose({ type: "advance", past: 0 }, signal);
+  const { stores = [], settings, partitions } = context.state;
+  yield encodeFrame({ type: "policies", content: stores });
+  for (const { name, text } of settings) {
+    yield encodeFrame({ type: "setting", content: [name, text] });
+  }
+  let [entries, bytes, token] = [0, 0, 0];
+  const read = async (partition: number) => {
+    // Held back until the last page, as a new leader starts the partition again.
+    const pages: Page[] = [];
+    while (pages.at(-1)?.isLast !== true) {
+      if (context.state.restore !== undefined) throw restoring("back up");
+      const { snapshot = "", index = -1 } = pages.at(-1) ?? {};
+      const page = await leaders.call("read", partition, { after: { snapshot, index } }, signal);
+      pages.length = page.index;
+      pages.push(page);
+    }
+    return pages;
+  };
+  // The next partition is read meanwhile, usually from another leader.
+  let next = read(0);
+  for (let partition = 1; partition <= partitions.length; partition++) {
+    const current = next;
+    next = partition < partitions.length ? read(partition) : Promise.resolve([]);
+    next.catch(() => {}); // it is awaited in the next round, unless the backup ends
+    for (const page of await current) {
+      token = Math.max(token, page.token);
+      if (page.entries === 0) continue;
+      const frame = decodeBase64(page.frame);
+      [entries, bytes] = [entries + page.entries, bytes + frame.length];
+      yield frame;
+      onProgress?.(Object.freeze({ entries, bytes }));
+    }
+  }
+  await context.propose({ type: "advance", past: 0 }, signal);
+  yield encodeFrame({ type: "token", content: Math.max(token, context.state.version) });
+}

@@ -1,0 +1,48 @@
+/**
+ * Which entries of a partition belong in a backup, and by which of the user's keys each is placed.
+ * These are the stored formats of `store/`, `jobs/` and `objects/`.
+ *
+ * @module
+ */
+import { groupOf, isGrouped } from "../../store/core/keys.ts";
+import type { BackupEntry } from "./format.ts";
+
+const JOBS = groupOf("jobs");
+const JOB_RECORDS = `${JOBS}job `;
+const TOKEN_COUNTERS: readonly string[] = [`${JOBS}locks`, `${JOBS}duties`];
+
+/** The user's key that decides the entry's partition; `undefined` for what ends with its cluster, such as locks. */
+export function placementKeyOf(key: string): string | undefined {
+  const end = key.indexOf("\0", 1);
+  if (end < 0) return undefined;
+  if (!isGrouped(key)) return key.slice(end + 1);
+  if (key.startsWith(JOB_RECORDS)) return key.slice(JOB_RECORDS.length);
+  const [module, , objectKey] = JSON.parse(key.slice(1, end));
+  if (module === "object") return objectKey;
+  return module === "alarms" ? JSON.parse(key.slice(end + 1))[1] : undefined;
+}
+
+/** Whether a namespace's entries are the application's data, which a restore must not mix with its own. */
+export function isUserData(namespace: string): boolean {
+  return !isGrouped(namespace) || /^\0\["(object|alarms)"$/.test(namespace);
+}
+
+/** The largest fencing token that an entry has issued, or 0. */
+export function tokenOf([key, text]: BackupEntry): number {
+  if (key.startsWith(JOB_RECORDS)) return JSON.parse(text).token;
+  return TOKEN_COUNTERS.includes(key) ? Number(text) : 0;
+}
+
+/** Detaches a job from this cluster's sessions. A run in progress then counts as lost, or is retried. */
+export function portable(entry: BackupEntry): BackupEntry {
+  if (!entry[0].startsWith(JOB_RECORDS)) return entry;
+  const { turn, disposal, ...record } = JSON.parse(entry[1]);
+  return [
+    entry[0],
+    JSON.stringify({
+      ...record,
+      turn: turn && { ...turn, session: 0 },
+      disposal: disposal?.isFinal ? { ...disposal, session: 0 } : undefined,
+    }),
+  ];
+}

@@ -1,0 +1,219 @@
+/**
+ * What a partition's leader does for a backup or a restore, and how a member asks it to.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import { encodeBase64 } from "@std/encoding";
+import { memberOf } from "../../coordination/core/state.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import type { Write } from "../../store/core/change.ts";
+import type { PointInTime } from "../../store/core/point_in_time.ts";
+import type { PartitionLeader } from "../../store/server/partition_leader.ts";
+import { END_CURSOR } from "../../store/table/table.ts";
+import { jsonMethod } from "../../transport/rpc/method.ts";
+import { type BackupEntry, encodeFrame } from "./format.ts";
+import { isUserData, placementKeyOf, portable, tokenOf } from "./keys.ts";
+
+/** A part of a partition's snapshot. After a failure the snapshot starts again, with page 0. */
+export interface Page {
+  readonly snapshot: string;
+  readonly index: number;
+  readonly isLast: boolean;
+  /** In Base64; empty if there are no entries. */
+  readonly frame: string;
+  readonly entries: number;
+  readonly token: number;
+}
+
+/** Each request with its response. `restore` is the id in the state's marker. */
+interface Calls {
+  read: [{ readonly after?: Pick<Page, "snapshot" | "index"> | undefined }, Page];
+  hasData: [{ readonly restore: string | undefined }, boolean];
+  load: [{ readonly restore: string; readonly entries: readonly BackupEntry[] }, "done" | "full"];
+  /** Responds whether the partition is empty now. */
+  clear: [{ readonly restore: string }, boolean];
+}
+
+type LeaderRequest = {
+  [T in keyof Calls]: { readonly type: T; readonly partition: number } & Calls[T][0];
+}[keyof Calls];
+
+/** `null` means retry, perhaps at another member. */
+const BACKUP = jsonMethod<LeaderRequest, unknown>("backup", "bulk");
+/** Responds once a member has applied a version of the state. */
+const APPLIED = jsonMethod<number, null>("backup.applied", "control");
+const PAGE_BYTES = 256 * 1024;
+const MAX_SNAPSHOTS = 8;
+const SNAPSHOT_IDLE_MS = 10_000;
+const TIMEOUT_MS = 90_000;
+const RETRY_MS = 50;
+
+interface Snapshot {
+  readonly leader: PartitionLeader;
+  readonly view: PointInTime;
+  index: number;
+  cancelTimeout: () => void;
+}
+
+/** One member's side of both. */
+export class LeaderService {
+  readonly #context: StoreContext;
+  readonly #snapshots = new Map<string, Snapshot>();
+  #isClosed = false;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    context.rpc.respond(BACKUP, (request) => this.#handle(request));
+    context.rpc.respond(APPLIED, async (version) => {
+      await context.until((state) => state.version >= version, "wait for a restore");
+      return null;
+    });
+  }
+
+  /** Waits until the reachable members have this member's state. */
+  async spreadState(): Promise<void> {
+    const { state: { members, version }, local, rpc } = this.#context;
+    const others = members.filter(({ id, session }) =>
+      session !== undefined && id !== local.member
+    );
+    await Promise.allSettled(others.map(({ addr }) => rpc.request(addr, APPLIED, version)));
+  }
+
+  /** Calls a partition's leader, wherever that is by now. @throws {ClusterError} `noLeader`. */
+  async call<T extends keyof Calls>(
+    type: T,
+    partition: number,
+    body: Calls[T][0],
+    signal?: AbortSignal,
+  ): Promise<Calls[T][1]> {
+    const { clock, rpc, local } = this.#context;
+    const request = { type, partition, ...body } as LeaderRequest;
+    for (const untilMs = clock.now() + TIMEOUT_MS; clock.now() < untilMs;) {
+      signal?.throwIfAborted();
+      if (this.#isClosed) throw new StoppedError("back up or restore");
+      const { state } = this.#context;
+      const leader = memberOf(state, state.partitions[partition]!.leader?.member ?? "");
+      const timeout = Promise.withResolvers<null>();
+      const cancel = clock.setTimer(2 * local.leaseMs, () => timeout.resolve(null));
+      const sent = leader?.id === local.member
+        ? Promise.race([this.#handle(request), timeout.promise])
+        : leader && rpc.request(leader.addr, BACKUP, request).catch(() => null);
+      const response =
+        await (signal && sent ? abortable(sent, signal) : Promise.resolve(sent)).finally(cancel) ??
+          null;
+      // Local calls need no I/O, and must not keep the member from renewing its lease.
+      await new Promise<void>((resolve) =>
+        response === null ? clock.setTimer(RETRY_MS, resolve) : this.#context.defer(resolve)
+      );
+      if (response !== null) return response as Calls[T][1];
+      if ("restore" in body && this.#context.state.restore?.id !== body.restore) {
+        throw new ClusterError(
+          "restoring",
+          "Cannot restore as another call has cancelled or replaced it",
+        );
+      }
+    }
+    throw new ClusterError(
+      "noLeader",
+      `Cannot back up or restore partition ${partition} as no leader served it for 90 s: see cluster.health`,
+    );
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const id of this.#snapshots.keys()) this.#endSnapshot(id);
+  }
+
+  async #handle(request: LeaderRequest): Promise<unknown> {
+    const { data, leaderships } = this.#context;
+    const { partition } = request;
+    const epoch = leaderships.tokenOf(partition);
+    const isCurrent = () =>
+      this.#context.state.restore?.id === (request.type === "read" ? undefined : request.restore);
+    if (epoch === undefined || !isCurrent()) return null;
+    if (request.type !== "load" && !data.hasData(partition)) {
+      return request.type === "read" ? pageOf("", 0, [], true) : request.type === "clear";
+    }
+    const leader = await data.settledLeader(partition, epoch);
+    if (leader === undefined || !isCurrent() || this.#isClosed) return null;
+    switch (request.type) {
+      case "read":
+        return this.#read(leader, request.after);
+      case "hasData":
+        return leader.replica.entries.tables.keys().some(isUserData);
+      case "load":
+        return await append(leader, request.entries);
+      case "clear": {
+        const deletions = deletionsOf(leader);
+        return deletions.length === 0 || (await append(leader, deletions) && false);
+      }
+    }
+  }
+
+  #read(leader: PartitionLeader, after: Calls["read"][0]["after"]): Page | null {
+    const { requests, clock } = this.#context;
+    let id = after?.snapshot ?? "";
+    let snapshot = this.#snapshots.get(id);
+    if (snapshot?.leader !== leader || snapshot.index !== after!.index) {
+      this.#endSnapshot(id);
+      if (this.#snapshots.size >= MAX_SNAPSHOTS) return null;
+      snapshot = { leader, view: leader.replica.entries.openView(), index: -1, cancelTimeout() {} };
+      this.#snapshots.set(id = requests.uniqueName(), snapshot);
+    }
+    const { view } = snapshot;
+    const page = pageOf(id, ++snapshot.index, view.next(PAGE_BYTES) as BackupEntry[], view.isDone);
+    snapshot.cancelTimeout();
+    if (page.isLast) this.#endSnapshot(id);
+    else snapshot.cancelTimeout = clock.setTimer(SNAPSHOT_IDLE_MS, () => this.#endSnapshot(id));
+    return page;
+  }
+
+  #endSnapshot(id: string): void {
+    const snapshot = this.#snapshots.get(id);
+    snapshot?.cancelTimeout();
+    snapshot?.leader.replica.entries.closeView(snapshot.view);
+    this.#snapshots.delete(id);
+  }
+}
+
+function pageOf(
+  snapshot: string,
+  index: number,
+  all: readonly BackupEntry[],
+  isLast: boolean,
+): Page {
+  const content = all.filter(([key]) => placementKeyOf(key) !== undefined).map(portable);
+  return {
+    snapshot,
+    index,
+    isLast,
+    frame: content.length === 0 ? "" : encodeBase64(encodeFrame({ type: "entries", content })),
+    entries: content.length,
+    token: all.reduce((token, entry) => Math.max(token, tokenOf(entry)), 0),
+  };
+}
+
+async function append(
+  leader: PartitionLeader,
+  writes: readonly Write[],
+): Promise<"done" | "full" | null> {
+  const outcome = await leader.append(writes);
+  return outcome === true ? "done" : outcome === "full" ? outcome : null;
+}
+
+/** A page of what a restore has loaded. */
+function deletionsOf({ replica: { entries } }: PartitionLeader): readonly Write[] {
+  for (const table of entries.tables.values()) {
+    for (let cursor = 0; cursor < END_CURSOR;) {
+      const page = table.scan(cursor, PAGE_BYTES);
+      const keys = page.slots.map((slot) => table.keyAt(slot))
+        .filter((key) => placementKeyOf(key) !== undefined);
+      if (keys.length > 0) return keys.map((key) => [key, null]);
+      cursor = page.cursor;
+    }
+  }
+  return [];
+}

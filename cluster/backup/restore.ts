@@ -1,0 +1,186 @@
+/**
+ * A restore commits a marker, which stops all other use of the data, loads the entries, and removes
+ * the marker once the checksum holds.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import type { SetRestore } from "../../coordination/core/commands.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { partitioner } from "../../coordination/placement/mod.ts";
+import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import { type BackupEntry, damaged, readBackup } from "./format.ts";
+import { placementKeyOf } from "./keys.ts";
+import type { LeaderService } from "./leader_service.ts";
+import type { BackupOptions } from "./types.ts";
+
+const CONCURRENT_FRAMES = 4;
+const CONCURRENT_PARTITIONS = 16;
+const MAX_SETTINGS_LENGTH = 8 * 1024 * 1024;
+
+/** One restore, or one cancellation. */
+export class Restore {
+  readonly #context: StoreContext;
+  readonly #leaders: LeaderService;
+  #id = "";
+
+  constructor(context: StoreContext, leaders: LeaderService) {
+    this.#context = context;
+    this.#leaders = leaders;
+  }
+
+  /** Loads a backup. After a failure it deletes what it has loaded, if it still can. */
+  async run(read: () => Promise<Uint8Array | undefined>, options: BackupOptions): Promise<void> {
+    const { signal } = options;
+    signal?.throwIfAborted();
+    if (levelOf(this.#context.state) < 2) throw upgradePending(this.#context.state, "restore");
+    let bytes = 0;
+    const frames = readBackup(async () => {
+      const chunk = await (signal ? abortable(read(), signal) : read());
+      bytes += chunk?.length ?? 0;
+      return chunk;
+    });
+    // A wrong file disturbs nothing.
+    const first = await frames.next();
+    if (first.value?.type !== "policies") throw damaged("a frame is missing");
+    // So does a cluster that has data, unless it arrives just now.
+    if (this.#context.state.restore === undefined) await this.#assertEmpty(undefined, signal);
+    await this.#begin();
+    try {
+      if (this.#context.state.restore?.hasData) await this.#clear();
+      else await this.#assertEmpty(this.#id, signal);
+      await this.#mark({ phase: "load" });
+      for (const { name, evict, maxBytes } of first.value.content) {
+        const policy = { name, evict, ...(maxBytes !== undefined && { maxBytes }) };
+        await this.#context.propose({ type: "configureStore", ...policy }, signal);
+      }
+      await this.#loadAll(
+        frames,
+        signal,
+        (entries) => options.onProgress?.(Object.freeze({ entries, bytes })),
+      );
+    } catch (error) {
+      // If this fails too, the marker stays, and health names the remedy.
+      if (this.#context.state.restore?.id === this.#id) await this.cancel().catch(() => {});
+      throw error;
+    }
+  }
+
+  /** Takes over an unfinished restore, deletes its data, and removes the marker. */
+  async cancel(): Promise<void> {
+    // After a commit, this member's state is current.
+    await this.#context.propose({ type: "advance", past: 0 });
+    const replaces = this.#context.state.restore?.id;
+    if (replaces === undefined) return;
+    await this.#begin(replaces);
+    if (this.#context.state.restore?.hasData) await this.#clear();
+    await this.#end();
+  }
+
+  async #loadAll(
+    frames: ReturnType<typeof readBackup>,
+    signal: AbortSignal | undefined,
+    progress: (entries: number) => void,
+  ): Promise<void> {
+    const settings: (readonly [string, string])[] = [];
+    const loading: Promise<void>[] = [];
+    let [entries, token, settingsLength] = [0, 0, 0];
+    for await (const { type, content } of frames) {
+      if (type === "token") token = content;
+      else if (type === "setting") {
+        settings.push(content);
+        settingsLength += content[0].length + content[1].length;
+        if (settingsLength > MAX_SETTINGS_LENGTH) throw damaged("its settings are too large");
+      } else if (type === "entries") {
+        const loaded = this.#load(content, signal).then(() => progress(entries += content.length));
+        loaded.catch(() => {}); // it is awaited below, unless an earlier one fails
+        if (loading.push(loaded) === CONCURRENT_FRAMES) await loading.shift();
+      }
+    }
+    await Promise.all(loading);
+    for (const [name, text] of settings) {
+      if ((await this.#context.propose({ type: "set", name, text }, signal)).done) continue;
+      throw new ClusterError(
+        "tooLarge",
+        `Cannot restore the setting ${name} as all settings must fit into 8 MiB`,
+      );
+    }
+    await this.#context.propose({ type: "advance", past: token }, signal);
+    await this.#end();
+  }
+
+  async #load(entries: readonly BackupEntry[], signal: AbortSignal | undefined): Promise<void> {
+    const { state: { partitions, hash }, wallMs } = this.#context;
+    const partitionOf = partitioner(partitions.length, hash as "xxh64");
+    const nowMs = wallMs();
+    const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > nowMs);
+    const groups = Map.groupBy(live, ([key]) => partitionOf(checkedPlacementKey(key)));
+    const outcomes = await Promise.all(
+      [...groups].map(([partition, entries]) =>
+        this.#leaders.call("load", partition, { restore: this.#id, entries }, signal)
+      ),
+    );
+    if (!outcomes.includes("full")) return;
+    throw new ClusterError(
+      "full",
+      "Cannot restore as the backup does not fit: add members, raise maxDataBytes, or free disk space",
+    );
+  }
+
+  async #assertEmpty(restore: string | undefined, signal: AbortSignal | undefined): Promise<void> {
+    await this.#forEachPartition(async (partition) => {
+      if (!await this.#leaders.call("hasData", partition, { restore }, signal)) return;
+      throw new ClusterError(
+        "notEmpty",
+        "Cannot restore as the cluster has data of stores or objects: restore into a new cluster",
+      );
+    });
+  }
+
+  async #clear(): Promise<void> {
+    await this.#forEachPartition(async (partition) => {
+      while (!await this.#leaders.call("clear", partition, { restore: this.#id }));
+    });
+  }
+
+  async #forEachPartition(act: (partition: number) => Promise<void>): Promise<void> {
+    const remaining = [...this.#context.state.partitions.keys()];
+    await Promise.all(Array.from({ length: CONCURRENT_PARTITIONS }, async () => {
+      try {
+        while (remaining.length > 0) await act(remaining.pop()!);
+      } finally {
+        remaining.length = 0;
+      }
+    }));
+  }
+
+  /** A new id fences the requests of the restore before. */
+  async #begin(replaces: string | undefined = this.#context.state.restore?.id): Promise<void> {
+    this.#id = Math.floor(this.#context.random() * 2 ** 52).toString(36);
+    await this.#mark({ phase: "begin", ...(replaces !== undefined && { replaces }) });
+  }
+
+  async #end(): Promise<void> {
+    await this.#mark({ phase: "end" });
+    await this.#leaders.spreadState();
+  }
+
+  async #mark(command: Pick<SetRestore, "phase" | "replaces">): Promise<void> {
+    if ((await this.#context.propose({ type: "restore", id: this.#id, ...command })).done) return;
+    throw new ClusterError(
+      "restoring",
+      "Cannot restore as another call has cancelled or replaced it",
+    );
+  }
+}
+
+function checkedPlacementKey(key: string): string {
+  try {
+    const placementKey = placementKeyOf(key);
+    if (typeof placementKey === "string") return placementKey;
+  } catch {
+    // Reported below.
+  }
+  throw damaged("it has an entry of an unknown kind");
+}

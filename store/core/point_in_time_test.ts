@@ -1,0 +1,28 @@
+import { assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { it } from "node:test";
+import { keyHash } from "../table/hash.ts";
+import { KEEP_VALUE, writeOf } from "./change.ts";
+import { Entries } from "./entries.ts";
+import { Usage } from "./usage.ts";
+
+const key = fc.tuple(fc.constantFrom("a", "b", "c"), fc.nat(30)).map((parts) => parts.join("\0"));
+const text = fc.constantFrom(null, null, KEEP_VALUE, "1", "22");
+const writes = fc.array(fc.tuple(key, text, fc.constantFrom(Infinity, 5, 6)), { size: "medium" });
+
+it("a point-in-time view returns each entry once, as it was, whatever is written meanwhile", () => {
+  fc.assert(fc.property(writes, fc.array(writes), (first, later) => {
+    const entries = new Entries(new Usage(), keyHash(""));
+    const apply = (all) => all.forEach(([key, text, atMs]) => entries.apply(key, text, 1, atMs));
+    apply(first);
+    const expected = entries.keys()
+      .map((key) => writeOf(key, entries.peek(key).text, entries.peek(key).expiresAtMs));
+    const view = entries.openView();
+    const read = [];
+    for (let page = 0; !view.isDone; page++) {
+      apply(later[page] ?? []);
+      read.push(...view.next(200));
+    }
+    assertEquals(read.sort(), expected.sort());
+  }));
+});
