@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { it } from "node:test";
-import { FN } from "./entries.ts";
+import { wireOf } from "./entries.ts";
 
 it("sending a provider's Buffer leaves it intact", () => {
   for (const value of [Buffer.from("pooled"), Buffer.alloc(6, "pooled")]) {
-    assertEquals(FN(["key", value]).wire, ["key", "cG9vbGVk", 1]);
+    assertEquals(wireOf(["key", value]).wire, ["key", "cG9vbGVk", 1]);
     assertEquals(String(value), "pooled");
   }
 });
