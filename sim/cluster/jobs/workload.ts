@@ -4,6 +4,7 @@ import type { Prng } from "../../../kit/pure/prng.ts";
 import { coordinator, elect, exclusive, once } from "../../../objects/jobs/mod.ts";
 import type { Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
+import { restart } from "../targeted_faults.ts";
 import type { ClusterWorld } from "../world.ts";
 
 const LOCKS = ["lock 1", "lock 2"];
@@ -30,10 +31,12 @@ export class JobsWorkload implements Workload {
   /** Nothing is guaranteed for a partition that lost all replicas, or after a re-bootstrap. */
   readonly #lost = new Set<number>();
   readonly #clusters = new Set<string>();
+  readonly #delaysReplication: boolean;
   #isCalm = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
+    this.#delaysReplication = world.chance(0.3);
   }
 
   committed({ cluster, partitions }: State): void {
@@ -124,12 +127,43 @@ export class JobsWorkload implements Workload {
     const name = LOCKS[Math.floor(random() * LOCKS.length)]!;
     const abort = new AbortController();
     if (random() < 0.2) process.sim.clock.setTimer(random() * 500, () => abort.abort());
+    const crashLeader = this.#delayReplication(process, name);
     const work = (held: Held) =>
-      this.#hold(process, name, held, () => elapse(process, random() ** 4 * 3_000));
+      this.#hold(
+        process,
+        name,
+        held,
+        () => elapse(process, crashLeader() ? 3_000 : random() ** 4 * 3_000),
+      );
     await exclusive(process.cluster, name, work, {
       signal: abort.signal,
       ifAvailable: random() < 0.3,
     });
+  }
+
+  /**
+   * Briefly lets a lock's leader reach only the caller, so that it cannot commit.
+   * @returns A function that crashes the leader if that still lasts, and says whether it did.
+   */
+  #delayReplication(caller: Process, name: string): () => boolean {
+    const world = this.#world;
+    const leader = world.living.get(caller.cluster.leader(name)?.addr ?? "");
+    if (!this.#delaysReplication || leader === undefined || leader === caller) return () => false;
+    const others = world.slots.filter(({ addr }) =>
+      addr !== caller.addr && addr !== leader.addr && world.reaches(leader.addr, addr)
+    );
+    let isDelayed = true;
+    for (const { addr } of others) world.cut(leader.addr, addr);
+    world.after(150, () => {
+      isDelayed = false;
+      for (const { addr } of others) world.reconnect(leader.addr, addr);
+    });
+    return () => {
+      if (!isDelayed || this.#isCalm || world.living.get(leader.addr) !== leader) return false;
+      world.say(`crashes ${leader.name}, which has just granted ${name}`);
+      restart(world, leader);
+      return true;
+    };
   }
 
   async #claim(process: Process): Promise<void> {
