@@ -1,11 +1,7 @@
-import { assertEquals, assertGreater, assertNotEquals } from "@std/assert";
-import { readFile } from "node:fs/promises";
+import { assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "node:test";
-import { needs } from "../../tests/_needs.ts";
 import { playCluster } from "../cluster/play.ts";
 import { scenario } from "../cluster/scenarios/objects.ts";
-import { patched } from "../planted/patch.ts";
-import { objectBugs } from "./bugs.ts";
 
 describe("simulated objects", () => {
   it(
@@ -25,14 +21,4 @@ describe("simulated objects", () => {
       assertGreater(audits, 0);
     },
   );
-
-  it("their planted bugs fit the sources", needs("read"), async () => {
-    for (const patch of objectBugs.flatMap(({ patches }) => patches)) {
-      const source = await readFile(
-        new URL(`../../${patch.file}`, import.meta.url),
-        "utf8",
-      );
-      assertNotEquals(patched(source, patch), source);
-    }
-  });
 });

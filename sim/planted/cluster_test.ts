@@ -1,21 +1,25 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
+import { scenarioNamed } from "../cluster/scenario.ts";
 import { clusterBugs } from "./cluster.ts";
 import { plantInCluster } from "./load.ts";
 import { patched } from "./patch.ts";
 
 describe("planted bugs of clusters", needs("read", "write"), () => {
-  it("fit the sources, each with a name of its own", async () => {
+  it("fit the sources in every scenario, each with a name of its own", async () => {
     const root = new URL("../../", import.meta.url);
-    for (const { patches } of clusterBugs) {
-      for (const patch of patches) {
+    for (const file of await readdir(new URL("sim/cluster/scenarios/", root))) {
+      if (file.endsWith("_test.ts")) continue;
+      const { bugs = [] } = await scenarioNamed(file.replace(".ts", ""));
+      assert(bugs.length > 0, file);
+      for (const patch of bugs.flatMap(({ patches }) => patches)) {
         const source = await readFile(new URL(patch.file, root), "utf8");
         assertNotEquals(patched(source, patch), source);
       }
+      assertEquals(new Set(bugs.map(({ name }) => name)).size, bugs.length);
     }
-    assertEquals(new Set(clusterBugs.map(({ name }) => name)).size, clusterBugs.length);
   });
 
   // `deno task sim:cluster --planted` looks for all of them.
