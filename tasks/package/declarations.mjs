@@ -8,8 +8,8 @@ import { readFile } from "node:fs/promises";
 import { isolatedDeclarationSync } from "rolldown/experimental";
 import { reached, requests, root } from "./imports.mjs";
 
-/** `Symbol.asyncDispose`, whatever `lib` the user's settings name. */
-const disposable = '/// <reference lib="esnext.disposable" />\n';
+/** Where recent built-ins are declared, whatever `lib` the user's settings name. */
+const LIBS = { "Symbol.asyncDispose": "esnext.disposable", PromiseWithResolvers: "es2024.promise" };
 
 /**
  * The declarations that `entries` reach, by path, such as `shard/ring.d.ts`.
@@ -40,8 +40,9 @@ function finished(path, code) {
     text = `${text.slice(0, start)}"${name.replace(/\.ts$/, ".js")}"${text.slice(end)}`;
   }
   text = text.replaceAll(
-    /^import type .* from "node:/gm,
+    /^import .* from "node:/gm,
     "// @ts-ignore: `any` without @types/node\n$&",
   );
-  return text.includes("Symbol.asyncDispose") ? disposable + text : text;
+  const libs = Object.entries(LIBS).filter(([name]) => text.includes(name));
+  return libs.map(([, lib]) => `/// <reference lib="${lib}" />\n`).join("") + text;
 }

@@ -45,3 +45,5 @@ try {
 }
 await import("./build.mjs");
 if (fetched) await rm(`${here}node_modules`, { recursive: true });
+// Bun installs all of a git repository, and would follow these paths from the `bin` to the sources.
+if (/[\\/]node_modules[\\/]/.test(here)) await rm(`${here}../../jsconfig.json`, { force: true });
