@@ -78,6 +78,20 @@ const DEFINITIONS = {
     argument: "NAME",
     options: ["secret-file", ...REMOTE_OPTIONS],
   },
+  backup: {
+    help: "save stores, settings, objects and jobs, while the cluster serves",
+    argument: "FILE",
+    options: ["secret-file", ...REMOTE_OPTIONS],
+  },
+  restore: {
+    help: "load a backup into a cluster without data",
+    argument: "FILE",
+    options: ["secret-file", ...REMOTE_OPTIONS],
+  },
+  "cancel-restore": {
+    help: "end an unfinished restore, and delete what it has loaded",
+    options: ["secret-file", ...REMOTE_OPTIONS],
+  },
   recover: {
     help: "continue without members that are permanently lost",
     options: ["yes", "secret-file", ...REMOTE_OPTIONS],

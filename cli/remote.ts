@@ -46,6 +46,16 @@ export class Remote {
     return this.#closed.signal;
   }
 
+  /** The member that responded last, for a stream to it. */
+  get endpoint(): { readonly addr: string; readonly tls: ExchangeOptions["tls"] | undefined } {
+    const { hostname, port, protocol } = this.#urls[0]!;
+    const isSecure = protocol === "https:";
+    return {
+      addr: `${hostname}:${port || (isSecure ? 443 : 80)}`,
+      tls: isSecure ? this.#tls : undefined,
+    };
+  }
+
   /** Aborts all requests. */
   close(): void {
     this.#closed.abort();

@@ -16,6 +16,9 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
   where: async () => (await import("./commands/where.ts")).where,
   plan: async () => (await import("./commands/plan.ts")).plan,
   drain: async () => (await import("./commands/drain.ts")).drain,
+  backup: async () => (await import("./commands/backup.ts")).backup,
+  restore: async () => (await import("./commands/backup.ts")).restore,
+  "cancel-restore": async () => (await import("./commands/backup.ts")).cancelRestore,
   recover: async () => (await import("./commands/recover.ts")).recover,
   completion: async () => (await import("./commands/completion.ts")).completion,
 };

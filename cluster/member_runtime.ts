@@ -176,7 +176,7 @@ export class MemberRuntime implements DataContext {
       checkHealth: () => this.#checkHealth(),
     });
     this.requests = new StoreClient(this, this.data, options.writer);
-    this.backups = new Backups(this);
+    this.backups = new Backups(this, this.options.secret !== undefined);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     // A partition's leader coordinates its locks and jobs, even if this process declares none.
     this.rpc.respond(JOBS, async (request) => {

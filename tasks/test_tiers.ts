@@ -8,7 +8,7 @@
 const SLOW: readonly RegExp[] = [
   /^examples\//,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
-  /^cli\/(commands|secret|up)_test/,
+  /^cli\/(backup|commands|secret|up)_test/,
   /^client\/(call|client)_test/,
   /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,

@@ -125,6 +125,37 @@ describe("backup() and restore()", () => {
     assertEquals([(await listed(x.store("s"))).size, x.health.status], [0, "healthy"]);
   });
 
+  it("repeat no run of the target's jobs, and keep them after a failure", async () => {
+    const [source, target] = [await clusterOf("a"), await clusterOf("x")];
+    const [[a], [x]] = [source.members, target.members];
+    const dues = [];
+    once(a, "job", "*/10 * * * * *", () => {});
+    const job = once(x, "job", "*/10 * * * * *", ({ due }) => void dues.push(+due));
+    await source.world.advance(10_000);
+    const bytes = await bytesOf(a.backup());
+    await target.world.advance(35_000);
+    const stats = await job.stats();
+    await assertRefused(x.restore(streamOf(bytes.subarray(0, -1))), "badBackup");
+    assertEquals(await job.stats(), stats);
+    await x.restore(streamOf(bytes));
+    await target.world.advance(25_000);
+    assert(dues.length > stats.done);
+    assertEquals(dues, [...new Set(dues)]);
+  });
+
+  it("load a store that is above its maxBytes, and then apply the limit", async () => {
+    const [{ world, members: [a] }, { members: [x] }] = [
+      await clusterOf("a"),
+      await clusterOf("x"),
+    ];
+    await Promise.all(range(300).map((i) => a.store("s").set(`${i}`, PAGE)));
+    a.store("s", { maxBytes: MIB });
+    await world.advance(100);
+    await x.restore(streamOf(await bytesOf(a.backup())));
+    assertEquals((await listed(x.store("s"))).size, 300);
+    await assertRefused(x.store("s").set("more", PAGE), "full");
+  });
+
   for (const remedy of ["restore", "cancelRestore"]) {
     it(`block all use after the restoring member dies, until ${remedy}()`, async () => {
       const bytes = await backupOf(300);

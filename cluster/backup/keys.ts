@@ -33,6 +33,25 @@ export function tokenOf([key, text]: BackupEntry): number {
   return TOKEN_COUNTERS.includes(key) ? Number(text) : 0;
 }
 
+/** Whether an entry is the state of a job. */
+export function isJob(key: string): boolean {
+  return key.startsWith(JOB_RECORDS);
+}
+
+/** A job's state from a backup, without repeating or forgetting the runs that this cluster has granted. */
+export function mergedJob(restored: string, own: string): string {
+  const [theirs, ours] = [JSON.parse(restored), JSON.parse(own)];
+  const { turn, again } = ours.turn ?? ours.again ? ours : theirs;
+  return JSON.stringify({
+    ...theirs,
+    handledMs: Math.max(theirs.handledMs, ours.handledMs),
+    token: Math.max(theirs.token, ours.token),
+    turn,
+    again,
+    disposal: ours.disposal,
+  });
+}
+
 /** Detaches a job from this cluster's sessions. A run in progress then counts as lost, or is retried. */
 export function portable(entry: BackupEntry): BackupEntry {
   if (!entry[0].startsWith(JOB_RECORDS)) return entry;

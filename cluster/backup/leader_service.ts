@@ -12,10 +12,9 @@ import type { StoreContext } from "../../store/client/member.ts";
 import type { Write } from "../../store/core/change.ts";
 import type { PointInTime } from "../../store/core/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
-import { END_CURSOR } from "../../store/table/table.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
 import { type BackupEntry, encodeFrame } from "./format.ts";
-import { isUserData, placementKeyOf, portable, tokenOf } from "./keys.ts";
+import { isJob, isUserData, mergedJob, placementKeyOf, portable, tokenOf } from "./keys.ts";
 
 /** A part of a partition's snapshot. After a failure the snapshot starts again, with page 0. */
 export interface Page {
@@ -145,7 +144,13 @@ export class LeaderService {
       case "hasData":
         return leader.replica.entries.tables.keys().some(isUserData);
       case "load":
-        return await append(leader, request.entries);
+        return await append(
+          leader,
+          request.entries.map((entry) => {
+            const own = isJob(entry[0]) ? leader.get(entry[0]) : undefined;
+            return own === undefined ? entry : [entry[0], mergedJob(entry[1], own)];
+          }),
+        );
       case "clear": {
         const deletions = deletionsOf(leader);
         return deletions.length === 0 || (await append(leader, deletions) && false);
@@ -206,14 +211,6 @@ async function append(
 
 /** A page of what a restore has loaded. */
 function deletionsOf({ replica: { entries } }: PartitionLeader): readonly Write[] {
-  for (const table of entries.tables.values()) {
-    for (let cursor = 0; cursor < END_CURSOR;) {
-      const page = table.scan(cursor, PAGE_BYTES);
-      const keys = page.slots.map((slot) => table.keyAt(slot))
-        .filter((key) => placementKeyOf(key) !== undefined);
-      if (keys.length > 0) return keys.map((key) => [key, null]);
-      cursor = page.cursor;
-    }
-  }
-  return [];
+  const table = entries.tables.values().find(({ prefix }) => isUserData(prefix));
+  return table?.scan(0, PAGE_BYTES).slots.map((slot) => [table.keyAt(slot), null]) ?? [];
 }

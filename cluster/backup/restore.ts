@@ -6,18 +6,19 @@
  */
 import { abortable } from "@std/async";
 import type { SetRestore } from "../../coordination/core/commands.ts";
+import type { StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
 import { levelOf, upgradePending } from "../../coordination/protocol.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { type BackupEntry, damaged, readBackup } from "./format.ts";
-import { placementKeyOf } from "./keys.ts";
+import { isJob, placementKeyOf } from "./keys.ts";
 import type { LeaderService } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
 
 const CONCURRENT_FRAMES = 4;
 const CONCURRENT_PARTITIONS = 16;
-const MAX_SETTINGS_LENGTH = 8 * 1024 * 1024;
+const MAX_HELD_LENGTH = 24 * 1024 * 1024;
 
 /** One restore, or one cancellation. */
 export class Restore {
@@ -51,15 +52,19 @@ export class Restore {
       if (this.#context.state.restore?.hasData) await this.#clear();
       else await this.#assertEmpty(this.#id, signal);
       await this.#mark({ phase: "load" });
-      for (const { name, evict, maxBytes } of first.value.content) {
-        const policy = { name, evict, ...(maxBytes !== undefined && { maxBytes }) };
-        await this.#context.propose({ type: "configureStore", ...policy }, signal);
-      }
-      await this.#loadAll(
-        frames,
-        signal,
-        (entries) => options.onProgress?.(Object.freeze({ entries, bytes })),
-      );
+      const policies: readonly StoreRecord[] = first.value.content;
+      // Caches must evict while they load. Other limits could refuse data that the source held.
+      await this.#configure(policies.filter(({ evict }) => evict));
+      let entries = 0;
+      const progress = (count: number) =>
+        options.onProgress?.(Object.freeze({ entries: entries += count, bytes }));
+      const { jobs, settings, token } = await this.#loadData(frames, signal, progress);
+      // The checksum holds. What follows cannot be undone, so it is not aborted.
+      await this.#load(jobs, undefined);
+      await this.#configure(policies.filter(({ evict }) => !evict));
+      await this.#applySettings(settings);
+      await this.#context.propose({ type: "advance", past: token });
+      await this.#end();
     } catch (error) {
       // If this fails too, the marker stays, and health names the remedy.
       if (this.#context.state.restore?.id === this.#id) await this.cancel().catch(() => {});
@@ -78,36 +83,50 @@ export class Restore {
     await this.#end();
   }
 
-  async #loadAll(
+  /** Loads stores and objects. @returns What must wait for the checksum. */
+  async #loadData(
     frames: ReturnType<typeof readBackup>,
     signal: AbortSignal | undefined,
     progress: (entries: number) => void,
-  ): Promise<void> {
-    const settings: (readonly [string, string])[] = [];
+  ): Promise<{ jobs: BackupEntry[]; settings: BackupEntry[]; token: number }> {
+    const held = { jobs: [] as BackupEntry[], settings: [] as BackupEntry[], token: 0 };
     const loading: Promise<void>[] = [];
-    let [entries, token, settingsLength] = [0, 0, 0];
+    let heldLength = 0;
+    const hold = (list: BackupEntry[], entry: BackupEntry) => {
+      list.push(entry);
+      heldLength += entry[0].length + entry[1].length;
+      if (heldLength > MAX_HELD_LENGTH) throw damaged("its settings and jobs exceed 24 MiB");
+    };
     for await (const { type, content } of frames) {
-      if (type === "token") token = content;
-      else if (type === "setting") {
-        settings.push(content);
-        settingsLength += content[0].length + content[1].length;
-        if (settingsLength > MAX_SETTINGS_LENGTH) throw damaged("its settings are too large");
-      } else if (type === "entries") {
-        const loaded = this.#load(content, signal).then(() => progress(entries += content.length));
+      if (type === "token") held.token = content;
+      else if (type === "setting") hold(held.settings, content);
+      else if (type === "entries") {
+        for (const entry of content) if (isJob(entry[0])) hold(held.jobs, entry);
+        const loaded = this.#load(content.filter(([key]) => !isJob(key)), signal)
+          .then(() => progress(content.length));
         loaded.catch(() => {}); // it is awaited below, unless an earlier one fails
         if (loading.push(loaded) === CONCURRENT_FRAMES) await loading.shift();
       }
     }
     await Promise.all(loading);
+    return held;
+  }
+
+  async #configure(policies: readonly StoreRecord[]): Promise<void> {
+    for (const { name, evict, maxBytes } of policies) {
+      const policy = { name, evict, ...(maxBytes !== undefined && { maxBytes }) };
+      await this.#context.propose({ type: "configureStore", ...policy });
+    }
+  }
+
+  async #applySettings(settings: readonly BackupEntry[]): Promise<void> {
     for (const [name, text] of settings) {
-      if ((await this.#context.propose({ type: "set", name, text }, signal)).done) continue;
+      if ((await this.#context.propose({ type: "set", name, text })).done) continue;
       throw new ClusterError(
         "tooLarge",
         `Cannot restore the setting ${name} as all settings must fit into 8 MiB`,
       );
     }
-    await this.#context.propose({ type: "advance", past: token }, signal);
-    await this.#end();
   }
 
   async #load(entries: readonly BackupEntry[], signal: AbortSignal | undefined): Promise<void> {
@@ -124,7 +143,7 @@ export class Restore {
     if (!outcomes.includes("full")) return;
     throw new ClusterError(
       "full",
-      "Cannot restore as the backup does not fit: add members, raise maxDataBytes, or free disk space",
+      "Cannot restore as the backup does not fit: add members, raise maxDataBytes or the store's maxBytes, or free disk space",
     );
   }
 
