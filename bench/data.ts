@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
- * `cluster.store()`. The parts: `memory`, `disk`, `reads` and `capacity` (a million entries), beside Redis, which need `redis-server`;
+ * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
  * `partitions`, 64 against 1,024; `contention` on one key; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause.
  *
@@ -11,6 +11,7 @@ import { parseArgs } from "node:util";
 import { thisRuntime } from "../store/processes/_harness_remote.ts";
 import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { backup } from "./data/backup.ts";
 import type { Bench, Rows } from "./data/bench.ts";
 import { besideRedis, reads } from "./data/beside_redis.ts";
 import { capacity } from "./data/capacity.ts";
@@ -25,6 +26,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["disk", (bench) => besideRedis(bench, true)],
   ["reads", reads],
   ["capacity", capacity],
+  ["backup", backup],
   ["partitions", partitions],
   ["contention", contention],
   ["lru", lru],

@@ -1,4 +1,5 @@
 /** Callers, and what they saw. */
+import { randomBytes } from "node:crypto";
 import { setImmediate, setTimeout } from "node:timers/promises";
 
 /** What one process did. */
@@ -15,6 +16,11 @@ type Call = (key: string, number: number, caller: number) => Promise<unknown>;
 
 export const VALUE = "x".repeat(100);
 const KEYS = Array.from({ length: 30_000 }, (_, i) => `key:${i}`);
+
+/** Hexadecimal digits, which compress to about half. */
+export function randomText(length: number): string {
+  return randomBytes(length / 2).toString("hex");
+}
 
 /** Runs callers for so long, each with one call at a time. */
 export async function flatOut(callers: number, ms: number, call: Call): Promise<Done> {

@@ -1,13 +1,15 @@
 /** A member with a store, which calls itself. */
 import { once } from "node:events";
+import { createReadStream, createWriteStream } from "node:fs";
 import process from "node:process";
+import { Readable, Writable } from "node:stream";
 import { setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
 import { internalsOf } from "../../cluster/internals.ts";
 import { cluster, member } from "../../store/processes/_harness_member.ts";
 import { serveCalls } from "../../store/processes/_harness_remote.ts";
 import { ENTRY_OVERHEAD_BYTES } from "../../store/table/table.ts";
-import { type Done, flatOut, steadily, VALUE } from "./load.ts";
+import { type Done, flatOut, randomText, steadily, VALUE } from "./load.ts";
 
 const engine = () => internalsOf(cluster, "measure").running("measure");
 let stop: () => Promise<Done>;
@@ -58,6 +60,23 @@ export const functions = {
       Math.ceil((count - first) / 3),
       (index) => store.set(`key:${3 * index + first}`, VALUE, { ttlMs: expiresAtMs - Date.now() }),
     );
+  },
+  /** Writes this member's third of so many entries. */
+  async fillRandom(count: number, bytes: number) {
+    const store = cluster.store("random");
+    const first = cluster.members.findIndex(({ self }) => self);
+    await inParallel(
+      Math.ceil((count - first) / 3),
+      (index) => store.set(`key:${3 * index + first}`, randomText(bytes)),
+    );
+  },
+  backUp: (file: string) => cluster.backup().pipeTo(Writable.toWeb(createWriteStream(file))),
+  restore: (file: string) =>
+    cluster.restore(Readable.toWeb(createReadStream(file)) as ReadableStream<Uint8Array>),
+  async count(name: string) {
+    let count = 0;
+    for await (const _ of cluster.store(name).list()) count++;
+    return count;
   },
   increment(callers: number, ms: number) {
     const store = cluster.store<number>("load");

@@ -20,6 +20,7 @@ export async function startRedis({ command }: Bench, onDisk: boolean): Promise<R
     const args = [
       ...`--port ${port} --bind 127.0.0.1 --repl-diskless-sync-delay 0 --save`.split(" "),
       "",
+      ...["--enable-debug-command", "local"],
       ...onDisk ? ["--appendonly", "yes", "--appendfsync", "always"] : [],
       ...i > 0 ? ["--replicaof", "127.0.0.1", String(ports[0])] : [],
     ];

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { setImmediate } from "node:timers";
 import { Queue } from "../../kit/pure/queue.ts";
 import { serveCalls } from "../../store/processes/_harness_remote.ts";
-import { flatOut, VALUE } from "./load.ts";
+import { flatOut, randomText, VALUE } from "./load.ts";
 
 interface Batch extends PromiseWithResolvers<string> {
   text: string;
@@ -55,6 +55,18 @@ export const functions = {
   write: (callers: number, ms: number) => flatOut(callers, ms, set),
   read: (callers: number, ms: number) =>
     flatOut(callers, ms, () => replica(encode("GET", "first"), 2)),
+  async fillRandom(count: number, bytes: number) {
+    for (let from = 0; from < count; from += 1_000) {
+      await Promise.all(
+        Array.from(
+          { length: 1_000 },
+          (_, i) => primary(encode("SET", `key:${from + i}`, randomText(bytes)), 1),
+        ),
+      );
+    }
+  },
+  /** For commands that respond with one line. */
+  command: (...words: string[]) => primary(encode(...words), 1),
   async fill(count: number) {
     for (let from = 0; from < count; from += 1_000) {
       await Promise.all(Array.from({ length: 1_000 }, (_, i) => set(`key:${from + i}`)));

@@ -6,7 +6,7 @@ const WRITES_PER_SECOND = 500;
 
 /** Two members hold everything, and a third joins and gets it all, while writes go on. */
 export async function move(bench: Bench): Promise<Rows> {
-  await using members = new Members(bench);
+  await using members = new Members(bench, { maxDataBytes: 2 * bench.megabytes * 1e6 + 1e8 });
   await members.add(2);
   const count = bench.megabytes * 1e6 / ENTRY_BYTES;
   await Promise.all(members.all.map((one) => one.call("fill", count, ENTRY_BYTES)));

@@ -10,6 +10,7 @@ export interface MemberStart extends RaftCoordinationOptions {
   readonly hosts?: Readonly<Record<number, string>>;
   readonly partitions?: number;
   readonly replicas?: number;
+  readonly maxDataBytes?: number;
 }
 
 const silent = () => {};
@@ -18,7 +19,9 @@ const lost: number[] = [];
 export let cluster: Cluster;
 
 export const member = {
-  async join({ port, seeds, hosts, partitions = 64, replicas = 3, ...rest }: MemberStart) {
+  async join(
+    { port, seeds, hosts, partitions = 64, replicas = 3, maxDataBytes, ...rest }: MemberStart,
+  ) {
     const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
     cluster = await Cluster.join({
       name: `m${port}`,
@@ -27,6 +30,7 @@ export const member = {
       coordination: raft(rest),
       partitions,
       replicas,
+      ...(maxDataBytes !== undefined && { maxDataBytes }),
       signal: AbortSignal.timeout(90_000),
       logger: { debug: silent, info: silent, warn: silent, error: silent },
     });
