@@ -26,6 +26,7 @@ import { clearEntries, listEntries, localEntries } from "./client/scans.ts";
 import { namedRequest } from "./core/deduplication.ts";
 import { storeNamespace } from "./core/keys.ts";
 import { ABSENT, type Done, type Operation, operation, type Value } from "./core/operation.ts";
+import type { StoreCounters } from "./stats.ts";
 import type { ReadOptions, Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
 import { decodeValue, encodeValue } from "./values.ts";
 
@@ -60,11 +61,21 @@ export function storeOf<V>(
   const namespace = storeNamespace(name);
   const defaultTtlMs = checkedTtlMs(options?.ttlMs ?? Infinity);
   if (options !== undefined && options !== null) configure(name, options, host);
+  /** Set by `enter`. */
+  let counters: StoreCounters;
+  let counted: StoreContext | undefined;
 
   /** @param method Given for a method that needs protocol 2. */
   function enter(options: unknown, known: readonly string[], method?: string): StoreContext {
     const context = host.running(known === WRITE_OPTIONS ? "write" : "read");
-    if (context.state.restore !== undefined) throw restoring("use a store");
+    if (context !== counted) counters = (counted = context).data.stats.of(name);
+    if (context.state.restore !== undefined) {
+      const error = restoring("use a store");
+      const stats = known === WRITE_OPTIONS ? counters.writes : counters.reads;
+      stats.count++;
+      stats.addFailure(error);
+      throw error;
+    }
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
     if (method !== undefined && context.data.level < 2) {
       throw upgradePending(context.state, `call ${method}()`);
@@ -87,6 +98,11 @@ export function storeOf<V>(
     return value === undefined ? null : encodeValue(value, context, MAX_VALUE_LENGTH);
   }
 
+  function countHit(result: Served): Value {
+    if ((result as Value).text !== null) counters.hits++;
+    return result as Value;
+  }
+
   function read(
     context: StoreContext,
     key: string,
@@ -97,9 +113,11 @@ export function storeOf<V>(
     const { requests, data } = context;
     const [partition, fullKey] = [host.partition(key), namespace + key];
     const replica = from === "nearest" ? requests.ownWrites.readable(partition) : undefined;
+    const stats = counters.reads;
+    stats.count++;
     if (replica === undefined) {
       return host.waiting(
-        requests.run(partition, operation("get", fullKey), { signal }, (result) => result as Value),
+        requests.run(partition, operation("get", fullKey), { signal, stats }, countHit),
       );
     }
     signal?.throwIfAborted();
@@ -107,7 +125,8 @@ export function storeOf<V>(
     if (value !== ABSENT && data.replicas.usage.isEvictable(namespace)) {
       data.evictor.noteRead(partition, fullKey);
     }
-    return value.expiresAtMs < Infinity && value.expiresAtMs <= context.wallMs() ? ABSENT : value;
+    const isExpired = value.expiresAtMs < Infinity && value.expiresAtMs <= context.wallMs();
+    return isExpired ? ABSENT : countHit(value);
   }
 
   /** Not `async`: a write has one promise. */
@@ -140,8 +159,10 @@ export function storeOf<V>(
         ttlOf(context, ttlMs),
         confirm === "leader",
       );
+      const stats = counters.writes;
+      stats.count++;
       return host.waiting(
-        context.requests.run(host.partition(key), first, { signal, request }, handle),
+        context.requests.run(host.partition(key), first, { signal, request, stats }, handle),
       );
     } catch (error) {
       return Promise.reject(error);

@@ -24,12 +24,12 @@ export class Durations {
     this.#counts = new Array(boundsMs.length + 1).fill(0);
   }
 
-  /** It took this long, once more. */
-  add(ms: number): void {
-    this.#sumMs += ms;
+  /** It took this long, `times` more. */
+  add(ms: number, times: number = 1): void {
+    this.#sumMs += ms * times;
     let at = 0;
     while (at < this.#boundsMs.length && ms > this.#boundsMs[at]!) at++;
-    this.#counts[at]!++;
+    this.#counts[at]! += times;
   }
 
   /** The counts now. */

@@ -1,5 +1,6 @@
 import type { RequestId } from "../core/change.ts";
 import type { Operation, Refused, Result } from "../core/operation.ts";
+import type { CallStats } from "../stats.ts";
 
 /** The heap of a waiting call beside its key and value. */
 const CALL_OVERHEAD_BYTES = 400;
@@ -15,6 +16,8 @@ export interface CallSettings {
   readonly signal?: AbortSignal | undefined;
   /** Made from the user's `id`. Other writes get a sequence number. */
   readonly request?: RequestId | undefined;
+  /** Where its latency and failure are counted. */
+  readonly stats?: CallStats | undefined;
 }
 
 /** One call to a store, over all its attempts. */
@@ -26,6 +29,9 @@ export class Call {
   readonly startedMs: number;
   readonly startedWallMs: number;
   readonly bytes: number;
+  readonly stats: CallStats | undefined;
+  /** Its weight in the latency histogram; 0 if it is not timed. */
+  readonly weight: number;
   operation: Operation;
   request: RequestId | undefined;
   /** Within its partition and window; 0 until it is admitted. */
@@ -52,6 +58,8 @@ export class Call {
     this.handle = handle;
     this.signal = settings.signal;
     this.request = settings.request;
+    this.stats = settings.stats;
+    this.weight = settings.stats?.sample(nowMs) ?? 0;
     this.startedMs = nowMs;
     this.startedWallMs = wallMs;
     this.bytes = CALL_OVERHEAD_BYTES + operation.key.length + (operation.text?.length ?? 0);

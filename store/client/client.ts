@@ -106,10 +106,12 @@ export class StoreClient {
     settings.signal?.throwIfAborted();
     if (this.#isClosed) throw new StoppedError("use a store");
     if (this.#calls.bytes > MIN_QUEUE_BYTES && this.#calls.bytes > defaultMaxDataBytes()) {
-      throw new ClusterError(
+      const error = new ClusterError(
         "overloaded",
         `Cannot use a store as ${this.size} calls are waiting: await some before you start more`,
       );
+      settings.stats?.addFailure(error);
+      throw error;
     }
     const call = new Call(partition, first, settings, handle, clock.now(), wallMs());
     this.#calls.add(call);
@@ -227,6 +229,7 @@ export class StoreClient {
         reject() {},
       });
     }
+    if (!call.isFinished) call.stats?.addFailure(error);
     call.outcome.reject(error);
     this.#finish(call);
   }
@@ -235,6 +238,9 @@ export class StoreClient {
     if (call.isFinished) return;
     call.isFinished = true;
     this.#calls.delete(call);
+    if (call.weight > 0) {
+      call.stats!.latency.add(this.#context.clock.now() - call.startedMs, call.weight);
+    }
     if (call.refusal !== undefined) this.#retries.delete(call);
     this.#windowOf(call.operation).release(call);
     if (this.#updates.size > 0) this.#nextUpdate(call);

@@ -11,6 +11,7 @@ import { chooseVictims, fairBytesPerPartition } from "../core/lru.ts";
 import type { Replica } from "../core/replica.ts";
 import type { Assignments } from "../server/assignments.ts";
 import type { PartitionLeader } from "../server/partition_leader.ts";
+import type { StoreStats } from "../stats.ts";
 import type { Table } from "../table/table.ts";
 import { EVICT, type Eviction, MARK_USED } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
@@ -25,6 +26,7 @@ export interface EvictorOptions {
   readonly budget: MemoryBudget;
   readonly assignments: Assignments;
   readonly leaders: ReadonlyMap<number, PartitionLeader>;
+  readonly stats: StoreStats;
 }
 
 /** Both sides of eviction on one member. */
@@ -101,7 +103,7 @@ export class Evictor {
   }
 
   #evict({ partitions, namespace, targetBytes }: Eviction): void {
-    const { leaders, context } = this.#options;
+    const { leaders, context, stats } = this.#options;
     const owners = new Map<Table, PartitionLeader>();
     let excessBytes = -targetBytes;
     for (const partition of partitions) {
@@ -122,6 +124,10 @@ export class Evictor {
         leader,
         own.reduce((sum, { table, slot }) => sum + table.bytesAt(slot), 0),
       );
+      for (const [table, { length }] of Map.groupBy(own, ({ table }) => table)) {
+        const counters = stats.ofNamespace(table.prefix);
+        if (counters !== undefined) counters.evictions += length;
+      }
       leader.step({ type: "discard", keys: own.map(({ table, slot }) => table.keyAt(slot)) });
       leader.step({
         type: "barrier",

@@ -17,6 +17,7 @@ import type { Replica } from "../core/replica.ts";
 import { ALL_DATA, MemoryBudget } from "../memory/budget.ts";
 import { Evictor } from "../memory/evictor.ts";
 import type { PartitionData } from "../partition_data.ts";
+import { StoreStats } from "../stats.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { Transfer } from "../transfer.ts";
 import { SESSION } from "../wire/methods.ts";
@@ -53,6 +54,7 @@ export class DataPlane implements LeaderHost {
   readonly budget: MemoryBudget;
   readonly evictor: Evictor;
   readonly expiryClock: ExpiryClock;
+  readonly stats: StoreStats = new StoreStats();
   readonly transfers: Set<Transfer> = new Set();
   readonly epochOf: LeaderHost["epochOf"];
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
@@ -81,7 +83,7 @@ export class DataPlane implements LeaderHost {
     const expiryClock = this.expiryClock = new ExpiryClock(context);
     this.epochOf = options.epochOf;
     this.#checkHealth = options.checkHealth;
-    this.evictor = new Evictor({ context, budget, assignments, leaders });
+    this.evictor = new Evictor({ context, budget, assignments, leaders, stats: this.stats });
     this.#sweeper = new Sweeper({ clock, expiryClock, replicas, leaders });
     this.#follower = new Follower({
       ...options,
