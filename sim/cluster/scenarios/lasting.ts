@@ -25,10 +25,10 @@ const bugs: readonly ClusterBug[] = [
     "if (!isConfirmed || from.quarantine !== undefined || to.quarantine !== undefined) continue;",
     "if (!isConfirmed || to.quarantine !== undefined) continue;",
   ]),
-  bug("quarantine-ends-early", "A quarantine ends while the link is broken.", "", [
-    QUARANTINES,
-    ".filter((peer) => peer.quarantine === undefined);",
-    ".slice(0, 0);",
+  bug("quarantined-stays-ready", "A quarantined member stays ready.", "no progress", [
+    "cluster/observe/health.ts",
+    '["is quarantined"]',
+    "[]",
   ]),
   bug("quarantine-never-ends", "A quarantine outlasts its cause.", "quarantined", [
     QUARANTINES,
