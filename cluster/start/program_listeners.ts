@@ -58,7 +58,7 @@ export class ProgramListeners {
 /** The listeners of the package `signal-exit` (4 and 3), which ends the process only if no other listener exists. */
 export function passiveListenerCount(): number {
   const emitters = [
-    Reflect.get(globalThis, Symbol.for("signal-exit: emitter")),
+    Reflect.get(globalThis, Symbol.for("signal-exit emitter")),
     Reflect.get(globalThis.process, "__signal_exit_emitter__"),
   ];
   return emitters.reduce((sum, emitter) => sum + (emitter?.count ?? 0), 0);
