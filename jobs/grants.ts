@@ -1,6 +1,7 @@
 import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
+import { levelOf } from "../coordination/protocol.ts";
 import { detached } from "../kit/context.ts";
 import { guardedAbortController } from "../kit/guard.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
@@ -34,6 +35,8 @@ export class HeldGrant {
   #end: { readonly outcome: GrantOutcome; readonly atMs: number } | undefined;
   /** Whether its end has been reported to a leader. */
   isReported: boolean = false;
+  /** What its work threw. */
+  error: string | undefined;
 
   constructor(context: MemberContext, timeouts: Timeouts, partition: number, grant: AnyGrant) {
     this.#timeouts = timeouts;
@@ -57,6 +60,10 @@ export class HeldGrant {
 
   get hasEnded(): boolean {
     return this.#end !== undefined;
+  }
+
+  get ageMs(): number {
+    return this.#context.clock.now() - this.#startedMs;
   }
 
   /** Asks the work to stop. */
@@ -111,7 +118,12 @@ export class HeldGrant {
     const nowMs = this.#context.clock.now();
     const { outcome = "busy", atMs = nowMs } = this.#end ?? {};
     this.isReported = this.hasEnded;
-    return { outcome, agoMs: Math.floor(nowMs - atMs), tookMs: Math.floor(atMs - this.#startedMs) };
+    return {
+      outcome,
+      agoMs: Math.floor(nowMs - atMs),
+      tookMs: Math.floor(atMs - this.#startedMs),
+      ...(this.error !== undefined && levelOf(this.#context.state) >= 2 && { error: this.error }),
+    };
   }
 }
 
@@ -138,6 +150,11 @@ export class Grants {
 
   get size(): number {
     return this.#grants.size;
+  }
+
+  /** Those whose work has not ended, and whose session has not either. */
+  get held(): readonly HeldGrant[] {
+    return [...this.#grants].filter(({ grant }) => this.holdsLease(grant.session));
   }
 
   /** Whether a session is this member's, and its lease is valid. */

@@ -19,7 +19,7 @@ import type { Declaration, Plan } from "./core/declarations.ts";
 import type { AnyGrant, Reply } from "./core/grant.ts";
 import { LockClient } from "./lock_client.ts";
 import { Grants, type HeldGrant } from "./grants.ts";
-import { JOBS } from "./method.ts";
+import { JOB_SERVICE, JOBS, type JobsInventory } from "./method.ts";
 import { SessionRpc } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
 import {
@@ -43,7 +43,7 @@ const WARN_INTERVAL_MS = 60_000;
 
 /** The member's job service, created on first use. */
 export function jobServiceOf(context: DataContext): JobService {
-  return context.service("jobs", () => new JobService(context));
+  return context.service(JOB_SERVICE, () => new JobService(context));
 }
 
 /** A lock that this member holds. */
@@ -97,6 +97,14 @@ export class JobService {
       scope.addEventListener("abort", () => this.#close());
       return new Promise(() => {});
     }).catch(() => this.#close());
+  }
+
+  get inventory(): JobsInventory {
+    return {
+      jobs: this.#schedulers.jobs,
+      held: this.#grants.held,
+      wanted: [...this.#clients.values()].flatMap(({ wanted }) => wanted),
+    };
   }
 
   /** Handles a request from any member, including this one. `null` means retry. */

@@ -2,7 +2,7 @@ import { memberOf } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import type { Declaration } from "./core/declarations.ts";
-import type { LockGrant } from "./core/grant.ts";
+import type { AnyGrant, LockGrant } from "./core/grant.ts";
 import { dataGenerationOf } from "./grants.ts";
 import {
   backoffMs,
@@ -56,6 +56,12 @@ export class LockClient {
   constructor(options: LockClientOptions) {
     this.#options = options;
     this.update();
+  }
+
+  /** What this member waits for: a lock for each call, and all that it has declared. */
+  get wanted(): readonly Pick<AnyGrant, "kind" | "name">[] {
+    const locks = [...this.#waiters.values()].map(({ name }) => ({ kind: "lock" as const, name }));
+    return [...locks, ...this.#declarations];
   }
 
   /** Declares a job or singleton task. @returns Withdraws the declaration. */

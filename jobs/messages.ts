@@ -35,6 +35,8 @@ export type LeaderRequest =
   | { readonly type: "reliesOn"; readonly session: number }
   /** Protocol level 2: `true` if the ticket waits for a holder; otherwise retry until it is granted. */
   | { readonly type: "isBlocked"; readonly session: number; readonly id: number }
+  /** Protocol level 2: starts a run of a job now. */
+  | { readonly type: "run"; readonly name: string; readonly by: string }
   | { readonly type: "stats"; readonly name: string };
 
 export type PartitionRequest = LeaderRequest & {

@@ -2,6 +2,8 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { detached } from "../kit/context.ts";
+import { listed, shown, wordOf } from "../kit/pure/words.ts";
+import { scheduleOf } from "./cron.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { GrantOutcome, Reply, RunGrant, SingletonGrant } from "./core/grant.ts";
 import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
@@ -25,6 +27,10 @@ interface Execution {
 
 /** Delay before a singleton task that threw is restarted. */
 const RESTART_DELAY_MS = 1_000;
+/** A run without `timeoutMs` counts as hung after this long, if it has also displaced {@link HUNG_AFTER_RUNS}. */
+const HUNG_AFTER_MS = 600_000;
+const HUNG_AFTER_RUNS = 3;
+const MAX_ERROR_LENGTH = 200;
 
 /** Named like the reason of `AbortSignal.timeout()`. */
 class RunTimeout extends Error {
@@ -44,7 +50,7 @@ export function keyOf({ kind, name }: Pick<Declaration, "kind" | "name">): strin
 export class Runner {
   readonly #context: MemberContext;
   readonly #grants: Grants;
-  readonly #works = new Map<string, Work>();
+  readonly #works = new Map<string, Work & { readonly declaration: Declaration }>();
   readonly #executions = new Map<string, Execution>();
   readonly #cancelTimeouts = new Set<() => void>();
 
@@ -66,7 +72,7 @@ export class Runner {
    */
   add(declaration: Declaration, work: Work): () => void {
     const key = keyOf(declaration);
-    this.#works.set(key, work);
+    this.#works.set(key, { ...work, declaration });
     return () => {
       this.#works.delete(key);
       const execution = this.#executions.get(key);
@@ -93,6 +99,7 @@ export class Runner {
       this.#executions.set(key, execution = { grant, hold, ended, stop });
     }
     if (grant.kind === "duty" && grant.stop === true) stop(execution);
+    if (this.#isHung(execution)) this.#reportHung();
     return execution.hold.reply();
   }
 
@@ -107,6 +114,28 @@ export class Runner {
   /** Cancels the timers, which would keep the process alive. */
   close(): void {
     for (const cancel of this.#cancelTimeouts) cancel();
+  }
+
+  #isHung({ grant, hold }: Execution): boolean {
+    if (grant.kind !== "job" || hold.hasEnded || hold.ageMs < HUNG_AFTER_MS) return false;
+    const { declaration, timeoutMs } = this.#works.get(keyOf(grant)) ?? {};
+    if (declaration?.kind !== "job" || timeoutMs !== undefined) return false;
+    const nowMs = Math.floor(this.#context.wallMs());
+    const next = scheduleOf(declaration.plan);
+    let dueMs = nowMs - Math.floor(hold.ageMs);
+    for (let count = 0; count < HUNG_AFTER_RUNS && dueMs <= nowMs; count++) dueMs = next(dueMs);
+    return dueMs <= nowMs;
+  }
+
+  #reportHung(): void {
+    const jobs = [...this.#executions.values()].filter((one) => this.#isHung(one))
+      .map(({ grant, hold }) => `"${shown(grant.name)}" (${Math.floor(hold.ageMs / 60_000)} min)`);
+    this.#context.monitor.raise(
+      "hung job",
+      `runs of a job are skipped, as the previous one has not ended: ${
+        listed(jobs, ", ")
+      }. Find what hangs, or set 'timeoutMs'`,
+    );
   }
 
   #call({ run, timeoutMs }: Work, held: Held, grant: SingletonGrant | RunGrant): unknown {
@@ -150,6 +179,7 @@ export class Runner {
         this.#context.logger.error(`a ${KIND_LABELS[kind]} failed`, { name, error });
       }
       if (signal.aborted) return "lost";
+      hold.error = wordOf(error).slice(0, MAX_ERROR_LENGTH).toWellFormed();
       if (error instanceof RunTimeout) hold.abort(error);
       else {hold.abort(
           new ClusterError("gone", `The ${KIND_LABELS[kind]} has failed`, { cause: error }),

@@ -1,3 +1,4 @@
+import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { DeadlineTimer } from "../kit/deadline.ts";
 import type { LogFields } from "../kit/logger.ts";
@@ -46,7 +47,10 @@ export class Scheduler {
     const { context: { clock, local }, saved, epoch, signal, isStaying } = this.#options = options;
     this.#locks = new Locks(saved, epoch);
     this.#singletons = new Singletons(saved, epoch, local.session);
-    this.#runs = new Runs(saved, { epoch, graceMs: 2 * local.leaseMs, scheduleOf, isStaying });
+    const memberNameOf = (number: number) =>
+      options.context.state.members.find(({ session }) => session?.number === number)?.name;
+    const graceMs = 2 * local.leaseMs;
+    this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, memberNameOf });
     this.#claims = new Claims(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
     signal.addEventListener("abort", () => this.#timer.cancel());
@@ -54,6 +58,10 @@ export class Scheduler {
     for (const core of [this.#singletons, this.#runs]) {
       this.#perform(core.step({ type: "begin" }, this.#wallMs));
     }
+  }
+
+  get jobs(): readonly JobStatus[] {
+    return this.#runs.list(this.#wallMs);
   }
 
   /** Applies new assignments. */
@@ -76,6 +84,9 @@ export class Scheduler {
     switch (request.type) {
       case "stats":
         return this.#runs.stats(request.name);
+      case "run":
+        this.#perform(this.#runs.step(request, this.#wallMs));
+        return this.#runs.manualRun(request.name, request.by);
       case "reliesOn":
         return this.#runs.reliesOn(request.session);
       case "isBlocked":

@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { abortable } from "@std/async";
 import { Scheduler, type SchedulerOptions } from "./scheduler.ts";
@@ -42,6 +43,11 @@ export class Schedulers {
   constructor(options: SchedulersOptions) {
     this.#options = options;
     options.context.leaderships.add((partition, held) => this.#lead(partition, held));
+  }
+
+  /** The jobs of the partitions that this member leads. */
+  get jobs(): readonly JobStatus[] {
+    return [...this.#led.values()].flatMap(({ scheduler }) => scheduler?.jobs ?? []);
   }
 
   /** Handles a request to a leader. `null` means retry, perhaps at another member. */

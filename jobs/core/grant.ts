@@ -53,6 +53,8 @@ export interface Reply {
   readonly agoMs?: number;
   /** How long it has run. */
   readonly tookMs?: number;
+  /** From protocol level 2: what a failed run threw. */
+  readonly error?: string;
 }
 
 /** An input of each core that makes offers. */

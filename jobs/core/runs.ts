@@ -1,3 +1,5 @@
+import type { JobStatus } from "../../kit/pure/job_status.ts";
+import { type History, MAX_RUNS, runOf } from "./history.ts";
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
 import { dueTimesBetween, type Schedule } from "./schedule.ts";
 import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix } from "./grant.ts";
@@ -31,7 +33,7 @@ interface Disposal {
 }
 
 /** The stored state of a job. `turn` is its current grant. */
-interface JobRecord {
+interface JobRecord extends History {
   plan: Plan;
   /** Every run up to this instant was granted or counted. Never decreases. */
   handledMs: number;
@@ -47,7 +49,11 @@ export type RunsInput =
   | { readonly type: "begin" }
   | { readonly type: "assigned"; readonly jobs: ReadonlyMap<string, Assignment> }
   | { readonly type: "time" }
+  | { readonly type: "run"; readonly name: string; readonly by: string }
   | Replied<RunGrant>;
+
+/** The `dueMs` of a run that an operator has started, or why there is none. */
+export type ManualRun = number | "undeclared" | "running";
 
 /** Options of {@link Runs}. */
 export interface RunsOptions {
@@ -57,6 +63,7 @@ export interface RunsOptions {
   readonly scheduleOf: (plan: Plan) => Schedule;
   /** Whether a session has reported to this leader, is alive and is not shutting down. */
   readonly isStaying: (session: number) => boolean;
+  readonly memberNameOf: (session: number) => string | undefined;
 }
 
 const PREFIX = "job ";
@@ -94,6 +101,33 @@ export class Runs {
     return { ...counts, running: (grant ?? again) === undefined ? 0 : 1 };
   }
 
+  /** All jobs, for operators. */
+  list(now: number): readonly JobStatus[] {
+    return [...this.#records].map(([name, record]) => {
+      const { plan, counts, turn: grant, runs = [], handledMs } = record;
+      const nextMs = !this.#assigned.has(name) ? Infinity : this.#nextMs.get(name) ??
+        this.#options.scheduleOf(plan)(Math.max(handledMs, now));
+      const current = grant && runOf(record, grant);
+      return {
+        name,
+        cron: plan.cron,
+        timeZone: plan.timeZone,
+        ...(nextMs < Infinity && { nextMs }),
+        counts: { ...counts },
+        runs: current
+          ? [{ ...current, durationMs: Math.max(0, now - current.startedMs) }, ...runs]
+          : runs,
+      };
+    });
+  }
+
+  /** The outcome of a `run` input. */
+  manualRun(name: string, by: string): ManualRun {
+    const manual = this.#records.get(name)?.manual;
+    if (manual?.by === by) return manual.dueMs;
+    return this.#assigned.has(name) ? "running" : "undeclared";
+  }
+
   /** Whether a session has a run, or may be given one. */
   reliesOn(session: number): boolean {
     return [...this.#records].some(([name, { turn: grant }]) =>
@@ -123,10 +157,26 @@ export class Runs {
         for (const name of [...this.#nextMs.keys()]) this.#schedule(name, now);
         this.#settleDisposals(now);
         break;
+      case "run":
+        this.#runNow(input.name, input.by, now);
+        break;
       case "replied":
         this.#replied(input, now);
     }
     return this.#effects;
+  }
+
+  #runNow(name: string, by: string, now: number): void {
+    if (this.manualRun(name, by) !== "running") return;
+    this.#schedule(name, now);
+    const record = this.#records.get(name)!;
+    if (record.turn !== undefined) return;
+    // `due` names a run, so it differs from the last manual one, and from planned ones, which are whole seconds.
+    let dueMs = Math.max(now, (record.manual?.dueMs ?? 0) + 1);
+    if (dueMs % 1_000 === 0) dueMs++;
+    record.manual = { by, dueMs };
+    this.#nextMs.delete(name);
+    this.#issue(name, { dueMs, attempt: 1 }, now);
   }
 
   #dispose(name: string, session: number, now: number): void {
@@ -191,7 +241,7 @@ export class Runs {
     const known = this.#nextMs.get(name);
     this.#nextMs.delete(name);
     if (record.turn !== undefined || !this.#assigned.has(name)) return;
-    if (record.again !== undefined) return this.#issue(name, record.again);
+    if (record.again !== undefined) return this.#issue(name, record.again, now);
     const { scheduleOf, graceMs } = this.#options;
     const next = scheduleOf(record.plan);
     const nextMs = known ?? next(record.handledMs);
@@ -202,28 +252,30 @@ export class Runs {
     }
     if (now - nextMs <= graceMs) {
       record.handledMs = nextMs;
-      return this.#issue(name, { dueMs: nextMs, attempt: 1 });
+      return this.#issue(name, { dueMs: nextMs, attempt: 1 }, now);
     }
     const { count, latestMs } = dueTimesBetween(next, record.handledMs, now);
     const runs = record.plan.missed === "latest" || now - latestMs <= graceMs;
     record.handledMs = latestMs;
     this.#count(name, "missed", runs ? count - 1 : count);
-    if (runs) this.#issue(name, { dueMs: latestMs, attempt: 1 });
+    if (runs) this.#issue(name, { dueMs: latestMs, attempt: 1 }, now);
     else this.#schedule(name, now);
   }
 
-  #issue(name: string, run: NonNullable<JobRecord["again"]>): void {
+  #issue(name: string, run: NonNullable<JobRecord["again"]>, now: number): void {
     const record = this.#records.get(name)!;
     const { epoch } = this.#options;
     const { session } = this.#assigned.get(name)!;
     const token = record.token = Math.max(record.token + 1, epoch);
     record.again = undefined;
     record.turn = { kind: "job", name, session, reign: epoch, token, ...run };
+    record.issued = { token, member: this.#options.memberNameOf(session), atMs: now };
     this.#save(name);
     this.#offer(record.turn);
   }
 
-  #replied({ grant, outcome, agoMs = 0, tookMs = 0 }: Replied<RunGrant>, now: number): void {
+  #replied(reply: Replied<RunGrant>, now: number): void {
+    const { grant, outcome, agoMs = 0, tookMs = 0, error } = reply;
     const { name, dueMs, attempt } = grant;
     const record = this.#records.get(name)!;
     if (outcome !== "declined" && outcome !== "lost") {
@@ -231,6 +283,10 @@ export class Runs {
     }
     if (outcome === "busy") return this.#offer(grant);
     record.turn = undefined;
+    if (outcome !== "declined") {
+      const run = { ...runOf(record, grant), outcome, durationMs: reply.tookMs, error };
+      record.runs = [run, ...record.runs ?? []].slice(0, MAX_RUNS);
+    }
     if (outcome === "declined") record.again = { dueMs, attempt };
     else if (outcome === "lost" && record.plan.retry) {
       record.again = { dueMs, attempt: attempt + 1 };

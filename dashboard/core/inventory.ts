@@ -1,0 +1,106 @@
+/**
+ * What the application keeps in a cluster: the `inventory` of the status document. Instants are milliseconds since 1970.
+ *
+ * @module
+ */
+import type { JobStatus } from "../../kit/pure/job_status.ts";
+
+/** A lock or a singleton task. */
+export interface HolderStatus {
+  readonly name: string;
+  /** `undefined` between two holders, or while the holder does not respond. */
+  readonly holder?: string | undefined;
+  readonly sinceMs?: number | undefined;
+  readonly token?: number | undefined;
+  /** The calls that wait for a lock, or the members that could take over a task. */
+  readonly waiters: readonly { readonly member: string; readonly count: number }[];
+}
+
+/** One store. The counters are sums over the members' lifetimes. */
+export interface StoreStatus {
+  readonly name: string;
+  /** Without replicas, and with expired entries that are not deleted yet. */
+  readonly entries: number;
+  /** Without replicas. */
+  readonly bytes: number;
+  readonly reads: number;
+  readonly hits: number;
+  readonly writes: number;
+  readonly failures: number;
+  readonly evictions: number;
+  readonly evict?: "lru" | undefined;
+  /** The limit on each member. */
+  readonly maxBytes?: number | undefined;
+}
+
+/** One kind of objects. */
+export interface KindStatus {
+  readonly name: string;
+  /** How many members declare it. */
+  readonly members: number;
+  /** Its objects in memory. */
+  readonly live: number;
+  /** Calls, requests, messages and alarms, over the members' lifetimes. */
+  readonly events: number;
+}
+
+/** The memory of one member's replicas. */
+export interface MemoryStatus {
+  readonly member: string;
+  /** All that counts against the budget. */
+  readonly dataBytes: number;
+  /** The part in stores with an eviction policy. */
+  readonly evictableBytes: number;
+  /** The part in the storage of objects. */
+  readonly objectBytes: number;
+  /** `undefined` without a limit, and for the default one until the member has data. */
+  readonly budgetBytes?: number | undefined;
+}
+
+/** The store calls of one interval, which ends at `atMs`. The latencies are those of the slowest member. */
+export interface TrafficSample {
+  readonly atMs: number;
+  readonly readsPerSecond: number;
+  readonly writesPerSecond: number;
+  readonly failuresPerSecond: number;
+  readonly p50Ms?: number | undefined;
+  readonly p99Ms?: number | undefined;
+}
+
+/** Of one member, or merged. */
+export interface Inventory {
+  /** Those that need attention first. */
+  readonly jobs: readonly JobStatus[];
+  readonly counts: Readonly<Record<"locks" | "lockWaiters" | "singletons", number>>;
+  /** The longest held first. Only with details. */
+  readonly locks?: readonly HolderStatus[] | undefined;
+  /** Only with details. */
+  readonly singletons?: readonly HolderStatus[] | undefined;
+  /** The largest first. */
+  readonly stores: readonly StoreStatus[];
+  readonly kinds: readonly KindStatus[];
+  readonly memory: readonly MemoryStatus[];
+  /** The oldest first. */
+  readonly traffic: readonly TrafficSample[];
+  /** The lists that were cut off at the limit. */
+  readonly truncated: readonly string[];
+  /** The members that did not respond, whose share is left out. */
+  readonly missing: readonly string[];
+}
+
+/** Selects from an inventory. */
+export interface InventoryQuery {
+  /** Whether to include the names of locks and singleton tasks, and error texts. */
+  readonly details: boolean;
+  /** Of names. */
+  readonly prefix: string;
+  /** For each list. */
+  readonly limit: number;
+}
+
+/** The largest {@link InventoryQuery.limit}. */
+export const MAX_LISTED = 1_000;
+/** The interval of a {@link TrafficSample}. */
+export const SAMPLE_INTERVAL_MS = 5_000;
+/** How many samples are kept. */
+export const MAX_SAMPLES = 60;
