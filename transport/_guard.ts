@@ -18,15 +18,24 @@ export function logFailure(message: string, error: unknown): void {
 
 /** Wraps a handler so that it always gives a response that can be sent. By itself Bun shows clients an error's stack, and Node logs nothing. */
 export function guarded(handler: Handler): Handler {
-  return async (request, env) => {
+  return (request, env) => {
     try {
-      return sendable(await handler(request, env), request, env);
+      const response = handler(request, env);
+      if (typeof (response as Promise<Response>)?.then !== "function") {
+        return sendable(response as Response, request, env);
+      }
+      return Promise.resolve(response).then((response) => sendable(response, request, env))
+        .catch((error) => failed(error, request));
     } catch (error) {
-      if (!request.signal.aborted) logFailure("a request handler failed", error);
-      const isTimeout = error instanceof Error && error.name === "TimeoutError";
-      return new Response(null, { status: isTimeout ? 504 : 500 });
+      return failed(error, request);
     }
   };
+}
+
+function failed(error: unknown, request: Request): Response {
+  if (!request.signal.aborted) logFailure("a request handler failed", error);
+  const isTimeout = error instanceof Error && error.name === "TimeoutError";
+  return new Response(null, { status: isTimeout ? 504 : 500 });
 }
 
 function sendable(response: Response, request: Request, env: unknown): Response {
@@ -35,13 +44,13 @@ function sendable(response: Response, request: Request, env: unknown): Response 
     throw new TypeError("Cannot respond as 'fetch' must return an unread Response");
   }
   const { status, statusText, headers } = response;
-  assertSendable(headers);
+  const needsCare = assertSendable(headers);
   if (status === 101) return response;
-  const isMalformed = hasHopByHop(headers) && httpVersionMajor(request, env) === 2;
+  const isMalformed = needsCare && hasHopByHop(headers) && httpVersionMajor(request, env) === 2;
   // Without a stream, Deno answers HEAD with `content-length: 0`.
   const needsStream = "Deno" in globalThis && status === 200 && request.method === "HEAD" &&
     !headers.has("content-length") && response.body === null;
-  if (!isMalformed && !needsStream && !isDecoded(response)) return response;
+  if (!isMalformed && !needsStream && !(needsCare && isDecoded(response))) return response;
   const body = needsStream
     ? new ReadableStream({ pull: (sink) => sink.close() }, { highWaterMark: 0 })
     : response.body;

@@ -54,12 +54,20 @@ export function relayedHeaders(response: Response): Headers {
   return headers;
 }
 
-/** `Headers` allows control characters that HTTP forbids, and `Deno.serve` aborts the process on them. @throws {TypeError} On the first. */
-export function assertSendable(headers: Headers): void {
+/**
+ * `Headers` allows control characters that HTTP forbids, and `Deno.serve` aborts the process on them.
+ *
+ * @returns Whether a header is hop-by-hop or names an encoding. One pass is cheaper than a lookup for each.
+ * @throws {TypeError} On the first control character.
+ */
+export function assertSendable(headers: Headers): boolean {
+  let needsCare = false;
   for (const [name, value] of headers) {
+    needsCare ||= name === "content-encoding" || HOP_BY_HOP.includes(name);
     if (!/[^\t\x20-\x7e\x80-\uffff]/.test(value)) continue;
     throw new TypeError(
       `Cannot respond as the header '${name}' has a control character: encode its value`,
     );
   }
+  return needsCare;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { changedPartitions } from "./changed_partitions.ts";
 import {
   electLeaders,
   type Move as Transfer,
@@ -143,4 +144,15 @@ export function running({ members, partitions }: State): readonly Transfer[] {
       sources: [leader?.member ?? synced[0]?.member ?? ""].map(nameOf),
     }))
   );
+}
+
+/** Whether two states need the same placement decisions, as when only settings changed or partitions got their first write. */
+export function samePlacement(a: State, b: State): boolean {
+  return a.members === b.members && a.pinned === b.pinned && a.rebalance === b.rebalance &&
+    a.pausedUntilMs === b.pausedUntilMs &&
+    changedPartitions(a.partitions, b.partitions).every((partition) => {
+      const [old, now] = [a.partitions[partition]!, b.partitions[partition]!];
+      return old.stored === undefined && old.synced === now.synced && old.behind === now.behind &&
+        old.leader === now.leader && old.next === now.next;
+    });
 }

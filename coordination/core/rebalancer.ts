@@ -12,6 +12,7 @@ import {
   moveOf,
   planOf,
   running,
+  samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
 import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
@@ -79,7 +80,10 @@ export class Rebalancer {
     }
     if (isRequested) this.#changedMs = -Infinity;
     const mayBalance = nowMs >= this.deadline && !(wallMs < (state.pausedUntilMs ?? 0));
-    if (this.#idle?.state === state && this.#idle.mayBalance === mayBalance) return undefined;
+    if (this.#idle?.mayBalance === mayBalance && samePlacement(this.#idle.state, state)) {
+      this.#idle = { state, mayBalance };
+      return undefined;
+    }
     const free = state.partitions.flatMap(({ leader, doubt }, id) =>
       leader === undefined && doubt === undefined ? [id] : []
     );

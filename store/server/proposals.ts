@@ -5,6 +5,8 @@ import type { Assignment } from "../core/messages.ts";
 import type { Proposal } from "../core/replicator.ts";
 import { parseReplicaId } from "./assignments.ts";
 
+const WIDEN_AT_PARTITIONS = 32;
+
 /** Sends the data plane's commands to the control plane: each once, and those of one turn together. */
 export class Proposals {
   readonly #context: MemberContext;
@@ -57,12 +59,26 @@ export class Proposals {
       const tokens: [number, number][] = [];
       const committed = new Promise<void>((resolve) => defer(resolve)).then(() => {
         this.#batch = undefined;
-        return this.#propose({ type: "storeMany", tokens });
+        return this.#propose({ type: "storeMany", tokens: this.#widened(tokens) });
       });
       this.#batch = { tokens, committed };
     }
     this.#batch.tokens.push([partition, token]);
     return this.#batch.committed;
+  }
+
+  /** Once keys have reached many of a leader's partitions they will reach all, and one commit serves the rest. */
+  #widened(tokens: readonly [number, number][]): readonly [number, number][] {
+    const { state: { partitions }, leaderships } = this.#context;
+    const unstored: [number, number][] = [];
+    let storedCount = tokens.length;
+    partitions.forEach(({ stored }, partition) => {
+      const token = leaderships.tokenOf(partition);
+      if (token === undefined) return;
+      if (stored === undefined) unstored.push([partition, token]);
+      else storedCount++;
+    });
+    return storedCount < WIDEN_AT_PARTITIONS ? tokens : [...new Map([...unstored, ...tokens])];
   }
 
   #assign(key: string, change: PartitionChange): void {
