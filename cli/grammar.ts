@@ -33,6 +33,8 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   count: { value: "N", help: "exit after N updates" },
   drain: { value: "NAME", help: "as if this member were drained; may be repeated" },
   add: { value: "NAME[@ZONE]", help: "as if this member joined; may be repeated" },
+  prefix: { value: "TEXT", help: "only names or keys that begin with this" },
+  limit: { value: "N", help: "at most this many" },
   yes: { help: "do not ask" },
   help: { help: "show this" },
 };
@@ -40,7 +42,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
 /** One command. */
 export interface Command {
   readonly help: string;
-  /** Names the one argument that it needs. */
+  /** Names the arguments that it needs, separated by spaces. */
   readonly argument?: string;
   /** Describes arguments that it takes in any number. */
   readonly rest?: string;
@@ -69,6 +71,34 @@ const DEFINITIONS = {
     argument: "KEY",
     options: REMOTE_OPTIONS,
   },
+  jobs: {
+    help: "list jobs; show NAME lists its last runs, run NAME starts one now",
+    rest: "[show|run NAME]",
+    options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
+  },
+  locks: {
+    help: "show who holds and awaits locks and singleton tasks",
+    options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
+  },
+  stores: {
+    help: "show stores, object kinds and each member's memory",
+    options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
+  },
+  get: {
+    help: "print a value",
+    argument: "STORE KEY",
+    options: ["secret-file", ...REMOTE_OPTIONS],
+  },
+  keys: {
+    help: "list a store's keys",
+    argument: "STORE",
+    options: ["prefix", "limit", "secret-file", ...REMOTE_OPTIONS],
+  },
+  objects: {
+    help: "list the objects of a kind that are live or stored",
+    argument: "KIND",
+    options: ["prefix", "limit", "secret-file", ...REMOTE_OPTIONS],
+  },
   plan: {
     help: "show what would move, and move nothing",
     options: ["drain", "add", ...REMOTE_OPTIONS],
@@ -76,6 +106,11 @@ const DEFINITIONS = {
   drain: {
     help: "move everything off a member, so that it can be stopped",
     argument: "NAME",
+    options: ["secret-file", ...REMOTE_OPTIONS],
+  },
+  remove: {
+    help: "evict a member that is down, so that its replicas are replaced now",
+    argument: "MEMBER",
     options: ["secret-file", ...REMOTE_OPTIONS],
   },
   backup: {
@@ -111,7 +146,7 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.entries<Com
 export function helpOf(name = ""): readonly string[] {
   const command = COMMANDS.get(name);
   const line = (word: string, value = "", help: string) =>
-    `  ${`${word} ${value}`.padEnd(20)}${help}`;
+    `  ${`${word} ${value}`.padEnd(22)}${help}`;
   if (command !== undefined) {
     const { argument = command.rest, help, options } = command;
     return [
@@ -128,7 +163,7 @@ export function helpOf(name = ""): readonly string[] {
     `Usage: ${PROGRAM} COMMAND [options]`,
     "",
     ...[...COMMANDS].map(([word, { argument, rest, help }]) =>
-      line(word, argument ?? (rest && "[FILE]"), help)
+      line(word, argument ?? rest?.replace(/ \[.*\]\]$/, "]"), help)
     ),
     "",
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",

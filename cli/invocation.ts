@@ -54,8 +54,9 @@ export class Invocation {
         throw usage(`--${option} needs a value: ${wanted}`);
       }
     }
-    if (command.rest === undefined && rest.length !== (command.argument === undefined ? 0 : 1)) {
-      const wanted = command.argument === undefined ? "no argument" : `one ${command.argument}`;
+    const names = command.argument?.split(" ") ?? [];
+    if (command.rest === undefined && rest.length !== names.length) {
+      const wanted = names.map((one) => `one ${one}`).join(" and ") || "no argument";
       throw usage(`${name} takes ${wanted}: see ${PROGRAM} ${name} --help`);
     }
     return name as CommandName;

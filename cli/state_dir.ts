@@ -29,6 +29,12 @@ function secretVariable(): string | undefined {
   return ["CK_SECRET", "CLUSTER_SECRET"].find((name) => process.env[name]);
 }
 
+/** Whether {@link secretOf} has a source. */
+export function hasSecret(invocation: Invocation): boolean {
+  return invocation.has("secret-file") || secretVariable() !== undefined ||
+    existsSync(pathOf(invocation, "secret"));
+}
+
 /** From `--secret-file`, else `CK_SECRET` or `CLUSTER_SECRET`, else the file of `up`. @throws {Failure} When there is none. */
 export function secretOf(invocation: Invocation): string {
   const named = invocation.text("secret-file");
@@ -37,7 +43,7 @@ export function secretOf(invocation: Invocation): string {
     return oneLine(trimSecret(process.env[variable]!), variable);
   }
   const path = named ?? pathOf(invocation, "secret");
-  if (named === undefined && !existsSync(path)) {
+  if (!hasSecret(invocation)) {
     throw new Failure(
       "denied",
       "this needs the cluster's secret: set CLUSTER_SECRET, or give --secret-file",

@@ -60,6 +60,11 @@ export function print(lines: readonly string[]): void {
   process.stdout.write(lines.map((line) => `${line}\n`).join(""));
 }
 
+/** Resolves when the reader of stdout has caught up. */
+export function flushed(): Promise<void> {
+  return new Promise((resolve) => void process.stdout.write("", () => resolve()));
+}
+
 /** Writes a result as one line of JSON. */
 export function printJson(value: unknown): void {
   print([printable(JSON.stringify(value))]);

@@ -3,10 +3,11 @@ import type { KeepAlive } from "../kit/keep_alive.ts";
 import { batchedDefer } from "../kit/turn.ts";
 import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
-import type { ClusterReader } from "./facade.ts";
+import type { ClusterAdmin } from "./facade.ts";
 import { type Backend, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
 import { MemberRuntime, type MemberRuntimeOptions } from "./member_runtime.ts";
 import { leaderHookWork, runAssignmentHook } from "./hook_calls.ts";
+import { serveOperators } from "./operator/serve.ts";
 import { profileOf, type ResolvedOptions } from "./resolved_options.ts";
 import { applyProviderAssignment } from "./handoff/provider_transfer.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
@@ -30,7 +31,7 @@ export interface CreateRuntimeOptions {
 
 /** Assembles the runtime of a member that is starting. */
 export function createRuntime(
-  cluster: ClusterReader,
+  cluster: ClusterAdmin,
   { options, addr, simulatedHost, transport, keepAlive, seeds, create, emit }: CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
@@ -100,5 +101,6 @@ export function createRuntime(
       runtime.soleReplicas.tracked(leaderHookWork(cluster, { hooks, clock, logger })),
     );
   }
+  serveOperators(cluster, runtime);
   return runtime;
 }

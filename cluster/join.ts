@@ -115,6 +115,7 @@ export async function listenAndJoin(
     }, { onClosed, direct: port.direct, keepAlive });
     app.route("/", cluster.routes());
     app.route("/cluster", cluster.api());
+    app.get("/", (c) => c.redirect("./cluster"));
     app.route("/", cluster.metricsRoutes());
     close = () => cluster.close();
     if (closes) undo.push(closeOnSignals(cluster));

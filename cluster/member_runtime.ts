@@ -13,6 +13,7 @@ import {
   type State,
 } from "../coordination/core/state.ts";
 import { Backups } from "./backup/backups.ts";
+import { LocalInventory } from "./inventory/local.ts";
 import { confirmedView, downMembers } from "./observe/confirmed.ts";
 import type { ClusterEvent } from "./observe/event_map.ts";
 import { EventFeed, type LocalView } from "./observe/events.ts";
@@ -78,6 +79,7 @@ export class MemberRuntime implements DataContext {
   readonly calls: Calls = new Calls();
   readonly requests: StoreClient;
   readonly backups: Backups;
+  readonly #inventory: LocalInventory;
   readonly persistence: Persistence;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
   readonly clock: StrategyOptions["clock"];
@@ -177,6 +179,7 @@ export class MemberRuntime implements DataContext {
     });
     this.requests = new StoreClient(this, this.data, options.writer);
     this.backups = new Backups(this, this.options.secret !== undefined);
+    this.#inventory = new LocalInventory(this);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     // A partition's leader coordinates its locks and jobs, even if this process declares none.
     this.rpc.respond(JOBS, async (request) => {
@@ -207,13 +210,20 @@ export class MemberRuntime implements DataContext {
     return this.#services.get(name) as T;
   }
 
+  /** A service that was created already. */
+  findService<T>(name: string): T | undefined {
+    return this.#services.get(name) as T | undefined;
+  }
+
   /** Opens persistent storage and joins the cluster. Resolves once this member has a session. */
   async start(signal?: AbortSignal): Promise<void> {
     assertPersistentAssignments(this.options);
     await this.persistence.open();
     if (this.#closed) throw new StoppedError("start");
     await this.strategy.start(signal);
-    if (!this.#closed) this.monitor.start();
+    if (this.#closed) return;
+    this.monitor.start();
+    this.#inventory.traffic.start();
   }
 
   /** Partitions that this member is sending now. */
@@ -278,6 +288,7 @@ export class MemberRuntime implements DataContext {
     this.#warnings.close();
     this.requests.close();
     this.backups.close();
+    this.#inventory.traffic.close();
     this.assignments.close();
     this.sender.close();
     this.data.close();

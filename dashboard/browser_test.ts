@@ -4,6 +4,7 @@ import { Hono } from "hono";
 import { basicAuth } from "hono/basic-auth";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { Cluster, memory } from "../cluster/mod.ts";
+import { exclusive, once } from "../objects/mod.ts";
 import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
 import { freePorts, MemberProcess } from "../tests/_harness_members.ts";
 import { listen } from "../transport/listen.ts";
@@ -59,6 +60,53 @@ describe("the page in a browser", needsBrowser(), () => {
       for (const member of members) await member.end("SIGKILL");
     }
   });
+
+  it(
+    "shows jobs, locks and stores live, with details only where they are enabled",
+    SLOW,
+    async () => {
+      const odd = `"'></script><u>&amp;${"long".repeat(30)}`;
+      const coordination = memory();
+      const cluster = await Cluster.join({ name: "a", coordination, secret: "s", logger: false });
+      once(cluster, odd, "*/10 * * * * *", () => Promise.reject(new Error(`private ${odd}`)));
+      const held = Promise.withResolvers<void>();
+      void exclusive(cluster, `private ${odd}`, () => (held.resolve(), new Promise(() => {})));
+      await held.promise;
+      await cluster.store(odd).set("key", 1);
+      await coordination.advance(12_000);
+      const app = new Hono().route("/open", cluster.api()).route(
+        "/ops",
+        cluster.api({ details: true }),
+      );
+      await using server = await listen({ fetch: (request) => app.fetch(request) });
+      await visit(
+        `http://${server.addr}/ops`,
+        { viewport: { width: 360, height: 740 } },
+        async (page) => {
+          assertEquals(await page.textContent("#jobs .error"), `Error: private ${odd}`);
+          assertStringIncludes((await page.textContent("#locks tbody"))!, `private ${odd}`);
+          await page.locator("#jobs summary").press("Enter");
+          const runs = await page.locator("#jobs tbody tr").count();
+          await cluster.store(odd).get("key");
+          await coordination.advance(10_000);
+          await page.locator("#jobs tbody tr").nth(runs).waitFor();
+          await page.locator("#stores").getByText("100.0 %").waitFor();
+          assert(
+            await page.evaluate(
+              "document.querySelector('#rate path.series0').getBBox().height > 0",
+            ),
+          );
+          assertEquals(await page.locator("u").count(), 0);
+          assertEquals(await page.evaluate("document.documentElement.scrollWidth"), 360);
+        },
+      );
+      await visit(`http://${server.addr}/open`, {}, async (page) => {
+        await page.getByText("1 lock held").waitFor();
+        await page.locator("#jobs summary").getByText("failed", { exact: true }).waitFor();
+        assert(!(await page.content()).includes("private"));
+      });
+    },
+  );
 
   it(
     "keeps names as text, and works by keyboard, on a phone, in the dark, behind a password",

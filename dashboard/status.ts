@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Inventory } from "./core/inventory.ts";
 
 /** A cluster's health, with reasons. */
 export interface Health {
@@ -144,6 +145,8 @@ export interface Status {
   readonly pausedForMs?: number | undefined;
   /** The latest last. */
   readonly events: readonly EventStatus[];
+  /** What the application keeps. Not for a `Node`, with `gossip()`, or below protocol level 2. */
+  readonly inventory?: Inventory | undefined;
 }
 
 /** The size of the event journal. */

@@ -129,7 +129,7 @@ export class Runner {
 
   #reportHung(): void {
     const jobs = [...this.#executions.values()].filter((one) => this.#isHung(one))
-      .map(({ grant, hold }) => `"${shown(grant.name)}" (${Math.floor(hold.ageMs / 60_000)} min)`);
+      .map(({ grant, hold }) => `${shown(grant.name)} (${Math.floor(hold.ageMs / 60_000)} min)`);
     this.#context.monitor.raise(
       "hung job",
       `runs of a job are skipped, as the previous one has not ended: ${

@@ -1,4 +1,5 @@
 import { StreamLink } from "../compat/objects/stream_link.ts";
+import { type LiveObjects, OBJECTS_SERVICE } from "../cluster/inventory/objects.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { DataContext } from "../store/partition_data.ts";
@@ -42,6 +43,7 @@ export class Host {
       SOCKET_QUERY,
       (partitions) => this.gateway.partitionsWithSockets(partitions),
     );
+    context.service(OBJECTS_SERVICE, () => liveObjectsOf(this.owner));
     drains.add((signal) => this.#drain(signal));
     detached(() => this.#tick());
     watchers.subscribe(() => this.gateway.update(), () => this.#close());
@@ -95,4 +97,23 @@ export class Host {
     this.owner.close();
     this.gateway.close();
   }
+}
+
+function liveObjectsOf({ pools, ownedPartitions }: Owner): LiveObjects {
+  return {
+    kinds: () =>
+      [...pools.values()].map(({ kind, live, events }) => ({
+        name: kind.name,
+        members: 1,
+        live,
+        events,
+      })),
+    of: (name) =>
+      [...ownedPartitions.values()].flatMap(({ slots }) => slots)
+        .flatMap(({ kind, key, activation, sockets }) =>
+          kind === name && activation
+            ? { key, events: activation.events, sockets: sockets?.size ?? 0 }
+            : []
+        ),
+  };
 }

@@ -27,6 +27,7 @@ await packages();
 const commands = [[await runtime("bun")], [Deno.execPath(), "run", "-A"], await fromSource()];
 const ZONES = "aaabbbcccc";
 const VICTIM = 4;
+const hasWorkload = !once || picture !== undefined;
 
 const ports = await freePorts(ZONES.length);
 const addrs = ports.map((port) => `127.0.0.1:${port}`);
@@ -34,7 +35,7 @@ const url = `http://${addrs[0]}/cluster`;
 const start = (i: number) =>
   new MemberProcess(
     ports[i]!,
-    [addrs.slice(0, 3).join(), `shop-${i + 1}`, `zone-${ZONES[i]}`],
+    [addrs.slice(0, 3).join(), `shop-${i + 1}`, `zone-${ZONES[i]}`, ...hasWorkload ? ["shop"] : []],
     commands[i % commands.length]!,
     new URL("./demo_page_member.ts", import.meta.url),
   );
@@ -66,7 +67,7 @@ try {
     deviceScaleFactor: 1.5,
   });
   await page?.goto(url);
-  await timeToLook();
+  await (picture === undefined ? timeToLook() : pause(30_000)); // fills the plots
   members.push(start(members.length));
   await shows(
     "the tenth gets its share",

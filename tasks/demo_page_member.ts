@@ -1,5 +1,5 @@
 /**
- * A member of `demo:page`: `PORT SEEDS NAME ZONE`. Once nine members share the partitions evenly it fills its own with entries, which it gives
+ * A member of `demo:page`: `PORT SEEDS NAME ZONE [shop]`. Once nine members share the partitions evenly it fills its own with entries, which it gives
  * away slowly enough to watch.
  *
  * @module
@@ -7,8 +7,9 @@
 import process from "node:process";
 import { Cluster } from "../cluster/mod.ts";
 import type { DataEntry } from "../cluster/handoff/provider.ts";
+import { runShop } from "./demo_page_shop.ts";
 
-const [port, seeds, name, zone] = process.argv.slice(2);
+const [port, seeds, name, zone, workload] = process.argv.slice(2);
 const tables = new Map<number, readonly DataEntry[]>();
 const cluster = await Cluster.join({
   clusterName: "shop",
@@ -18,6 +19,7 @@ const cluster = await Cluster.join({
   seeds: seeds!.split(","),
   evictAfterMs: 15_000,
   replicas: 3,
+  maxDataBytes: 32 * 1024 * 1024,
   provide: {
     durable: false,
     export: (partition) => tables.get(partition) ?? [],
@@ -26,6 +28,8 @@ const cluster = await Cluster.join({
     limits: { bytesPerSecond: 500_000 },
   },
 });
+
+if (workload === "shop") void runShop(cluster);
 
 for await (const { members, partitions } of cluster.watch()) {
   const leads = members.map((member) =>

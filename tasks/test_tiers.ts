@@ -8,7 +8,7 @@
 const SLOW: readonly RegExp[] = [
   /^examples\//,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
-  /^cli\/(backup|commands|secret|up)_test/,
+  /^cli\/(backup|commands|operator|secret|up)_test/,
   /^client\/(call|client)_test/,
   /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
@@ -19,6 +19,7 @@ const SLOW: readonly RegExp[] = [
   /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps))_test/,
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,
   /^gossip\/swim\/scenarios_test/,
+  /^cluster\/inventory\//,
   /^kit\/lock\//,
   /^membership\/node_interleavings_test/,
   /^objects\/(tests\/servers|\w+\/guarantees)_test/,

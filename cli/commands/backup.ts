@@ -7,26 +7,18 @@ import { createReadStream } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import process from "node:process";
 import { readBackup } from "../../cluster/backup/format.ts";
-import {
-  BACKUP_PROTOCOL,
-  type Message,
-  MessageStream,
-} from "../../cluster/backup/message_stream.ts";
+import { BACKUP_PROTOCOL, type Message } from "../../cluster/backup/protocol.ts";
 import type { BackupProgress } from "../../cluster/backup/types.ts";
 import { wordOf } from "../../kit/pure/words.ts";
-import { timeout } from "../../kit/timeout.ts";
-import { http2 } from "../../transport/http2.ts";
-import { NotServedError } from "../../transport/protocols/greeting.ts";
-import { Protocols } from "../../transport/protocols/protocols.ts";
-import { SecretError, secured } from "../../transport/rpc/secret.ts";
+import type { MessageStream } from "../../transport/rpc/message_stream.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
+import { connect } from "../member_connection.ts";
 import { Remote } from "../remote.ts";
 import { secretOf } from "../state_dir.ts";
 import { note, print, printable, printJson } from "../terminal.ts";
 
 const PROGRESS_INTERVAL_MS = 1_000;
-const DIAL_TIMEOUT_MS = 10_000;
 
 /** Replaces the file only when the backup is complete and on the disk. */
 export async function backup(invocation: Invocation): Promise<Outcome> {
@@ -97,46 +89,25 @@ function describe({ entries, bytes }: BackupProgress): string {
 /** Sends a command, and receives until the member reports its end. */
 async function converse(
   invocation: Invocation,
-  send: (stream: MessageStream) => Promise<void>,
+  send: (stream: MessageStream<Message>) => Promise<void>,
   onBytes?: (bytes: Uint8Array) => Promise<void>,
 ): Promise<BackupProgress> {
   const secret = secretOf(invocation);
   const timeoutMs = invocation.timeoutMs(Infinity);
   const remote = new Remote(invocation);
   await remote.clusterStatus();
-  const { addr, tls } = remote.endpoint;
-  await using protocols = new Protocols(secured(http2(tls && { tls }), { secret, refused() {} }));
-  const conn = await protocols.transport(BACKUP_PROTOCOL).dial(addr, { timeoutMs: DIAL_TIMEOUT_MS })
-    .catch((error) => {
-      if (error instanceof SecretError) throw new Failure("denied", error.message);
-      throw error instanceof NotServedError
-        ? new Failure("failed", `${addr} serves no backups: upgrade @ck/cluster on it`)
-        : new Failure("unreachable", `${wordOf(error)}. Give a member's own port with --url`);
-    });
-  const stream = new MessageStream(conn);
-  let failure: string | undefined;
-  const timer = timeout(timeoutMs, () => {
-    failure = "it did not finish within --timeout";
-    conn.abort();
-  });
+  await using connection = await connect<Message>(remote, BACKUP_PROTOCOL, { secret, timeoutMs });
   // If the member stops reading, its error says why.
-  send(stream).catch((error) => error?.code !== undefined && conn.abort());
+  send(connection.stream).catch((error) => error?.code !== undefined && connection.abort());
   let progress: BackupProgress = { entries: 0, bytes: 0 };
-  try {
-    for (let nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;;) {
-      const message: Message = await stream.receive().catch((error) => {
-        throw new Failure("failed", failure ?? `the member at ${addr} was lost: ${wordOf(error)}`);
-      });
-      if (ArrayBuffer.isView(message)) await onBytes?.(message);
-      else if (message.type === "error") throw new Failure("failed", message.message);
-      else if (message.type !== "progress") return progress;
-      else progress = { entries: message.entries, bytes: message.bytes };
-      if (performance.now() < nextNoteMs || invocation.has("json")) continue;
-      nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;
-      note([describe(progress)]);
-    }
-  } finally {
-    clearTimeout(timer);
-    conn.abort();
+  for (let nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;;) {
+    const message = await connection.receive();
+    if (ArrayBuffer.isView(message)) await onBytes?.(message);
+    else if (message.type === "error") throw new Failure("failed", message.message);
+    else if (message.type !== "progress") return progress;
+    else progress = { entries: message.entries, bytes: message.bytes };
+    if (performance.now() < nextNoteMs || invocation.has("json")) continue;
+    nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;
+    note([describe(progress)]);
   }
 }

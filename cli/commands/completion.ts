@@ -68,13 +68,24 @@ async function candidates(
   const command = COMMANDS.get(name);
   if (isOption) return [...command?.options ?? ["version"], "help"].map((option) => `--${option}`);
   const previous = /^--(.+)/.exec(before.at(-1) ?? "")?.[1] ?? "";
-  const argument = name === "help" ? "COMMAND" : command?.argument;
-  switch (OPTIONS[previous]?.value ?? (rest.length === 0 && argument)) {
+  const signature = name === "help" ? "COMMAND" : name === "jobs" ? "VERB JOB" : command?.argument;
+  const names = async (list: "jobs" | "stores" | "kinds") =>
+    (await new Remote(invocation).status()).inventory?.[list].map((one) => one.name) ?? [];
+  switch (OPTIONS[previous]?.value ?? signature?.split(" ")[rest.length]) {
+    case "VERB":
+      return ["run", "show"];
+    case "JOB":
+      return await names("jobs");
+    case "STORE":
+      return await names("stores");
+    case "KIND":
+      return await names("kinds");
     case "COMMAND":
       return [...COMMANDS.keys()];
     case "SHELL":
       return [...SCRIPTS.keys()];
     case "NAME":
+    case "MEMBER":
       return (await new Remote(invocation).status()).members.map((member) => member.name);
     default:
       return [];

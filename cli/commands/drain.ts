@@ -3,6 +3,7 @@ import { listed, shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
+import { Operator } from "../member_connection.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson } from "../terminal.ts";
 
@@ -24,7 +25,7 @@ export async function drain(invocation: Invocation): Promise<Outcome> {
     throw new Failure("failed", `no other member can take what ${name} holds: start one first`);
   }
   if (coordination === "gossip") await remote.connectTo(member, clusterName); // a gossip member can only drain itself
-  const execution = remote.execute("/drain", { member: name }, options);
+  const execution = new Operator(remote, options).executeOrPost("/drain", { member: name });
   if (!invocation.has("json")) reportProgress(remote, name);
   await execution.finally(() => remote.close());
   if (invocation.has("json")) printJson({ drained: name, held: member.holds });

@@ -10,6 +10,7 @@ import { compareNames } from "../../kit/pure/names.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
+import { Operator } from "../member_connection.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
 
@@ -31,7 +32,7 @@ export async function recover(invocation: Invocation): Promise<Outcome> {
   ) {
     throw new Failure("failed", "nothing was changed, as other members answer now: run it again");
   }
-  await remote.execute("/recover", {}, options);
+  await new Operator(remote, options).executeOrPost("/recover", {});
   if (invocation.has("json")) printJson({ recovered: newest.name, without: missing });
   else {print([
       printable(`Recovered on ${newest.name}. The members that run join it by themselves.`),

@@ -3,7 +3,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Transport } from "../../transport/transport.ts";
-import { BACKUP_PROTOCOL } from "./message_stream.ts";
+import { BACKUP_PROTOCOL } from "./protocol.ts";
 import { type BackupCommands, serveCommand } from "./serve.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { backUp } from "./backup.ts";

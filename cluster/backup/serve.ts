@@ -1,7 +1,8 @@
 import { ClusterError } from "../../coordination/errors.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import type { Conn } from "../../transport/transport.ts";
-import { MessageStream } from "./message_stream.ts";
+import { MessageStream } from "../../transport/rpc/message_stream.ts";
+import type { Message } from "./protocol.ts";
 import type { BackupOptions } from "./types.ts";
 
 /** What the command line can ask of a member. */
@@ -18,7 +19,7 @@ const IDLE_TIMEOUT_MS = 60_000;
 
 /** Serves one command of the command line. */
 export async function serveCommand(conn: Conn, commands: BackupCommands): Promise<void> {
-  const stream = new MessageStream(conn);
+  const stream = new MessageStream<Message>(conn);
   const receive = () => {
     conn.setReadDeadline(IDLE_TIMEOUT_MS);
     return stream.receive();

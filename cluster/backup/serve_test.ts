@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { it } from "node:test";
 import { clusterOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
-import { MessageStream } from "./message_stream.ts";
+import { MessageStream } from "../../transport/rpc/message_stream.ts";
 
 it("a member without a secret serves no backup command to a peer without one", async () => {
   const { world, members: [a, b] } = await clusterOf("ab");

@@ -81,19 +81,13 @@ export async function handleAdminRequest(
   const text = await readBody(c, limits);
   if (typeof text !== "string") return text;
   try {
-    const body = parse(text, operation.fields);
-    if (
-      operation !== ADMIN_OPERATIONS["/recover"] && body.dryRun !== true &&
-      !runtime()?.strategy.hasQuorum
-    ) {
-      throw new ClusterError(
-        "noMajority",
-        `Cannot execute the request: ${cluster.health.reasons.join("; ")}`,
-      );
-    }
     // Deno prints a warning when a request's signal is read, and the signal would only cancel the wait.
     const { signal } = "Deno" in globalThis ? new AbortController() : c.req.raw;
-    const result = await operation.run(cluster, body, signal) ?? null;
+    const result = await runAdminOperation(operation, text, {
+      cluster,
+      runtime: runtime(),
+      signal,
+    });
     return c.json({ success: true, result, epoch: cluster.version });
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
@@ -104,6 +98,29 @@ export async function handleAdminRequest(
     const isMisuse = error instanceof TypeError || error instanceof RangeError;
     return c.json({ error: message }, isMisuse ? 400 : 503);
   }
+}
+
+/** Validates the JSON body of an authenticated request, and executes it. */
+export async function runAdminOperation(
+  operation: AdminOperation,
+  text: string,
+  { cluster, runtime, signal }: {
+    readonly cluster: ClusterAdmin;
+    readonly runtime: ReturnType<HttpContext["runtime"]>;
+    readonly signal: AbortSignal;
+  },
+): Promise<unknown> {
+  const body = parse(text, operation.fields);
+  if (
+    operation !== ADMIN_OPERATIONS["/recover"] && body.dryRun !== true &&
+    !runtime?.strategy.hasQuorum
+  ) {
+    throw new ClusterError(
+      "noMajority",
+      `Cannot execute the request: ${cluster.health.reasons.join("; ")}`,
+    );
+  }
+  return await operation.run(cluster, body, signal) ?? null;
 }
 
 /** Returns the body, or an error response if it is too large or too slow. */

@@ -16,7 +16,11 @@ export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
   const { cluster, counts } = context;
   const limits = limitsOf(options);
   const app = new App();
-  mountStatus(app, cluster);
+  const hasSecret = context.options.secret !== undefined;
+  if (limits.details && !hasSecret) {
+    context.options.logger.warn("the dashboard shows no details, as the cluster has no 'secret'");
+  }
+  mountStatus(app, cluster, limits.details && hasSecret);
   const route = (path: string, methods: readonly string[], handler: Read) => {
     const allow = methods.join(", ");
     app.all(path, async (c) => {

@@ -1,7 +1,14 @@
-import { assertInteger, settle } from "../../kit/pure/options.ts";
+import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
 
-/** Limits of `cluster.api()`, each an integer of 1 or more. Those for headers and connections are your server's. */
+/** Options of `cluster.api()`. Each limit is an integer of 1 or more; those for headers and connections are your server's. */
 export interface ApiOptions {
+  /**
+   * Whether the dashboard and `/status` show the names of locks and singleton tasks, and what jobs threw. Everyone who reaches
+   * these routes then sees them, so put them behind your login. It has no effect in a cluster without a `secret`.
+   *
+   * @default {false}
+   */
+  readonly details?: boolean;
   /** A longer body gets 413. @default {1048576} */
   readonly maxBodyBytes?: number;
   /** A body that takes longer gets 408. @default {10000} */
@@ -14,9 +21,12 @@ export interface ApiOptions {
 export function limitsOf(options: ApiOptions): Required<ApiOptions> {
   const action = "serve the API";
   const defaults = { maxBodyBytes: 1024 * 1024, bodyTimeoutMs: 10_000, maxStreams: 10_000 };
-  const limits = settle(action, options, defaults);
+  const { details, ...limits } = settle(action, options, { ...defaults, details: false });
+  if (typeof details !== "boolean") {
+    throw new TypeError(misuse(action, "'details' must be true or false", details));
+  }
   for (const [name, value] of Object.entries(limits)) {
     assertInteger(action, name, value, 2 ** 31 - 1);
   }
-  return limits;
+  return { ...limits, details };
 }

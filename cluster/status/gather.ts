@@ -6,7 +6,9 @@
 import { overallHealth } from "../../dashboard/core/reading.ts";
 import { Dashboard } from "../../dashboard/dashboard.ts";
 import { type EventStatus, MAX_EVENTS, type Status } from "../../dashboard/status.ts";
-import { type Round, Survey } from "../../dashboard/survey.ts";
+import { ANSWER_TIMEOUT_MS, type Round, Survey } from "../../dashboard/survey.ts";
+import { levelOf } from "../../coordination/protocol.ts";
+import { gatherInventory } from "../inventory/gather.ts";
 import type { ClusterReader } from "../facade.ts";
 import { nameOf, NO_STATE, type State } from "../../coordination/core/state.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
@@ -15,13 +17,17 @@ import { internalsOf } from "../internals.ts";
 import { type Reporter, STATUS, type StatusRequest } from "./reporter.ts";
 import { type Addressed, tablesOf } from "./tables.ts";
 
-/** Creates a member's dashboard, which also works before startup. */
+/** The length of the inventory's lists, which every round sends. */
+const MAX_ROWS = 100;
+
+/** Creates a member's dashboard, which also works before startup. @param details See `ApiOptions`. */
 export function dashboardOf(
   cluster: ClusterReader,
   reporter: () => Reporter | undefined,
   ended: AbortSignal,
+  details: boolean,
 ): Dashboard {
-  const gatherer = new Gatherer(cluster);
+  const gatherer = new Gatherer(cluster, details);
   const { waiting } = internalsOf(cluster, "show the status");
   return new Dashboard(() => waiting(gatherer.status(reporter())), ended);
 }
@@ -43,16 +49,24 @@ function confirmedState({ state, strategy }: RuntimeContext, { reports }: Round)
 
 class Gatherer {
   readonly #cluster: ClusterReader;
+  readonly #details: boolean;
   #survey: Survey | undefined;
   /** Events from before this member started, from the peer with the longest journal. */
   #history: readonly EventStatus[] | undefined;
 
-  constructor(cluster: ClusterReader) {
+  constructor(cluster: ClusterReader, details: boolean) {
     this.#cluster = cluster;
+    this.#details = details;
   }
 
   async status(reporter: Reporter | undefined): Promise<Status> {
-    const round = reporter && await this.#poll(reporter);
+    const query = { details: this.#details, prefix: "", limit: MAX_ROWS };
+    const [round, inventory] = await Promise.all([
+      reporter && this.#poll(reporter),
+      reporter?.hasConsensus && levelOf(reporter.runtime.state) >= 2
+        ? gatherInventory(reporter.runtime, query, ANSWER_TIMEOUT_MS)
+        : undefined,
+    ]);
     const { self, config, health } = this.#cluster;
     const runtime = reporter?.runtime;
     const atMs = Math.round(runtime?.wallMs() ?? Date.now());
@@ -73,6 +87,7 @@ class Gatherer {
       health: overallHealth(health, tables.members),
       ...tables,
       events: events.slice(-MAX_EVENTS),
+      inventory,
     };
   }
 

@@ -20,14 +20,14 @@ export function monitorOf(cluster: ClusterReader): Monitor {
 }
 
 /** Adds the page, `/status` and `/plan`. Requests for `/` that are not for the page go on to routes that are added later. */
-export function mountStatus(app: Hono, cluster: ClusterReader): void {
-  app.route("/", monitorOf(cluster).routes(cluster));
+export function mountStatus(app: Hono, cluster: ClusterReader, details: boolean): void {
+  app.route("/", monitorOf(cluster).routes(cluster, details));
 }
 
 /** Loads all but the {@link Reporter} with the first request for it. */
 export class Monitor {
   readonly #ended = new AbortController();
-  #dashboard: Promise<Dashboard> | undefined;
+  readonly #dashboards: { open?: Promise<Dashboard>; detailed?: Promise<Dashboard> } = {};
   #plans: Promise<Plans> | undefined;
   /** Set at startup. */
   reporter: Reporter | undefined;
@@ -37,12 +37,12 @@ export class Monitor {
     this.reporter = new Reporter(runtime, hasConsensus, name);
   }
 
-  /** Creates the routes. All instances share polling rounds and limits. */
-  routes(cluster: ClusterReader): Hono {
+  /** Creates the routes. All instances with the same `details` share polling rounds and limits. */
+  routes(cluster: ClusterReader, details: boolean): Hono {
     const app = pageRoutes(() =>
-      this.#dashboard ??= import("./gather.ts").then(({ dashboardOf }) =>
-        dashboardOf(cluster, () => this.reporter, this.#ended.signal)
-      )
+      this.#dashboards[details ? "detailed" : "open"] ??= import("./gather.ts").then((
+        { dashboardOf },
+      ) => dashboardOf(cluster, () => this.reporter, this.#ended.signal, details))
     );
     app.get("/plan", async (c) => {
       this.#plans ??= import("./plans.ts").then(({ Plans }) => new Plans());

@@ -127,10 +127,11 @@ describe("GET /status", () => {
   it("and the page show no secret, setting, entry or other metadata", async () => {
     const { a } = await three({ secret: "private-1", metadata: { url: "private-2" } });
     await a.setting("private-3").set("private-4");
-    await a.store("private-5").set("private-6", "private-7");
+    await a.store("public-5").set("private-6", "private-7");
     for (const path of ["/", "/status"]) {
       const text = await (await a.api().request(path, accepting("text/html"))).text();
       assertStringIncludes(text, "zone-c");
+      assertStringIncludes(text, "public-5");
       assert(!text.includes("private"));
     }
   });

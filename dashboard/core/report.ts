@@ -4,6 +4,7 @@
  * @module
  */
 import { type EventStatus, MAX_EVENTS, type MoveStatus, type SelfReport } from "../status.ts";
+import { date, flag, list, number, optional, record, text } from "./checks.ts";
 
 /** Enough of a view to say how it differs from another. */
 export interface Outline {
@@ -24,19 +25,6 @@ export interface Report {
   /** The requested events. */
   readonly events: readonly EventStatus[];
 }
-
-type Check = (value: unknown) => boolean;
-
-const text: Check = (value) => typeof value === "string";
-const flag: Check = (value) => typeof value === "boolean";
-const number: Check = Number.isFinite;
-const date: Check = (value) => number(value) && Math.abs(value as number) <= 8.64e15;
-const optional = (check: Check): Check => (value) => value === undefined || check(value);
-const list = (check: Check, max = 100_000): Check => (value) =>
-  Array.isArray(value) && value.length <= max && value.every(check);
-const record = (fields: Readonly<Record<string, Check>>): Check => (value) =>
-  typeof value === "object" && value !== null &&
-  Object.entries(fields).every(([name, check]) => check(Reflect.get(value, name)));
 
 const REPORT = record({
   name: text,

@@ -28,3 +28,11 @@ export function size(bytes: number): string {
 export function percent(fraction: number, digits = 0): string {
   return `${(100 * fraction).toFixed(digits)} %`;
 }
+
+const COMPACT = { notation: "compact", maximumSignificantDigits: 3 } as const;
+let compactFormat: Intl.NumberFormat | undefined;
+
+/** `0.25`, `980`, `12.3K`. */
+export function compact(value: number): string {
+  return (compactFormat ??= new Intl.NumberFormat("en", COMPACT)).format(value);
+}

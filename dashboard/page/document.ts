@@ -5,6 +5,7 @@
  */
 import type { Status } from "../status.ts";
 import { events, moves } from "./activity.ts";
+import { inventorySections } from "./inventory.ts";
 import { markup } from "./markup.ts";
 import { members } from "./members.ts";
 import { partitions } from "./partitions.ts";
@@ -24,6 +25,7 @@ export function sectionsOf(status: Status): Readonly<Record<string, string>> {
     partitions: hasPartitions ? partitions(status) : "",
     moves: hasPartitions ? moves(status) : "",
     events: events(status),
+    ...inventorySections(status),
   };
   return Object.fromEntries(Object.entries(sections).map(([id, html]) => [id, String(html)]));
 }
@@ -50,6 +52,9 @@ export function documentOf(sections: Readonly<Record<string, string>>, nonce: st
 <main>
 <section id="summary">${sections.summary}</section>
 ${card("findings")}
+<div class="columns">${card("rate")}${card("latency")}${card("memory")}</div>
+${card("jobs")}
+<div class="columns">${card("stores")}${card("locks")}${card("kinds")}</div>
 ${card("members")}
 <div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>
 </main>

@@ -120,6 +120,55 @@ progress { display: block; appearance: none; width: 100%; height: 6px; margin-bo
 #events time { margin-right: 10px }
 `;
 
+const INVENTORY = `
+.columns:not(:has(> :not(:empty))), .error:empty { display: none }
+#rate, #latency, #memory { flex: 1 1 22rem }
+#rate, #latency { display: flex; flex-direction: column }
+#rate:empty, #latency:empty { display: none }
+.legend b { color: var(--text) }
+svg { flex: 1 0 84px; width: 100%; height: 84px; overflow: visible; border-block: 1px solid var(--line) }
+path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round; stroke-linejoin: round; vector-effect: non-scaling-stroke }
+.series0 { color: var(--lead) }
+.series1 { color: var(--good); stroke-dasharray: 5 4; --dash: dashed }
+.series2 { color: var(--bad); stroke-dasharray: 0 4; --dash: dotted }
+.legend [class^=series] { width: 14px; height: 4px; margin-bottom: 0; border-radius: 0; border-top: 2px var(--dash, solid) }
+.axis { display: flex; justify-content: space-between }
+#memory .scroll ul { display: grid; grid-template-columns: fit-content(35%) 1fr max-content; gap: 0 10px; align-items: center; font-size: .75rem }
+#memory .scroll li { display: contents }
+#memory .scroll small { text-align: right }
+.gauge { display: flex; height: 8px; border-radius: 3px; overflow: hidden; box-shadow: inset 0 0 0 1px var(--line) }
+.gauge i { border-radius: 0 }
+#jobs .scroll { max-height: 26rem }
+#jobs details + details, .facts tbody tr { border-top: 1px solid var(--line) }
+#jobs summary {
+  display: grid; grid-template-columns: 3fr 3fr 2fr 11.5rem 5fr 3fr; gap: 2px 14px; align-items: center;
+  padding: 6px 0; color: inherit; font-size: inherit; outline-offset: -2px;
+}
+#jobs summary > b::before { content: "▸ "; color: var(--plain) }
+#jobs [open] summary > b::before { content: "▾ " }
+#jobs .facts { margin-bottom: 10px; font-size: .75rem }
+.error { grid-column: 1 / -1; font-size: .75rem }
+.marks { display: flex; gap: 2px }
+.marks i { width: 16px; height: 16px; background: color-mix(in srgb, currentColor 16%, var(--card)) }
+.facts td { font-variant-numeric: tabular-nums }
+#stores td, #kinds td, #locks [data-label=since] { white-space: nowrap }
+#stores tr > :not(:first-child), #kinds tr > :not(:first-child) { text-align: right }
+#stores { flex: 4 1 31rem }
+#locks { flex: 3 1 25rem }
+#kinds { flex: 1 1 19rem }
+@media (max-width: 62rem) {
+  #jobs summary { display: flex; flex-wrap: wrap }
+  #jobs summary > b, .error { width: 100% }
+}
+@media (max-width: 34rem) {
+  .facts, .facts tbody { display: block }
+  .facts thead, .facts td:empty { display: none }
+  .facts tr { display: flex; flex-wrap: wrap; gap: 0 10px; padding: 6px 0 }
+  .facts tr > * { padding: 0 }
+  .facts th { width: 100% }
+}
+`;
+
 const NARROW = `
 @media (max-width: 62rem) {
   #members table, #members tbody { display: block }
@@ -144,4 +193,4 @@ const NARROW = `
 `;
 
 /** The page's style sheet. */
-export const STYLE: string = COLOURS + FRAME + SECTIONS + NARROW;
+export const STYLE: string = COLOURS + FRAME + SECTIONS + INVENTORY + NARROW;

@@ -14,12 +14,13 @@ const CONCURRENT_PARTITIONS = 16;
 const LOCAL_PAGE_BYTES = 128 * 1024;
 const POLL_MS = 10;
 
+type ScanHost = Pick<StoreHost, "running" | "waiting">;
 type Signal = AbortSignal | undefined;
 type Entry = readonly [key: string, text: string];
 
 /** Yields the pages of all partitions. No request is in flight while the consumer has one. */
 async function* pages<T extends { readonly cursor: number }>(
-  host: StoreHost,
+  host: ScanHost,
   fetch: (partition: number, cursor: number) => Promise<T>,
 ): AsyncGenerator<T> {
   const remaining = host.running("read").state.partitions.map((_, partition) => ({
@@ -41,13 +42,13 @@ async function* pages<T extends { readonly cursor: number }>(
 }
 
 /** Local pages need no I/O, and a long scan must not keep the member from renewing its lease. */
-function nextTurn(host: StoreHost): Promise<void> {
+function nextTurn(host: ScanHost): Promise<void> {
   return new Promise((resolve) => host.running("read").defer(resolve));
 }
 
 /** Yields the entries with a prefix from the leaders. */
 export async function* listEntries(
-  host: StoreHost,
+  host: ScanHost,
   prefix: string,
   signal: Signal,
 ): AsyncGenerator<readonly Entry[]> {

@@ -80,6 +80,11 @@ export class Entries {
     );
   }
 
+  /** The keys of each group. */
+  get groups(): ReadonlyMap<string, ReadonlySet<string>> {
+    return this.#groups;
+  }
+
   /** The keys of a group. */
   keysOf(group: string): readonly string[] {
     return [...this.#groups.get(group) ?? []];

@@ -1,30 +1,12 @@
-/**
- * The stream between the command line and a member, which has passed the members' handshake. The
- * client starts with a request. The backup's bytes then flow one way, and progress and the outcome
- * to the client.
- *
- * @module
- */
 import { Buffer } from "node:buffer";
-import { encodeFrame, FrameReader } from "../../transport/frame.ts";
-import type { Conn } from "../../transport/transport.ts";
-import type { BackupProgress } from "./types.ts";
-
-/** The name of its protocol. */
-export const BACKUP_PROTOCOL = "backup";
-
-/** Bytes of a backup, or a control message. */
-export type Message =
-  | Uint8Array
-  | { readonly type: "backup" | "restore" | "cancel" | "end" }
-  | { readonly type: "progress" } & BackupProgress
-  | { readonly type: "error"; readonly reason: string; readonly message: string };
+import { encodeFrame, FrameReader } from "../frame.ts";
+import type { Conn } from "../transport.ts";
 
 const BYTES = 0, JSON_TEXT = 1;
 const MAX_CHUNK_BYTES = 1024 * 1024;
 
-/** Sends and receives {@link Message}s. */
-export class MessageStream {
+/** Sends and receives bytes, which may arrive in smaller chunks, and control messages in JSON. */
+export class MessageStream<M> {
   readonly #conn: Conn;
   readonly #reader = new FrameReader({ maxFrameBytes: MAX_CHUNK_BYTES + 1 });
   readonly #received: Uint8Array[] = [];
@@ -35,7 +17,7 @@ export class MessageStream {
   }
 
   /** Resolves when the peer can take more. Messages keep their order. */
-  send(message: Message): Promise<void> {
+  send(message: M | Uint8Array): Promise<void> {
     const write = (tag: number, bytes: Uint8Array) =>
       this.#conn.write(encodeFrame(Buffer.concat([Buffer.of(tag), bytes])));
     return this.#sent = this.#sent.then(async () => {
@@ -49,7 +31,7 @@ export class MessageStream {
   }
 
   /** @throws {Error} When the stream has ended or is malformed. */
-  async receive(): Promise<Message> {
+  async receive(): Promise<M | Uint8Array> {
     while (this.#received.length === 0) {
       if (this.#reader.failure !== undefined) throw this.#reader.failure;
       const chunk = await this.#conn.read();

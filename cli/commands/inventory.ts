@@ -1,0 +1,248 @@
+/**
+ * `jobs`, `locks` and `stores`.
+ *
+ * @module
+ */
+import { type HolderStatus, type Inventory, MAX_LISTED } from "../../dashboard/core/inventory.ts";
+import {
+  durationOf,
+  hitRateOf,
+  memoryToneOf,
+  nextRunOf,
+  outcomesOf,
+  policyOf,
+  relative,
+  remarksOf,
+  RUN_TONES,
+  scheduleOf,
+  waitersOf,
+} from "../../dashboard/core/inventory_words.ts";
+import { percent, size } from "../../dashboard/core/words.ts";
+import type { JobStatus } from "../../kit/pure/job_status.ts";
+import { listed, shown } from "../../kit/pure/words.ts";
+import { Failure, type Outcome } from "../failure.ts";
+import { PROGRAM } from "../grammar.ts";
+import type { Invocation } from "../invocation.ts";
+import { NoHandshake, Operator } from "../member_connection.ts";
+import { Remote } from "../remote.ts";
+import { hasSecret } from "../state_dir.ts";
+import { type Cell, note, print, printable, printJson, table } from "../terminal.ts";
+
+type List = "jobs" | "locks" | "singletons" | "stores" | "kinds";
+
+/** `jobs`, `jobs show NAME` and `jobs run NAME`. */
+export async function jobs(invocation: Invocation): Promise<Outcome> {
+  const [, verb, name, ...surplus] = invocation.words;
+  if (verb !== undefined && (!["run", "show"].includes(verb) || !name || surplus.length > 0)) {
+    throw new Failure(
+      "usage",
+      `jobs takes nothing, show NAME or run NAME: see ${PROGRAM} jobs --help`,
+    );
+  }
+  if (verb === "run") return await runJob(invocation, name!);
+  const inventory = await inventoryOf(invocation, name);
+  if (inventory.locks === undefined) {
+    note(["Error texts are left out: they need the secret, and a member's own port."]);
+  }
+  if (name !== undefined) return showJob(invocation, inventory, name);
+  const nowMs = Date.now();
+  const rows = inventory.jobs.map((job): readonly Cell[] => {
+    const [last] = job.runs;
+    return [
+      job.name,
+      scheduleOf(job),
+      nextRunOf(job, nowMs),
+      last ? [last.outcome, RUN_TONES[last.outcome]] : "",
+      last ? relative(last.startedMs, nowMs) : "",
+      last ? durationOf(last) : "",
+      last?.member ?? "",
+      outcomesOf(job),
+      job.runs.find(({ outcome }) => outcome !== "running")?.error ?? "",
+    ];
+  });
+  const head = [
+    "JOB",
+    "SCHEDULE",
+    "NEXT",
+    "LAST RUN",
+    "STARTED",
+    "TOOK",
+    "MEMBER",
+    "RUNS",
+    "LAST ERROR",
+  ];
+  return report(invocation, inventory, ["jobs"], [table(head, rows)], "There are no jobs.");
+}
+
+function showJob(invocation: Invocation, inventory: Inventory, name: string): Outcome {
+  const job = inventory.jobs.find((one) => one.name === name);
+  if (job === undefined) {
+    noteMissing(inventory.missing);
+    throw new Failure("failed", `no job is named ${shown(name)}: see jobs`);
+  }
+  if (invocation.has("json")) printJson(job);
+  else print(historyOf(job));
+  return "done";
+}
+
+function historyOf(job: JobStatus): readonly string[] {
+  const rows = job.runs.map((run): readonly Cell[] => [
+    new Date(run.startedMs).toISOString(),
+    [run.outcome, RUN_TONES[run.outcome]],
+    durationOf(run),
+    run.member ?? "",
+    remarksOf(run),
+    run.error ?? "",
+  ]);
+  return [
+    printable(
+      `${job.name}: ${scheduleOf(job)}; next run: ${nextRunOf(job, Date.now())}; ${
+        outcomesOf(job)
+      }`,
+    ),
+    ...rows.length === 0
+      ? []
+      : ["", ...table(["STARTED", "OUTCOME", "TOOK", "MEMBER", "NOTE", "ERROR"], rows)],
+  ];
+}
+
+async function runJob(invocation: Invocation, name: string): Promise<Outcome> {
+  const dueMs = await (await Operator.of(invocation)).result<number>({ type: "runJob", name });
+  if (invocation.has("json")) printJson({ started: name, dueMs });
+  else print([printable(`Started ${name}. The command jobs shows how the run ends.`)]);
+  return "done";
+}
+
+/** `locks`: locks and singleton tasks. */
+export async function locks(invocation: Invocation): Promise<Outcome> {
+  const inventory = await detailedInventory(invocation);
+  const nowMs = Date.now();
+  const holders = (title: string, waiters: string, all: readonly HolderStatus[] = []) =>
+    table(
+      [title, "HOLDER", "SINCE", "TOKEN", waiters],
+      all.map((one) => [
+        one.name,
+        one.holder ?? ["unknown", "warn"],
+        one.sinceMs === undefined ? "" : relative(one.sinceMs, nowMs),
+        one.token ?? "",
+        waitersOf(one),
+      ]),
+    );
+  return report(invocation, inventory, ["locks", "singletons"], [
+    holders("LOCK", "WAITERS", inventory.locks),
+    holders("SINGLETON TASK", "STANDBY", inventory.singletons),
+  ], "No lock is held, and there are no singleton tasks.");
+}
+
+/** `stores`: what fills the memory. */
+export async function stores(invocation: Invocation): Promise<Outcome> {
+  const inventory = await inventoryOf(invocation);
+  const tables = [
+    table(
+      [
+        "STORE",
+        "ENTRIES",
+        "SIZE",
+        "READS",
+        "HIT RATE",
+        "WRITES",
+        "FAILURES",
+        "EVICTIONS",
+        "POLICY",
+      ],
+      inventory.stores.map((store) => [
+        store.name,
+        store.entries,
+        size(store.bytes),
+        store.reads,
+        hitRateOf(store),
+        store.writes,
+        store.failures,
+        store.evictions,
+        policyOf(store),
+      ]),
+    ),
+    table(
+      ["OBJECT KIND", "LIVE", "EVENTS", "MEMBERS"],
+      inventory.kinds.map(({ name, live, events, members }) => [name, live, events, members]),
+    ),
+    table(
+      ["MEMBER", "DATA", "BUDGET", "USED", "EVICTABLE", "OBJECTS"],
+      inventory.memory.map((memory) => [
+        memory.member,
+        size(memory.dataBytes),
+        memory.budgetBytes ? size(memory.budgetBytes) : "",
+        memory.budgetBytes
+          ? [percent(memory.dataBytes / memory.budgetBytes), memoryToneOf(memory)]
+          : "",
+        size(memory.evictableBytes),
+        size(memory.objectBytes),
+      ]),
+    ),
+  ];
+  return report(invocation, inventory, ["stores", "kinds", "memory"], tables, "");
+}
+
+async function detailedInventory(
+  invocation: Invocation,
+  prefix = invocation.text("prefix") ?? "",
+): Promise<Inventory> {
+  return await (await Operator.of(invocation)).result({
+    type: "inventory",
+    prefix,
+    limit: MAX_LISTED,
+  });
+}
+
+/** Without a secret or a handshake, what the open dashboard shows. */
+async function inventoryOf(
+  invocation: Invocation,
+  prefix = invocation.text("prefix") ?? "",
+): Promise<Inventory> {
+  try {
+    if (hasSecret(invocation)) return await detailedInventory(invocation, prefix);
+  } catch (error) {
+    if (!(error instanceof NoHandshake)) throw error;
+  }
+  const { inventory, self } = await new Remote(invocation).clusterStatus();
+  if (inventory === undefined) {
+    throw new Failure(
+      "failed",
+      `${self} reports no jobs or stores: it uses gossip(), has not joined yet, or the cluster is not fully upgraded`,
+    );
+  }
+  const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
+    rows.filter(({ name }) => name.startsWith(prefix));
+  const { jobs, stores, kinds } = inventory;
+  return { ...inventory, jobs: selected(jobs), stores: selected(stores), kinds: selected(kinds) };
+}
+
+function report(
+  invocation: Invocation,
+  inventory: Inventory,
+  lists: readonly (List | "memory")[],
+  tables: readonly (readonly string[])[],
+  ifEmpty: string,
+): Outcome {
+  const { missing } = inventory;
+  const truncated = lists.filter((list) => inventory.truncated.includes(list));
+  const lines = tables.flatMap((lines) => lines.length === 0 ? [] : ["", ...lines]).slice(1);
+  if (!invocation.has("json")) print(lines.length > 0 ? lines : [ifEmpty]);
+  else {printJson({
+      ...Object.fromEntries(lists.map((list) => [list, inventory[list]])),
+      truncated,
+      missing,
+    });}
+  if (truncated.length > 0) {
+    const remedy = inventory.locks ? "select some with --prefix" : "give the secret to see more";
+    note([`Not all ${truncated.join(" and ")} are listed: ${remedy}.`]);
+  }
+  return noteMissing(missing);
+}
+
+/** Says that a result is partial. */
+export function noteMissing(members: readonly string[]): Outcome {
+  if (members.length === 0) return "done";
+  note([printable(`This is incomplete, as there was no response from ${listed(members, ", ")}.`)]);
+  return "degraded";
+}

@@ -1,0 +1,140 @@
+/**
+ * Streams to a member. They prove the secret by the members' handshake, and never send it.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import {
+  OPERATOR_PROTOCOL,
+  type OperatorMessage,
+  type OperatorRequest,
+} from "../cluster/operator/protocol.ts";
+import { wordOf } from "../kit/pure/words.ts";
+import { timeout } from "../kit/timeout.ts";
+import { http2 } from "../transport/http2.ts";
+import { NotServedError } from "../transport/protocols/greeting.ts";
+import { Protocols } from "../transport/protocols/protocols.ts";
+import { MessageStream } from "../transport/rpc/message_stream.ts";
+import { SecretError, secured } from "../transport/rpc/secret.ts";
+import { Failure } from "./failure.ts";
+import type { Invocation } from "./invocation.ts";
+import { type ExecuteOptions, Remote } from "./remote.ts";
+import { secretOf } from "./state_dir.ts";
+import { note, printable } from "./terminal.ts";
+
+const DIAL_TIMEOUT_MS = 10_000;
+
+/** The address serves no such protocol, or no handshake at all. Nothing was sent. */
+export class NoHandshake extends Failure {}
+
+/** An authenticated stream. */
+export interface MemberConnection<M> extends AsyncDisposable {
+  readonly stream: MessageStream<M>;
+  /** @throws {Failure} When the member is lost, or the time is over. */
+  receive(): Promise<M | Uint8Array>;
+  abort(): void;
+}
+
+/** Connects to the member that responded last. @throws {Failure} */
+export async function connect<M extends object>(
+  remote: Remote,
+  protocol: string,
+  { secret, timeoutMs }: ExecuteOptions,
+): Promise<MemberConnection<M>> {
+  const { addr, tls } = remote.endpoint;
+  const protocols = new Protocols(secured(http2(tls && { tls }), { secret, refused() {} }));
+  const conn = await protocols.transport(protocol).dial(addr, { timeoutMs: DIAL_TIMEOUT_MS })
+    .catch(async (error) => {
+      await protocols.close();
+      if (error instanceof SecretError) throw new Failure("denied", error.message);
+      throw error instanceof NotServedError
+        ? new NoHandshake(
+          "failed",
+          `${addr} does not serve this command: upgrade @ck/cluster on it`,
+        )
+        : new NoHandshake("unreachable", `${wordOf(error)}. Give a member's own port with --url`);
+    });
+  const stream = new MessageStream<M>(conn);
+  let failure: string | undefined;
+  const timer = timeout(timeoutMs, () => {
+    failure = "it did not finish within --timeout";
+    conn.abort();
+  });
+  return {
+    stream,
+    receive: () =>
+      stream.receive().catch((error) => {
+        throw new Failure("failed", failure ?? `the member at ${addr} was lost: ${wordOf(error)}`);
+      }),
+    abort: () => conn.abort(),
+    async [Symbol.asyncDispose]() {
+      clearTimeout(timer);
+      conn.abort();
+      await protocols.close();
+    },
+  };
+}
+
+/** Sends commands to a member. */
+export class Operator {
+  readonly #remote: Remote;
+  readonly #options: ExecuteOptions;
+
+  constructor(remote: Remote, options: ExecuteOptions) {
+    this.#remote = remote;
+    this.#options = options;
+  }
+
+  /** Of the first member that responds. @throws {Failure} Also when there is no secret. */
+  static async of(invocation: Invocation, timeoutSeconds = 60): Promise<Operator> {
+    const options = {
+      secret: secretOf(invocation),
+      timeoutMs: invocation.timeoutMs(timeoutSeconds),
+    };
+    const remote = new Remote(invocation);
+    const { self, members } = await remote.clusterStatus();
+    if (members.find(({ name }) => name === self)?.says?.hearsMajority === false) {
+      note([printable(`${self} reaches no majority, so its answer may be incomplete: see status`)]);
+    }
+    return new Operator(remote, options);
+  }
+
+  /** Yields the results of a request. @throws {Failure} */
+  async *results<T>(request: OperatorRequest): AsyncGenerator<T> {
+    await using connection = await connect<OperatorMessage>(
+      this.#remote,
+      OPERATOR_PROTOCOL,
+      this.#options,
+    );
+    connection.stream.send(request).catch(() => {}); // receiving fails too
+    const chunks: Uint8Array[] = [];
+    while (true) {
+      const message = await connection.receive().catch((error) => {
+        if (request.type !== "admin" && request.type !== "runJob") throw error;
+        throw new Failure("failed", `${error.message}. It may still be carried out`);
+      });
+      if (ArrayBuffer.isView(message)) chunks.push(message);
+      else if (message.type === "error") throw new Failure("failed", message.message);
+      else if (message.type !== "result") return;
+      else yield JSON.parse(Buffer.concat(chunks.splice(0)).toString());
+    }
+  }
+
+  /** The only result of a request; `undefined` if it has none. */
+  async result<T>(request: OperatorRequest): Promise<T> {
+    return (await Array.fromAsync(this.results<T>(request)))[0]!;
+  }
+
+  /** Executes an admin operation. Where there is no handshake, as at a mounted `api()` or an older member, it sends the secret over HTTP. */
+  async executeOrPost(path: string, body: object): Promise<void> {
+    try {
+      await this.result({ type: "admin", path, body });
+    } catch (error) {
+      if (!(error instanceof NoHandshake)) throw error;
+      await this.#remote.execute(path, body, this.#options);
+      note([
+        `The secret was sent over HTTP, as ${this.#remote.endpoint.addr} offers no handshake for this command.`,
+      ]);
+    }
+  }
+}

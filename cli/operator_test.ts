@@ -1,0 +1,89 @@
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { after, before, describe, it } from "node:test";
+import { Cluster } from "../cluster/mod.ts";
+import { exclusive, objects, once } from "../objects/mod.ts";
+import { needs } from "../tests/_needs.ts";
+import { http2 } from "../transport/http2.ts";
+import { Protocols } from "../transport/protocols/protocols.ts";
+import { MessageStream } from "../transport/rpc/message_stream.ts";
+import { secured } from "../transport/rpc/secret.ts";
+import { exits } from "./_harness.ts";
+
+const SLOW = { timeout: 110_000 };
+const ODD = "private\x1b[2J\nline";
+const ESCAPED = "private\\u001b[2J\\u000aline";
+const join = (options) =>
+  Cluster.join({ name: "a", listen: "127.0.0.1:0", partitions: 4, logger: false, ...options });
+
+describe("the operator's commands", needs("net", "read", "write", "run", "env", "sys"), () => {
+  let cwd;
+  before(async () => void (cwd = await mkdtemp(`${tmpdir()}/cli-operator-`)));
+  after(() => rm(cwd, { recursive: true }));
+  const run = (code, cluster, args, secret = "s") =>
+    exits(code, ["--url", cluster.self.addr, ...args], { cwd, env: { CLUSTER_SECRET: secret } });
+
+  it("show jobs, locks, entries and objects as text, and start a run", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    const job = once(cluster, "report", "0 0 1 1 *", () => Promise.reject(new Error(ODD)));
+    await cluster.store("s").set(ODD, new Map([[ODD, 1n]]));
+    await cluster.store("s").set("large", "\u4e00".repeat(1_000_000));
+    await objects(cluster, "room", () => ({ ping() {} })).get(ODD).ping();
+    await run(0, cluster, ["jobs", "run", "report"]);
+    while ((await job.stats()).failed === 0);
+    await exclusive(cluster, ODD, async () => {
+      const texts = await Promise.all(
+        [["jobs"], ["locks"], ["keys", "s"], ["objects", "room"]].map((args) =>
+          run(0, cluster, args)
+        ),
+      );
+      for (const { out } of texts) assertStringIncludes(out, ESCAPED);
+      assertMatch(texts[0].out, /\nreport +0 0 1 1 \* +in .* failed .* a +0 done, 1 failed /);
+      for (const path of ["/", "/cluster/status", "/cluster/health/detailed", "/metrics"]) {
+        const response = await fetch(`http://${cluster.self.addr}${path}`, {
+          headers: { accept: "text/html" },
+        });
+        const text = await response.text();
+        assert(response.ok && !text.includes("private"), path);
+        if (path === "/") assertStringIncludes(text, "1 lock held");
+      }
+    });
+    const [map, large, open] = await Promise.all([
+      run(0, cluster, ["get", "s", ODD]),
+      run(0, cluster, ["get", "s", "large", "--json"]),
+      run(0, cluster, ["stores", "--json"], ""),
+      run(1, cluster, ["get", "s", "none"]),
+    ]);
+    assertMatch(map.out, /^Map\(1\) \{ .private\\x1b\[2J\\nline. => 1n \}\n$/i);
+    assertEquals([JSON.parse(large.out).value.length, JSON.parse(open.out).stores[0].entries], [
+      1_000_000,
+      2,
+    ]);
+  });
+
+  it("prove the secret, also for drain and remove", SLOW, async () => {
+    await using a = await join({ secret: "s" });
+    await using b = await join({ secret: "s", name: "b", seeds: [a.self.addr] });
+    const [, , live] = await Promise.all([
+      run(6, a, ["locks"], "wrong"),
+      run(6, a, ["keys", "s"], ""),
+      run(1, a, ["remove", "b"]),
+      run(0, a, ["drain", "b"]),
+    ]);
+    assertStringIncludes(live.err, "is live");
+    assertEquals(a.members.find(({ name }) => name === b.self.name).weight, 0);
+    const metrics = await (await a.metricsRoutes().request("/metrics")).text();
+    assert(metrics.includes("clusterkit_") && !/"\/(drain|remove)"/.test(metrics));
+  });
+
+  it("are refused by a cluster without a secret, which shows no details either", SLOW, async () => {
+    await using cluster = await join();
+    await using protocols = new Protocols(secured(http2(), { secret: undefined, refused() {} }));
+    const stream = new MessageStream(await protocols.transport("operator").dial(cluster.self.addr));
+    await stream.send({ type: "keys", store: "s", prefix: "" });
+    assertEquals((await stream.receive()).reason, "otherSecret");
+    const { inventory } = await (await cluster.api({ details: true }).request("/status")).json();
+    assertEquals([inventory.counts.locks, inventory.locks], [0, undefined]);
+  });
+});

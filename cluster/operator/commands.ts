@@ -1,0 +1,118 @@
+/**
+ * Executes the commands of an authenticated operator.
+ *
+ * @module
+ */
+import { assertConsensus } from "../../coordination/coordination.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
+import type { ManualRun } from "../../jobs/core/runs.ts";
+import { jobServiceOf } from "../../jobs/job_service.ts";
+import { LEADER_TIMEOUT_MS, leaderTimeoutError } from "../../jobs/messages.ts";
+import { assertInteger } from "../../kit/pure/options.ts";
+import { shown } from "../../kit/pure/words.ts";
+import { checkKey, checkName } from "../../store/client/arguments.ts";
+import { listEntries } from "../../store/client/scans.ts";
+import { storeNamespace } from "../../store/core/keys.ts";
+import { operation, type Value } from "../../store/core/operation.ts";
+import type { ClusterAdmin } from "../facade.ts";
+import { ADMIN_OPERATIONS, runAdminOperation } from "../http/admin.ts";
+import { gatherInventory, gatherObjects } from "../inventory/gather.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+import type { EncodedEntry, OperatorRequest } from "./protocol.ts";
+
+/** What a command acts on. */
+export interface CommandContext {
+  readonly cluster: ClusterAdmin;
+  readonly runtime: MemberRuntime;
+  /** Aborts when the client disconnects. */
+  readonly signal: AbortSignal;
+}
+
+const ACTION = "execute the command";
+
+/** Yields the results of a request. @throws {ClusterError | TypeError | RangeError} */
+export async function* execute(
+  request: OperatorRequest,
+  context: CommandContext,
+): AsyncGenerator<unknown> {
+  const { cluster, runtime, signal } = context;
+  if (request.type === "admin" && Object.hasOwn(ADMIN_OPERATIONS, request.path)) {
+    // As over HTTP, an interrupted command cancels nothing.
+    const options = { cluster, runtime, signal: new AbortController().signal };
+    return yield await runAdminOperation(
+      ADMIN_OPERATIONS[request.path]!,
+      JSON.stringify(request.body ?? {}),
+      options,
+    );
+  }
+  assertConsensus(runtime.coordination, ACTION);
+  if (runtime.state.partitions.length === 0) {
+    throw new ClusterError(
+      "noMajority",
+      `Cannot ${ACTION} as this member has not joined a cluster yet`,
+    );
+  }
+  if (request.type === "get") return yield* get(request.store, request.key, context);
+  if (levelOf(runtime.state) < 2) throw upgradePending(runtime.state, ACTION);
+  if ("limit" in request) assertInteger(ACTION, "limit", request.limit, MAX_LISTED);
+  if ("prefix" in request) checkKey(request.prefix);
+  switch (request.type) {
+    case "inventory":
+      return yield await gatherInventory(runtime, { ...request, details: true });
+    case "objects":
+      return yield await gatherObjects(runtime, request);
+    case "runJob":
+      return yield await runJob(request.name, context);
+    case "keys": {
+      const namespace = namespaceFor(request.store);
+      const host = { running: () => runtime, waiting: <T>(promise: Promise<T>) => promise };
+      for await (const entries of listEntries(host, namespace + request.prefix, signal)) {
+        if (entries.length > 0) yield entries.map(([key]) => key.slice(namespace.length));
+      }
+      return;
+    }
+    default:
+      throw new TypeError("The command is unknown: upgrade this member");
+  }
+}
+
+/** A NUL in the name would reach other namespaces. */
+function namespaceFor(store: string): string {
+  checkName("its name", store);
+  if (store.includes("\0")) throw new TypeError("The name of a store must not contain NUL");
+  return storeNamespace(store);
+}
+
+/** Bypasses the store's handle, so that its hit rate stays the application's. */
+async function* get(
+  store: string,
+  key: string,
+  { cluster, runtime, signal }: CommandContext,
+): AsyncGenerator<EncodedEntry> {
+  checkKey(key);
+  const { text, expiresAtMs } = await runtime.requests.run(
+    cluster.partition(key),
+    operation("get", namespaceFor(store) + key),
+    { signal },
+    (result) => result as Value,
+  );
+  if (text !== null) yield { text, expiresAtMs: expiresAtMs < Infinity ? expiresAtMs : undefined };
+}
+
+/** @returns The `dueMs` of the run, once its start is committed. */
+async function runJob(name: string, { cluster, runtime, signal }: CommandContext): Promise<number> {
+  const partition = cluster.partition(name);
+  const response = await jobServiceOf(runtime).requestLeader<ManualRun>(
+    partition,
+    { type: "run", name, by: crypto.randomUUID() },
+    { timeoutMs: LEADER_TIMEOUT_MS, signal },
+  );
+  if (typeof response === "number") return response;
+  if (response === null) {
+    throw leaderTimeoutError("start a run", name, { state: runtime.state, partition });
+  }
+  const cause = response === "running" ? "its previous run has not ended" : "no member declares it";
+  throw new Error(`Cannot start the job ${shown(name)} as ${cause}: see jobs`);
+}

@@ -1,0 +1,36 @@
+/**
+ * The operator's commands, on a stream that has passed the members' handshake. The client sends one request. The
+ * member sends any number of results, and then the outcome.
+ *
+ * @module
+ */
+
+/** The name of its protocol. */
+export const OPERATOR_PROTOCOL = "operator";
+
+export type OperatorRequest =
+  | { readonly type: "inventory"; readonly prefix: string; readonly limit: number }
+  | {
+    readonly type: "objects";
+    readonly kind: string;
+    readonly prefix: string;
+    readonly limit: number;
+  }
+  | { readonly type: "runJob"; readonly name: string }
+  | { readonly type: "get"; readonly store: string; readonly key: string }
+  | { readonly type: "keys"; readonly store: string; readonly prefix: string }
+  /** An operation of the HTTP API. */
+  | { readonly type: "admin"; readonly path: string; readonly body: object };
+
+/** The control messages. `result` says that the bytes since the last one are a result, in JSON. */
+export type OperatorMessage =
+  | OperatorRequest
+  | { readonly type: "result" | "end" }
+  | { readonly type: "error"; readonly reason: string; readonly message: string };
+
+/** The result of `get` for a key that exists. */
+export interface EncodedEntry {
+  /** See `store/values.ts`. */
+  readonly text: string;
+  readonly expiresAtMs?: number | undefined;
+}

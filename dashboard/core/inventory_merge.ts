@@ -1,0 +1,158 @@
+/**
+ * Validates and merges the members' inventories.
+ *
+ * @module
+ */
+import type { JobStatus } from "../../kit/pure/job_status.ts";
+import { compareNames } from "../../kit/pure/names.ts";
+import { type Check, date, list, number, optional, record, text } from "./checks.ts";
+import {
+  type HolderStatus,
+  type Inventory,
+  MAX_LISTED,
+  MAX_SAMPLES,
+  type TrafficSample,
+} from "./inventory.ts";
+
+const STORE_COUNTERS = [
+  "entries",
+  "bytes",
+  "reads",
+  "hits",
+  "writes",
+  "failures",
+  "evictions",
+] as const;
+const KIND_COUNTERS = ["members", "live", "events"] as const;
+const COUNTS = ["locks", "lockWaiters", "singletons"] as const;
+const RATES = ["readsPerSecond", "writesPerSecond", "failuresPerSecond"] as const;
+
+function numbers(names: readonly string[]): Record<string, Check> {
+  return Object.fromEntries(names.map((name) => [name, number]));
+}
+
+const HOLDERS = optional(list(record({
+  name: text,
+  holder: optional(text),
+  sinceMs: optional(date),
+  token: optional(number),
+  waiters: list(record({ member: text, count: number })),
+})));
+
+const INVENTORY = record({
+  jobs: list(record({
+    name: text,
+    cron: text,
+    timeZone: text,
+    nextMs: optional(date),
+    counts: record(numbers(["done", "failed", "lost", "missed", "skipped"])),
+    runs: list(record({
+      outcome: text,
+      dueMs: date,
+      startedMs: date,
+      durationMs: optional(number),
+      attempt: number,
+      member: optional(text),
+      error: optional(text),
+    })),
+  })),
+  counts: record(numbers(COUNTS)),
+  locks: HOLDERS,
+  singletons: HOLDERS,
+  stores: list(record({ name: text, ...numbers(STORE_COUNTERS), maxBytes: optional(number) })),
+  kinds: list(record({ name: text, ...numbers(KIND_COUNTERS) })),
+  memory: list(record({
+    member: text,
+    ...numbers(["dataBytes", "evictableBytes", "objectBytes"]),
+    budgetBytes: optional(number),
+  })),
+  traffic: list(
+    record({ atMs: date, ...numbers(RATES), p50Ms: optional(number), p99Ms: optional(number) }),
+    MAX_SAMPLES,
+  ),
+  truncated: list(text),
+  missing: list(text),
+});
+
+/** Whether what came from another member is an inventory. */
+export function isInventory(value: unknown): value is Inventory {
+  return INVENTORY(value);
+}
+
+/**
+ * Combines the rows of the same name, sorts each list and cuts it off.
+ *
+ * @param sharedLimit For the lists whose rows are combined. A member's own must be long, or sums would miss its share.
+ */
+export function mergeInventories(
+  parts: readonly Inventory[],
+  limit: number,
+  sharedLimit: number = limit,
+): Inventory {
+  const truncated = new Set(parts.flatMap((part) => part.truncated));
+  function merged<T extends { readonly name: string }>(
+    field: "jobs" | "locks" | "singletons" | "stores" | "kinds",
+    combine: (rows: readonly T[]) => T,
+    rankOf: (row: T) => number,
+  ): readonly T[] {
+    const all = parts.flatMap((part) => (part[field] ?? []) as unknown as readonly T[]);
+    const rows = [...Map.groupBy(all, ({ name }) => name).values()].map(combine);
+    const max = Math.min(MAX_LISTED, field === "jobs" ? limit : sharedLimit);
+    if (rows.length > max) truncated.add(field);
+    return rows.sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a.name, b.name)).slice(0, max);
+  }
+  type Row<K extends "stores" | "kinds"> = Inventory[K][number];
+  return {
+    jobs: merged<JobStatus>("jobs", (rows) => rows[0]!, urgencyOf),
+    counts: sum(parts.map(({ counts }) => counts), COUNTS),
+    ...(parts.some(({ locks }) => locks !== undefined) && {
+      locks: merged("locks", combineHolders, ({ sinceMs = Number.MAX_VALUE }) => sinceMs),
+      singletons: merged("singletons", combineSingletons, () => 0),
+    }),
+    stores: merged<Row<"stores">>(
+      "stores",
+      (rows) => sum(rows, STORE_COUNTERS),
+      ({ bytes }) => -bytes,
+    ),
+    kinds: merged<Row<"kinds">>("kinds", (rows) => sum(rows, KIND_COUNTERS), () => 0),
+    memory: parts.flatMap(({ memory }) => memory).sort((a, b) => compareNames(a.member, b.member)),
+    traffic: [...Map.groupBy(parts.flatMap(({ traffic }) => traffic), ({ atMs }) => atMs).values()]
+      .map(combineSamples).sort((a, b) => a.atMs - b.atMs).slice(-MAX_SAMPLES),
+    truncated: [...truncated],
+    missing: parts.flatMap(({ missing }) => missing),
+  };
+}
+
+/** The first row, with some fields summed over all. */
+function sum<K extends string, T extends Readonly<Record<K, number>>>(
+  rows: readonly T[],
+  fields: readonly K[],
+): T {
+  const totals = fields.map((field) => [field, rows.reduce((total, row) => total + row[field], 0)]);
+  return { ...rows[0]!, ...Object.fromEntries(totals) };
+}
+
+function urgencyOf({ runs, nextMs }: JobStatus): number {
+  if (nextMs === undefined) return 2;
+  const last = runs.find(({ outcome }) => outcome !== "running");
+  return last === undefined || last.outcome === "done" ? 1 : 0;
+}
+
+/** Members respond at different moments, so two may name a holder: the later has the higher token. */
+function combineHolders(rows: readonly HolderStatus[]): HolderStatus {
+  const latest = rows.reduce((a, b) => (b.token ?? 0) > (a.token ?? 0) ? b : a);
+  return { ...latest, waiters: rows.flatMap(({ waiters }) => waiters) };
+}
+
+function combineSingletons(rows: readonly HolderStatus[]): HolderStatus {
+  const row = combineHolders(rows);
+  return { ...row, waiters: row.waiters.filter(({ member }) => member !== row.holder) };
+}
+
+function combineSamples(samples: readonly TrafficSample[]): TrafficSample {
+  const slowest = (field: "p50Ms" | "p99Ms") => {
+    const values = samples.flatMap((sample) => sample[field] ?? []);
+    return values.length === 0 ? undefined : Math.max(...values);
+  };
+  return { ...sum(samples, RATES), p50Ms: slowest("p50Ms"), p99Ms: slowest("p99Ms") };
+}

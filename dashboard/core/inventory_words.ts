@@ -1,0 +1,73 @@
+/**
+ * The wording of an inventory, which the dashboard and the command line share.
+ *
+ * @module
+ */
+import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
+import { listed } from "../../kit/pure/words.ts";
+import type { HolderStatus, MemoryStatus, StoreStatus } from "./inventory.ts";
+import type { Tone } from "./reading.ts";
+import { duration, percent, size } from "./words.ts";
+
+/** The tone of each outcome. */
+export const RUN_TONES: Readonly<Record<RunStatus["outcome"], Tone>> = {
+  done: "good",
+  failed: "bad",
+  lost: "warn",
+  running: "plain",
+};
+
+/** `12 s ago`, `in 3 min`. */
+export function relative(atMs: number, nowMs: number): string {
+  const span = duration(Math.max(1_000, Math.abs(atMs - nowMs)));
+  return atMs > nowMs ? `in ${span}` : `${span} ago`;
+}
+
+/** The expression, with its zone unless that is UTC. */
+export function scheduleOf({ cron, timeZone }: JobStatus): string {
+  return timeZone === "UTC" ? cron : `${cron} ${timeZone}`;
+}
+
+export function nextRunOf({ nextMs }: JobStatus, nowMs: number): string {
+  return nextMs === undefined ? "not declared" : relative(nextMs, nowMs);
+}
+
+/** Empty if it is unknown. */
+export function durationOf({ durationMs }: RunStatus): string {
+  return durationMs === undefined ? "" : duration(durationMs);
+}
+
+/** `manual, attempt 2`, or nothing. */
+export function remarksOf({ isManual, attempt }: RunStatus): string {
+  return [isManual && "manual", attempt > 1 && `attempt ${attempt}`].filter(Boolean).join(", ");
+}
+
+/** `12 done, 1 failed`. */
+export function outcomesOf({ counts }: JobStatus): string {
+  return Object.entries(counts).filter(([name, count]) => count > 0 || name === "done")
+    .map(([name, count]) => `${count} ${name}`).join(", ");
+}
+
+/** `a, b ×3`. */
+export function waitersOf({ waiters }: HolderStatus): string {
+  return listed(
+    waiters.map(({ member, count }) => count > 1 ? `${member} ×${count}` : member),
+    ", ",
+  );
+}
+
+/** Empty before the first read. */
+export function hitRateOf({ reads, hits }: StoreStatus): string {
+  return reads === 0 ? "" : percent(hits / reads, 1);
+}
+
+/** `lru, 64.0 MiB per member`, or nothing. */
+export function policyOf({ evict, maxBytes }: StoreStatus): string {
+  return [evict, maxBytes && `${size(maxBytes)} per member`].filter(Boolean).join(", ");
+}
+
+/** Only data that cannot be evicted can make writes fail. */
+export function memoryToneOf(memory: MemoryStatus): Tone | undefined {
+  const share = (memory.dataBytes - memory.evictableBytes) / (memory.budgetBytes ?? Infinity);
+  return share >= 1 ? "bad" : share >= 0.8 ? "warn" : undefined;
+}

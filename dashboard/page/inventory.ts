@@ -1,0 +1,195 @@
+/**
+ * The sections for what the application keeps. Each is empty while the application does not use its feature.
+ *
+ * @module
+ */
+import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
+import type { HolderStatus, Inventory, MemoryStatus } from "../core/inventory.ts";
+import {
+  durationOf,
+  hitRateOf,
+  memoryToneOf,
+  nextRunOf,
+  outcomesOf,
+  policyOf,
+  relative,
+  remarksOf,
+  RUN_TONES,
+  scheduleOf,
+  waitersOf,
+} from "../core/inventory_words.ts";
+import { compact, counted, size } from "../core/words.ts";
+import type { Status } from "../status.ts";
+import { legend, type Markup, markup, time } from "./markup.ts";
+import { latencyPlot, ratePlot } from "./plots.ts";
+
+const MARKS: Readonly<Record<RunStatus["outcome"], string>> = {
+  done: "✓",
+  failed: "✕",
+  lost: "?",
+  running: "…",
+};
+
+/** By the id of each section. */
+export function inventorySections(
+  { inventory, atMs }: Status,
+): Readonly<Record<string, Markup | "">> {
+  const when = (isUsed: unknown, render: (inventory: Inventory, nowMs: number) => Markup) =>
+    inventory && isUsed ? render(inventory, atMs) : "";
+  const hasStores = inventory?.stores.length;
+  return {
+    rate: when(hasStores, ({ traffic }) => ratePlot(traffic)),
+    latency: when(hasStores, ({ traffic }) => latencyPlot(traffic)),
+    memory: when(hasStores || inventory?.memory.some(({ dataBytes }) => dataBytes > 0), memory),
+    jobs: when(inventory?.jobs.length, jobs),
+    stores: when(hasStores, stores),
+    locks: when(Object.values(inventory?.counts ?? {}).some(Boolean), locks),
+    kinds: when(inventory?.kinds.length, kinds),
+  };
+}
+
+function head(
+  title: string,
+  { truncated, missing }: Inventory,
+  lists: readonly string[],
+  aside: unknown = "",
+): Markup {
+  const notes = [
+    lists.some((list) => truncated.includes(list)) && "not all are listed: use the command line",
+    missing.length > 0 && `without ${counted(missing.length, "unresponsive member")}`,
+  ].filter(Boolean);
+  return markup`<div class="head"><h2>${title}</h2><small class="warn">${
+    notes.join("; ")
+  }</small>${aside}</div>`;
+}
+
+/** A table whose first column names the row. On a phone each row wraps, with its labels. */
+function facts(titles: readonly string[], rows: readonly (readonly unknown[])[]): Markup {
+  const body = rows.map(([name, ...cells]) =>
+    markup`<tr><th scope="row">${name}</th>${
+      cells.map((cell, index) =>
+        markup`<td data-label="${titles[index + 1]!.toLowerCase()}">${cell}</td>`
+      )
+    }</tr>`
+  );
+  return markup`<table class="facts"><thead><tr>${
+    titles.map((title) => markup`<th>${title}</th>`)
+  }</tr></thead>
+<tbody>${body}</tbody></table>`;
+}
+
+function scrolling(label: string, content: unknown): Markup {
+  return markup`<div class="scroll" tabindex="0" role="group" aria-label="${label}">${content}</div>`;
+}
+
+function jobs(inventory: Inventory, nowMs: number): Markup {
+  return markup`${head("Jobs", inventory, ["jobs"])}
+${scrolling("Jobs", inventory.jobs.map((one) => job(one, nowMs)))}`;
+}
+
+function job(job: JobStatus, nowMs: number): Markup {
+  const { name, runs } = job;
+  const [last] = runs;
+  const error = runs.find(({ outcome }) => outcome !== "running")?.error;
+  const marks = runs.toReversed().map(({ outcome }) =>
+    markup`<i class="${RUN_TONES[outcome]}">${MARKS[outcome]}</i>`
+  );
+  const lastRun = last === undefined ? "has not run yet" : markup`${outcomeOf(last)} ${
+    [
+      last.outcome === "running" ? `for ${durationOf(last)}` : relative(last.startedMs, nowMs),
+      last.outcome !== "running" && durationOf(last) && `took ${durationOf(last)}`,
+      last.member && `on ${last.member}`,
+    ].filter(Boolean).join(", ")
+  }`;
+  const history = facts(
+    ["Started", "Outcome", "Took", "Member", "Note"],
+    runs.map((run) => [
+      time(run.startedMs),
+      outcomeOf(run),
+      durationOf(run),
+      run.member,
+      [remarksOf(run), run.error].filter(Boolean).join(": "),
+    ]),
+  );
+  return markup`<details data-job="${name}"><summary><b>${name}</b><code>${scheduleOf(job)}</code>
+<span>${job.nextMs !== undefined && "next "}${nextRunOf(job, nowMs)}</span>
+<span class="marks" aria-hidden="true">${marks}</span><span>${lastRun}</span>
+<small>${outcomesOf(job)}</small><bdi class="bad error">${error}</bdi></summary>${
+    last && history
+  }</details>`;
+}
+
+function outcomeOf({ outcome }: RunStatus): Markup {
+  return markup`<span class="${RUN_TONES[outcome]}">${outcome}</span>`;
+}
+
+function stores(inventory: Inventory): Markup {
+  const rows = inventory.stores.map((store) => [
+    markup`<b>${store.name}</b> <small>${policyOf(store)}</small>`,
+    store.entries.toLocaleString("en"),
+    size(store.bytes),
+    hitRateOf(store),
+    compact(store.evictions),
+    compact(store.failures),
+  ]);
+  return markup`${head("Stores", inventory, ["stores"])}
+${
+    scrolling(
+      "Stores",
+      facts(["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"], rows),
+    )
+  }`;
+}
+
+function kinds(inventory: Inventory): Markup {
+  const rows = inventory.kinds.map(({ name, live, events, members }) => [
+    markup`<b>${name}</b>`,
+    live.toLocaleString("en"),
+    compact(events),
+    members,
+  ]);
+  return markup`${head("Objects", inventory, ["kinds"])}
+${scrolling("Object kinds", facts(["Kind", "Live", "Events", "Members"], rows))}`;
+}
+
+function locks(inventory: Inventory, nowMs: number): Markup {
+  const { counts, locks, singletons = [] } = inventory;
+  const title = head("Locks and singleton tasks", inventory, ["locks", "singletons"]);
+  const totals = markup`<p>${counted(counts.locks, "lock")} held, ${
+    counted(counts.lockWaiters, "call")
+  } waiting, ${counted(counts.singletons, "singleton task")} running</p>`;
+  if (locks === undefined) {
+    return markup`${title}${totals}<p><small>Names and holders need the secret: run <code>ck-cluster locks</code>.</small></p>`;
+  }
+  const row = (kind: string) => (one: HolderStatus) => [
+    markup`<b>${one.name}</b> <small>${kind}</small>`,
+    one.holder ?? markup`<span class="warn">unknown</span>`,
+    one.sinceMs !== undefined && relative(one.sinceMs, nowMs),
+    waitersOf(one),
+  ];
+  const rows = [...locks.map(row("lock")), ...singletons.map(row("task"))];
+  return markup`${title}${
+    scrolling("Locks and singleton tasks", facts(["Name", "Holder", "Since", "Waiting"], rows))
+  }`;
+}
+
+function memory(inventory: Inventory): Markup {
+  const meanings = legend({ leads: "kept", holds: "evictable" });
+  return markup`${head("Memory", inventory, [], meanings)}
+${scrolling("Memory of each member", markup`<ul>${inventory.memory.map(gauge)}</ul>`)}`;
+}
+
+function gauge(memory: MemoryStatus): Markup {
+  const { member, dataBytes, evictableBytes, budgetBytes } = memory;
+  const part = (kind: string, bytes: number) =>
+    markup`<i class="${kind}" style="width:${
+      (100 * bytes / Math.max(budgetBytes ?? Infinity, dataBytes)).toFixed(1)
+    }%"></i>`;
+  return markup`<li><b>${member}</b>
+<span class="gauge" aria-hidden="true">${part("leads", dataBytes - evictableBytes)}${
+    part("holds", evictableBytes)
+  }</span>
+<small class="${memoryToneOf(memory)}">${size(dataBytes)}${
+    budgetBytes && ` of ${size(budgetBytes)}`
+  }</small></li>`;
+}

@@ -1,0 +1,39 @@
+/**
+ * A small application for `demo:page`, with stores, jobs, a lock, a singleton task and objects.
+ *
+ * @module
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import type { Cluster } from "../cluster/mod.ts";
+import { elect, exclusive, objects, once } from "../objects/mod.ts";
+
+const MIB = 1024 * 1024;
+const random = (count: number) => Math.floor(count * Math.random() ** 2);
+
+/** Runs until the process ends. */
+export async function runShop(cluster: Cluster): Promise<never> {
+  const pages = cluster.store<string>("pages", { evict: "lru", maxBytes: 4 * MIB });
+  const sessions = cluster.store<string>("sessions", { ttlMs: 3_600_000 });
+  const carts = objects(cluster, "cart", () => {
+    let items = 0;
+    return { add: () => ++items };
+  });
+  const options = { missed: "skip" } as const;
+  once(cluster, "send-mail", "*/5 * * * * *", () => pause(100 + random(300)), options);
+  once(cluster, "sync-prices", "*/10 * * * * *", ({ due }) => {
+    if (due.getUTCSeconds() % 30 === 0) throw new Error("The supplier responded with 503");
+  }, options);
+  once(cluster, "daily-report", "0 6 * * *", () => {}, { ...options, timeZone: "Europe/Berlin" });
+  elect(cluster, "outbox-relay", () => {});
+  const reindex = (): Promise<unknown> =>
+    exclusive(cluster, "reindex", () => pause(3_000)).catch(() => pause(1_000)).then(reindex);
+  void reindex();
+  while (true) {
+    await Promise.allSettled([
+      ...[1, 2, 3].map(() => pages.getOrSet(`/item/${random(600)}`, () => "x".repeat(40_000))),
+      sessions.set(`${random(5_000)}`, "x".repeat(4_000)),
+      carts.get(`${random(200)}`).add(),
+      pause(400),
+    ]);
+  }
+}
