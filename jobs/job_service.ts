@@ -19,6 +19,7 @@ import type { Declaration, Plan } from "./core/declarations.ts";
 import type { AnyGrant, Reply } from "./core/grant.ts";
 import { LockClient } from "./lock_client.ts";
 import { Grants, type HeldGrant } from "./grants.ts";
+import { jobMetricsOf } from "./job_metrics.ts";
 import { JOB_SERVICE, JOBS, type JobsInventory } from "./method.ts";
 import { SessionRpc } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
@@ -167,6 +168,7 @@ export class JobService {
     const abort = () => client.cancel(id, signal!.reason);
     signal?.addEventListener("abort", abort);
     this.#waiters++;
+    const endWait = jobMetricsOf(this.#context).startLockWait();
     const unwatch = this.#lockWaits.add(name, this.#locksByName.get(name));
     let check: AbortController | undefined;
     const cancelIfBlocked = async (session: number) => {
@@ -193,6 +195,7 @@ export class JobService {
       );
     } finally {
       this.#waiters--;
+      endWait();
       check?.abort();
       unwatch();
       signal?.removeEventListener("abort", abort);

@@ -9,6 +9,7 @@ import { Locks, type LocksInput, type TicketId } from "./core/locks.ts";
 import { Runs, type RunsOptions } from "./core/runs.ts";
 import type { AnyGrant, Effect, Reply, Saved } from "./core/grant.ts";
 import { scheduleOf } from "./cron.ts";
+import { jobMetricsOf } from "./job_metrics.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
 import { backoffMs, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
@@ -54,6 +55,10 @@ export class Scheduler {
     this.#claims = new Claims(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
     signal.addEventListener("abort", () => this.#timer.cancel());
+    const { schedulers } = jobMetricsOf(options.context);
+    const progress = () => this.#runs.progress(this.#wallMs);
+    schedulers.add(progress);
+    signal.addEventListener("abort", () => schedulers.delete(progress));
     this.#stepLocks({ type: "begin" });
     for (const core of [this.#singletons, this.#runs]) {
       this.#perform(core.step({ type: "begin" }, this.#wallMs));

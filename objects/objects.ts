@@ -2,12 +2,13 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../cluster/internals.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
+import { inSpan, isTracing } from "../kit/tracing.ts";
 import { chains } from "./chain.ts";
 import { failureOf, labelOf, unavailable } from "./failures.ts";
 import { fetchFrom } from "./gateway/fetch.ts";
 import type { Gateway } from "./gateway/gateway.ts";
 import { openAt } from "./gateway/open.ts";
-import { PendingCall, type Target } from "./gateway/pending.ts";
+import { PendingCall, type Target, traceFor } from "./gateway/pending.ts";
 import { type Kind, kindOf } from "./kind.ts";
 import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "./types.ts";
 import { assertName } from "./values.ts";
@@ -84,8 +85,12 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     if (typeof name === "symbol" || name === "then" || name === "toJSON") return undefined;
     if (name === "toString") return () => labelOf({ kind: this.#kind.name, key });
     if (name === "valueOf") return undefined;
-    if (name === "fetch") return (request: Request, env: unknown) => this.#fetch(key, request, env);
-    return (...args: unknown[]) => this.#call(key, name, args);
+    const send: (...args: unknown[]) => Promise<unknown> = name === "fetch"
+      ? (request, env) => this.#fetch(key, request as Request, env)
+      : (...args) => this.#call(key, name, args);
+    if (!isTracing()) return send;
+    const traced = { service: this.#kind.name, method: name };
+    return (...args: unknown[]) => inSpan(traced, () => send(...args));
   }
 
   get #gateway(): Gateway {
@@ -123,7 +128,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     return await this.#waiting(
       request.headers.get("upgrade")?.toLowerCase() === "websocket"
         ? openAt(this.#gateway, target, this.#kind.sockets === "resend", request, env)
-        : fetchFrom(this.#gateway.route(target.partition), target, request, env),
+        : fetchFrom(this.#gateway.route(target.partition), target, request, env, traceFor(this.#gateway.readers)),
     );
   }
 

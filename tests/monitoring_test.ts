@@ -6,6 +6,7 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { Cluster, memory } from "../mod.ts";
+import { once } from "../objects/mod.ts";
 import { needs } from "./_needs.ts";
 
 const path = (name: string) => fileURLToPath(new URL(`../docs/${name}`, import.meta.url));
@@ -28,9 +29,17 @@ function promtool(args: string[], content: object) {
 async function scraped() {
   const coordination = memory();
   await using a = await Cluster.join({ name: "a", coordination });
-  await using _ = await Cluster.join({ name: "b", coordination });
-  await coordination.advance(10_000);
-  return await (await a.metricsRoutes().request("/metrics")).text();
+  await using b = await Cluster.join({ name: "b", coordination });
+  const store = a.store("carts", { maxBytes: 1_000_000 });
+  await store.set("key", 1);
+  const jobs = [a, b].map((member) => once(member, "report", "* * * * *", () => {}));
+  await coordination.advance(70_000);
+  const { done } = await jobs[0]!.stats();
+  assertEquals(done, 1);
+  const text = async (member: Cluster) =>
+    await (await member.metricsRoutes().request("/metrics")).text();
+  // Only its leader reports a job.
+  return await text(a) + (await text(b)).split("\n").filter((line) => line.includes("_job_")).join("\n");
 }
 
 /** What is different at the two members when an alert is due, in promtool's notation. */
@@ -45,6 +54,17 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ClusterSplit: ["nodes_total", "1+0x20"],
   ClusterMovesStuck: ["partitions_moving", "2+0x20"],
   ClusterHookFailing: ['hook_errors_total{hook="partitionAssigned"}', "0+1x20"],
+  ClusterStoreFailing: ['store_failures_total{store="carts",op="write",reason="full"}', "0+1x20"],
+  ClusterStoreSlow: [
+    'store_call_duration_seconds_bucket{le="+Inf",store="carts",op="write"}',
+    "1+9x20",
+  ],
+  ClusterStoreNearlyFull: ['store_bytes{store="carts"}', "900000+0x20"],
+  ClusterMemoryNearlyFull: ["data_pinned_bytes", "1e12+0x20"],
+  ClusterJobFailing: ['job_runs_total{name="report",outcome="failed"}', "0+0x15 1+0x5"],
+  ClusterJobMissed: ['job_runs_total{name="report",outcome="missed"}', "0+0x15 1+0x5"],
+  ClusterJobOverdue: ['job_overdue_seconds{name="report"}', "0+60x20"],
+  ClusterLockWaitLong: ["lock_longest_wait_seconds", "0+60x20"],
 };
 
 describe("alert rules and dashboards", { skip }, () => {
@@ -66,6 +86,11 @@ describe("alert rules and dashboards", { skip }, () => {
     for (const name of used) {
       assert(new RegExp(`${name.replace(/_bucket$/, "")}\\b`).test(known), name);
     }
+  });
+
+  it("have an entry in the runbook", () => {
+    const entries = text("operating/runbook.md").match(/(?<=^### )\w+/gm)!;
+    assertEquals([...entries], [...text(rules).match(/(?<=alert: )\w+/g)!]);
   });
 
   it("are silent for a healthy cluster, and each fault fires its own alert", async () => {

@@ -17,20 +17,25 @@ import {
 import type { Member, Partition } from "../../coordination/view.ts";
 import { countedView, perMember, wantedReplicas } from "./documents.ts";
 import type { HttpContext } from "./http_context.ts";
-
-type Table<Read> = Readonly<Record<string, readonly [help: string, read: Read]>>;
-type Labelled<V> = readonly (readonly [Sample[0], V])[];
+import { jobMetrics } from "./job_metrics.ts";
+import type { Labelled, Table } from "./metric_tables.ts";
+import { storeMetrics } from "./store_metrics.ts";
 
 /** Makes the metrics, in a registry of their own. */
 export function clusterMetrics(context: HttpContext): OwnRegistry {
   const registry = new OwnRegistry();
   const to = { registry, failures: new FailedReads(registry, undefined) };
-  for (const [kind, table] of [["gauge", gauges], ["counter", counters]] as const) {
-    for (const [name, [help, read]] of Object.entries(table(context))) {
+  const areas = [
+    { gauges: gauges(context), counters: counters(context), histograms: histograms(context) },
+    storeMetrics(context),
+    jobMetrics(context),
+  ];
+  for (const kind of ["gauge", "counter"] as const) {
+    for (const [name, [help, read]] of areas.flatMap((area) => Object.entries(area[`${kind}s`]))) {
       pulled(kind, `clusterkit_${name}`, { ...to, help, read });
     }
   }
-  for (const [name, [help, durations]] of Object.entries(histograms(context))) {
+  for (const [name, [help, durations]] of areas.flatMap((area) => Object.entries(area.histograms))) {
     const read = () =>
       durations().map(([labels, { stats }]) => [labels, inSeconds(stats)] as const);
     pulledHistograms(`clusterkit_${name}`, { ...to, help, read });

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus, for Cluster; those for Node are in ../alerts.yaml. They take one `job` for one cluster: else add the labels
-# that tell your clusters apart to every `by` and `on`.
+# Alert rules for Prometheus, for Cluster; those for Node are in node-alerts.yaml. They take one `job` for one cluster: else add the labels
+# that tell your clusters apart to every `by` and `on`. Each alert has an entry in ../operating/runbook.md.
 groups:
   - name: cluster-partitions
     rules:
@@ -113,3 +113,93 @@ groups:
           summary: "The hook {{ $labels.hook }} keeps failing on {{ $labels.instance }}."
           description: >-
             It is called again until it succeeds. The log has the error and the partition.
+
+  - name: cluster-data
+    rules:
+      - alert: ClusterStoreFailing
+        expr: |
+          sum by (job, store, reason) (rate(clusterkit_store_failures_total[2m])) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Calls to the store {{ $labels.store }} keep failing with {{ $labels.reason }}."
+          description: >-
+            The reason names the cause, and /cluster/health the remedy.
+
+      - alert: ClusterStoreSlow
+        expr: |
+          histogram_quantile(0.99, sum by (job, store, op, le) (rate(clusterkit_store_call_duration_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "One {{ $labels.op }} in 100 of the store {{ $labels.store }} takes over 250 ms."
+          description: >-
+            Look for a member with a blocked event loop, a slow disk or a slow link.
+
+      - alert: ClusterStoreNearlyFull
+        expr: |
+          clusterkit_store_bytes / clusterkit_store_limit_bytes > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The store {{ $labels.store }} takes {{ $value | humanizePercentage }} of its maxBytes on {{ $labels.instance }}."
+          description: >-
+            At the limit its writes fail. Delete entries, set ttlMs or raise maxBytes.
+
+      - alert: ClusterMemoryNearlyFull
+        expr: |
+          clusterkit_data_pinned_bytes / clusterkit_data_budget_bytes > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Data takes {{ $value | humanizePercentage }} of the memory budget of {{ $labels.instance }}."
+          description: >-
+            At the limit writes that add data fail. Delete data, add members or raise maxDataBytes.
+
+      - alert: ClusterJobFailing
+        expr: |
+          increase(max by (job, name, outcome) (clusterkit_job_runs_total{outcome=~"failed|lost"})[15m:1m]) > 0
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A run of the job {{ $labels.name }} has ended as {{ $labels.outcome }}."
+          description: >-
+            The command jobs shows its last runs and their errors.
+
+      - alert: ClusterJobMissed
+        expr: |
+          increase(max by (job, name) (clusterkit_job_runs_total{outcome="missed"})[15m:1m]) > 0
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Runs of the job {{ $labels.name }} were missed."
+          description: >-
+            No member could start them in time. Check whether their work must be made up for.
+
+      - alert: ClusterJobOverdue
+        expr: |
+          max by (job, name) (clusterkit_job_overdue_seconds) > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A run of the job {{ $labels.name }} has been due for {{ $value | humanizeDuration }}."
+          description: >-
+            The previous run has not ended. Find what hangs, and set timeoutMs.
+
+      - alert: ClusterLockWaitLong
+        expr: |
+          clusterkit_lock_longest_wait_seconds > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A call on {{ $labels.instance }} has waited {{ $value | humanizeDuration }} for a lock."
+          description: >-
+            The command locks shows the holder. Look for work that hangs, or for nested locks.

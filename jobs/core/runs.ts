@@ -22,6 +22,16 @@ export interface JobStats {
   readonly running: number;
 }
 
+/** What the metrics show of a job. */
+export interface JobProgress {
+  readonly name: string;
+  readonly stats: JobStats;
+  /** When a run last returned, in wall time; 0 if none has. */
+  readonly doneMs: number;
+  /** For how long a run has been due without starting, as when the previous one hangs. */
+  readonly overdueMs: number;
+}
+
 /** The last declaration of a job was withdrawn. A member also does that when it shuts down, so it counts only if the member stays. */
 interface Disposal {
   readonly session: number;
@@ -42,6 +52,8 @@ interface JobRecord extends History {
   /** A run that must be granted again. */
   again?: Pick<RunGrant, "dueMs" | "attempt"> | undefined;
   disposal?: Disposal | undefined;
+  /** When a run last returned. */
+  doneMs?: number;
   readonly counts: Record<Exclude<keyof JobStats, "running">, number>;
 }
 
@@ -126,6 +138,16 @@ export class Runs {
     const manual = this.#records.get(name)?.manual;
     if (manual?.by === by) return manual.dueMs;
     return this.#assigned.has(name) ? "running" : "undeclared";
+  }
+
+  /** The jobs that a member declares. One that none does may have been removed from the program. */
+  progress(now: number): readonly JobProgress[] {
+    return [...this.#assigned.keys()].map((name) => {
+      const { plan, turn: grant, again, handledMs, doneMs = 0 } = this.#records.get(name)!;
+      const dueMs = again?.dueMs ?? this.#nextMs.get(name) ??
+        this.#options.scheduleOf(plan)(grant?.dueMs ?? handledMs);
+      return { name, stats: this.stats(name), doneMs, overdueMs: Math.max(0, now - dueMs) };
+    });
   }
 
   /** Whether a session has a run, or may be given one. */
@@ -283,6 +305,7 @@ export class Runs {
     }
     if (outcome === "busy") return this.#offer(grant);
     record.turn = undefined;
+    if (outcome === "done") record.doneMs = now - agoMs;
     if (outcome !== "declined") {
       const run = { ...runOf(record, grant), outcome, durationMs: reply.tookMs, error };
       record.runs = [run, ...record.runs ?? []].slice(0, MAX_RUNS);

@@ -23,9 +23,10 @@ export async function fetchFrom(
   target: Target,
   request: Request,
   env: unknown,
+  trace: string = "",
 ): Promise<Response> {
   const { method, url, headers, signal } = request;
-  const head = { method, url, headers: listOf(headers), address: remoteAddressOf(request, env) };
+  const head = { method, url, headers: listOf(headers), address: remoteAddressOf(request, env), trace };
   const body = method === "GET" || method === "HEAD" ? null : await bodyOf(request);
   signal.throwIfAborted();
   const pending = new PendingFetch(target, head, body);
@@ -52,7 +53,7 @@ async function bodyOf(request: Request): Promise<Body> {
   return bytes.length <= INLINE_BYTES ? bytes : new Response(bytes).body;
 }
 
-type Head = Pick<Message<"fetch">, "method" | "url" | "headers" | "address">;
+type Head = Pick<Message<"fetch">, "method" | "url" | "headers" | "address" | "trace">;
 
 class PendingFetch extends PendingRequest<Response> {
   readonly #head: Head;

@@ -1,5 +1,7 @@
 import { tooFewReplicas } from "../../coordination/core/min_replicas.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { levelOf } from "../../coordination/protocol.ts";
+import { traceContext } from "../../kit/tracing.ts";
 import { chains } from "../chain.ts";
 import { type Failure, failureOf, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
@@ -15,6 +17,12 @@ export interface Target {
   readonly partition: number;
   readonly kind: string;
   readonly key: string;
+}
+
+/** The trace context for a request. Members of protocol 1 get none. */
+export function traceFor(readers: Readers): string {
+  const trace = traceContext();
+  return trace === "" || levelOf(readers.state) >= 2 ? trace : "";
 }
 
 /** A request at its gateway, until it completes. */
@@ -64,12 +72,14 @@ export class PendingCall extends PendingRequest {
   readonly #method: string;
   readonly #args: readonly string[];
   readonly #readers: Readers;
+  readonly #trace: string;
 
   /** @throws {TypeError | ClusterError} When the arguments cannot be encoded, or are too large. */
   constructor(target: Target, method: string, args: readonly unknown[], readers: Readers) {
     super(target);
     this.#method = method;
     this.#readers = readers;
+    this.#trace = traceFor(readers);
     this.#args = args.map((arg) => encodeOptional(arg, readers));
     this.bytes = this.#args.reduce((sum, { length }) => sum + length, method.length);
     assertFits("call a method", "its arguments", this.bytes, MAX_MESSAGE_BYTES);
@@ -78,7 +88,7 @@ export class PendingCall extends PendingRequest {
   send({ link }: Channel, ageMs: number): void {
     const { id, target: { partition, kind, key } } = this;
     const method = this.#method;
-    link.send({ type: "call", id, partition, ageMs, kind, key, method, args: this.#args });
+    link.send({ type: "call", id, partition, ageMs, kind, key, method, args: this.#args, trace: this.#trace });
   }
 
   complete({ value }: Message<"result">): void {

@@ -5,6 +5,7 @@
  */
 import { detached } from "../../kit/context.ts";
 import { guardedAbortController } from "../../kit/guard.ts";
+import { inSpan } from "../../kit/tracing.ts";
 import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
@@ -78,7 +79,13 @@ abstract class RequestEvent<Incoming extends RequestMessage> {
 }
 
 class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
-  run({ handlers }: ActiveObject): unknown {
+  run(activation: ActiveObject): unknown {
+    const { kind, method, trace } = this.request;
+    if (!trace) return this.#run(activation);
+    return inSpan({ service: kind, method, parent: trace }, () => this.#run(activation));
+  }
+
+  #run({ handlers }: ActiveObject): unknown {
     const { method, args } = this.request;
     const isReserved = HANDLERS.has(method) || method in Object.prototype;
     const code = isReserved ? undefined : (handlers as Record<string, unknown>)[method];
@@ -116,7 +123,13 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
     gateway.activeFetches.set(request.id, () => this.#finish(false));
   }
 
-  run({ handlers }: ActiveObject): unknown {
+  run(activation: ActiveObject): unknown {
+    const { kind, trace } = this.request;
+    if (!trace) return this.#run(activation);
+    return inSpan({ service: kind, method: "fetch", parent: trace }, () => this.#run(activation));
+  }
+
+  #run({ handlers }: ActiveObject): unknown {
     const { method, url, headers, address } = this.request;
     const { signal } = this.#abort;
     signal.throwIfAborted();

@@ -42,6 +42,7 @@ export class Encoder extends ByteWriter {
 
   #field(kind: keyof Fields, value: unknown): void {
     if (kind === "number") return this.#number(value as number);
+    if (kind === "trailingText" && !value) return;
     if (kind === "flag") return this.u8(value ? 1 : 0);
     if (kind !== "numbers" && kind !== "texts") return this.#data(value as Fields["data"]);
     const list = value as readonly unknown[];

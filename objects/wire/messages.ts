@@ -11,7 +11,7 @@ export interface Fields {
   number: number;
   flag: boolean;
   text: string;
-  /** A last field that older members neither send nor read; empty when it is absent. */
+  /** A last field that older members neither send nor read; absent when it is empty. */
   trailingText: string;
   /** Text or bytes. */
   data: string | Uint8Array;
@@ -49,8 +49,8 @@ export const MESSAGES = {
   released: { ...ROUTE, isClean: "flag" },
   confirm: ROUTE,
 
-  // Requests. Headers alternate names and values.
-  call: { ...REQUEST, method: "text", args: "texts" },
+  // Requests. Headers alternate names and values. `trace` is the caller's trace context.
+  call: { ...REQUEST, method: "text", args: "texts", trace: "trailingText" },
   /** `body`: all of it, or `"none"`, or `"stream"`. */
   fetch: {
     ...REQUEST,
@@ -59,6 +59,7 @@ export const MESSAGES = {
     headers: "texts",
     address: "text",
     body: "data",
+    trace: "trailingText",
   },
   open: { ...REQUEST, socket: "number", resends: "flag", url: "text", headers: "texts" },
   /** The client has disconnected. */
