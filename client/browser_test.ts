@@ -41,6 +41,9 @@ describe(
         page.evaluate(`${client}.fetch("${key}", "/who").then((one) => one.text())`);
       assertEquals(await page.evaluate(`watching.partition("ключ")`), a.partition("ключ"));
       assertEquals(await who("watching"), "c");
+      const withSecret = await page.evaluate(`import("/client.js").then(({ createClient }) =>
+        createClient({ endpoints: ["${servers.a.addr}"], secret: "s" }).catch(String))`);
+      assert(/^TypeError: .* in a browser/.test(withSecret), withSecret);
       await a.transferLeadership(key, "b");
       await world.coordination.advance(100);
       await page.waitForFunction(`watching.leader("${key}")?.name === "b"`);

@@ -2,6 +2,7 @@ import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
+import type { ClientObjects, ClientStore, ClientStoreOptions } from "./data/types.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { Quorum, QuorumOptions } from "./quorum.ts";
 import type { MemberCall, TimedOptions } from "./scope.ts";
@@ -43,6 +44,29 @@ export interface ClusterClient extends AsyncDisposable {
     send: MemberCall<R>,
     options?: QuorumOptions,
   ): Promise<Quorum<R>>;
+  /**
+   * A store of the cluster. If its member is lost, a read or a write with an `id` is repeated at
+   * another; other writes fail with the outcome `unknown`.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { createClient } from "@ck/cluster/client";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   * await using client = await createClient({ endpoints: [cluster.self.addr], secret });
+   *
+   * await client.store("flags").set("checkout", true);
+   * assertEquals(await cluster.store("flags").get("checkout"), true);
+   * ```
+   *
+   * @throws {TypeError | RangeError} Without `secret`, or when the name or an option is invalid.
+   */
+  store<V>(name: string, options?: ClientStoreOptions): ClientStore<V>;
+  /** The objects of a kind that the members declare. `T` has their methods. A call that may have run is never repeated. @throws {TypeError} Without `secret`. */
+  objects<T extends object>(kind: string): ClientObjects<T>;
   /** Ends the stream of changes, which keeps a process alive, and all calls under way. Idempotent. */
   close(): Promise<void>;
 }

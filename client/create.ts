@@ -6,6 +6,7 @@ import { watch } from "../kit/watch.ts";
 import { Cache } from "./cache.ts";
 import { call } from "./call.ts";
 import type { ClusterClient } from "./client.ts";
+import type { ClientData } from "./data/open.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
@@ -30,7 +31,7 @@ import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts
  * ```
  *
  * @throws {TypeError | RangeError} When an option is unknown, missing or wrong.
- * @throws {ClusterError} `unreachable`, with each endpoint's error. Nothing is left open.
+ * @throws {ClusterError} `unreachable`, with each endpoint's error; `otherSecret`. Nothing is left open.
  */
 export async function createClient(options: ClientOptions): Promise<ClusterClient> {
   assertSupportedRuntime("create a client");
@@ -42,10 +43,11 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
     : etcdSource(settings, cache, closed.signal);
   const context = { settings, cache, source, scopes: new Scopes(cache) };
   let following: Promise<void> | undefined;
+  let data: ClientData | undefined;
   const close = async () => {
     cache.watchers.end();
     closed.abort();
-    await following;
+    await Promise.all([following, data?.close()]);
   };
   try {
     await viewWithin(context, settings, () =>
@@ -56,11 +58,26 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
         }, () => {});
         following = source.follow().catch(reject);
       }));
+    if (settings.secret !== undefined) data = await loadData(context);
   } catch (error) {
     await close();
     throw error;
   }
-  return clientOf(context, close);
+  return clientOf(context, close, data);
+}
+
+async function loadData(context: ClientContext): Promise<ClientData> {
+  // In a browser bundle the module is empty.
+  const loaded: Partial<typeof import("./data/open.ts")> = await import("./data/open.ts");
+  const { openData } = { ...loaded };
+  if (openData !== undefined) return await openData(context);
+  throw new TypeError(
+    "Cannot create a client with 'secret' in a browser bundle: bundle it for Node",
+  );
+}
+
+function needsSecret(action: string): never {
+  throw new TypeError(`Cannot ${action} as the client needs the cluster's secret: set 'secret'`);
 }
 
 /** Waits for a view. */
@@ -83,7 +100,11 @@ async function viewWithin(
   throw new ClusterError("unreachable", `Cannot get the cluster's view: ${why}`, { cause });
 }
 
-function clientOf(context: ClientContext, close: () => Promise<void>): ClusterClient {
+function clientOf(
+  context: ClientContext,
+  close: () => Promise<void>,
+  data: ClientData | undefined,
+): ClusterClient {
   const { cache, source } = context;
   const read = () => {
     source.touch?.();
@@ -120,6 +141,8 @@ function clientOf(context: ClientContext, close: () => Promise<void>): ClusterCl
       assertKnown("call a quorum", options, ["needed", "timeoutMs", "signal"]);
       return await quorum(context, of, send, options);
     },
+    store: (name, options) => (data ?? needsSecret("use a store")).store(name, options),
+    objects: (kind) => (data ?? needsSecret("use objects")).objects(kind),
     close,
     [Symbol.asyncDispose]: close,
   });

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Coordination } from "../coordination/coordination.ts";
+import { trimSecret } from "../kit/environment.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { shown } from "../kit/pure/words.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
@@ -26,6 +27,8 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
   /** Sent to the API, for middleware of yours. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** The cluster's secret, for `store()` and `objects()`; not in a browser. It is proven, and never sent. */
+  readonly secret?: string | undefined;
   /** For members with `tls`; not in a browser. */
   readonly tls?: ClientTlsOptions;
   /** Gives up waiting for the first view. */
@@ -41,7 +44,7 @@ export type Settings =
 /** The longest time that can be set. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 const ACTION = "create a client";
-const COMMON = ["clusterName", "timeoutMs", "tls", "signal"];
+const COMMON = ["clusterName", "timeoutMs", "tls", "secret", "signal"];
 const OVER_HTTP = ["endpoints", "discover", "cacheTtlMs", "connectTimeoutMs", "headers"];
 
 /** The address of the page, in a browser. */
@@ -77,10 +80,20 @@ export function settingsOf(options: ClientOptions): Settings {
   if (etcd === undefined && urls.length === 0) {
     fail("'endpoints' or 'etcd' must be given", options.endpoints);
   }
+  const secret = typeof options.secret === "string" ? trimSecret(options.secret) : options.secret;
+  if (secret !== undefined && (typeof secret !== "string" || secret === "")) {
+    fail("'secret' must be a string that is not empty", typeof secret);
+  }
+  if (secret !== undefined && pageUrl() !== undefined) {
+    throw new TypeError(
+      "Cannot create a client with 'secret' in a browser: keep it on your server",
+    );
+  }
   const headers = Object.fromEntries(new Headers(options.headers));
   const isSecurePage = pageUrl()?.startsWith("https:") === true;
   return {
     ...options,
+    secret,
     isSecurePage,
     endpoints: urls,
     headers,

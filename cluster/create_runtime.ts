@@ -27,12 +27,14 @@ export interface CreateRuntimeOptions {
   readonly seeds: readonly string[];
   readonly create: Awaited<ReturnType<Backend["load"]>>;
   readonly emit: MemberRuntimeOptions["emit"];
+  readonly isClosing: () => boolean;
 }
 
 /** Assembles the runtime of a member that is starting. */
 export function createRuntime(
   cluster: ClusterAdmin,
-  { options, addr, simulatedHost, transport, keepAlive, seeds, create, emit }: CreateRuntimeOptions,
+  { options, addr, simulatedHost, transport, keepAlive, seeds, create, emit, isClosing }:
+    CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, acceptedSecrets, logger } = rest;
@@ -61,6 +63,12 @@ export function createRuntime(
     defer: deferBatched,
     addr,
     writer,
+    clients: {
+      clusterName: rest.clusterName,
+      hasSecret: secret !== undefined,
+      partition: (key) => cluster.partition(key),
+      isClosing,
+    },
     persistence,
     strategy: (calls) =>
       create({

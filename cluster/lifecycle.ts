@@ -163,6 +163,7 @@ export class Lifecycle {
       keepAlive: this.keepAlive,
       seeds,
       create,
+      isClosing: () => this.#closing !== undefined,
       emit: (event) =>
         detached(() => {
           this.http.counts.add(event);

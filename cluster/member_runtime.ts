@@ -14,6 +14,7 @@ import {
 } from "../coordination/core/state.ts";
 import { Backups } from "./backup/backups.ts";
 import { LocalInventory } from "./inventory/local.ts";
+import { ClientService, type ClientServiceOptions } from "./clients/service.ts";
 import { confirmedView, downMembers } from "./observe/confirmed.ts";
 import type { ClusterEvent } from "./observe/event_map.ts";
 import { EventFeed, type LocalView } from "./observe/events.ts";
@@ -61,6 +62,7 @@ export interface MemberRuntimeOptions extends Environment {
   /** Loads or deletes the application's data for a partition. */
   readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
   readonly emit: (event: ClusterEvent) => void;
+  readonly clients: ClientServiceOptions;
 }
 
 /** A running member. */
@@ -80,6 +82,7 @@ export class MemberRuntime implements DataContext {
   readonly requests: StoreClient;
   readonly backups: Backups;
   readonly #inventory: LocalInventory;
+  readonly clients: ClientService;
   readonly persistence: Persistence;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
   readonly clock: StrategyOptions["clock"];
@@ -180,6 +183,7 @@ export class MemberRuntime implements DataContext {
     this.requests = new StoreClient(this, this.data, options.writer);
     this.backups = new Backups(this, this.options.secret !== undefined);
     this.#inventory = new LocalInventory(this);
+    this.clients = new ClientService(this, options.clients);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     // A partition's leader coordinates its locks and jobs, even if this process declares none.
     this.rpc.respond(JOBS, async (request) => {
@@ -289,6 +293,7 @@ export class MemberRuntime implements DataContext {
     this.requests.close();
     this.backups.close();
     this.#inventory.traffic.close();
+    this.clients.close();
     this.assignments.close();
     this.sender.close();
     this.data.close();

@@ -128,7 +128,13 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     return await this.#waiting(
       request.headers.get("upgrade")?.toLowerCase() === "websocket"
         ? openAt(this.#gateway, target, this.#kind.sockets === "resend", request, env)
-        : fetchFrom(this.#gateway.route(target.partition), target, request, env, traceFor(this.#gateway.readers)),
+        : fetchFrom(
+          this.#gateway.route(target.partition),
+          target,
+          request,
+          env,
+          traceFor(this.#gateway.readers),
+        ),
     );
   }
 

@@ -17,7 +17,8 @@ const LAYERS = [
   ["store"],
   ["jobs"],
   ["cluster"],
-  ["objects", "migrate", "messaging", "client"],
+  ["objects", "migrate", "messaging"],
+  ["client"],
   // The entry point `@ck/cluster/metrics` re-exports Raft's metrics, so no module may import it.
   ["adapters", "cli", "mod.ts", "metrics/mod.ts"],
   ["sim"],

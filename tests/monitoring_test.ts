@@ -39,7 +39,8 @@ async function scraped() {
   const text = async (member: Cluster) =>
     await (await member.metricsRoutes().request("/metrics")).text();
   // Only its leader reports a job.
-  return await text(a) + (await text(b)).split("\n").filter((line) => line.includes("_job_")).join("\n");
+  return await text(a) +
+    (await text(b)).split("\n").filter((line) => line.includes("_job_")).join("\n");
 }
 
 /** What is different at the two members when an alert is due, in promtool's notation. */

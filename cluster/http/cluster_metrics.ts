@@ -35,7 +35,9 @@ export function clusterMetrics(context: HttpContext): OwnRegistry {
       pulled(kind, `clusterkit_${name}`, { ...to, help, read });
     }
   }
-  for (const [name, [help, durations]] of areas.flatMap((area) => Object.entries(area.histograms))) {
+  for (
+    const [name, [help, durations]] of areas.flatMap((area) => Object.entries(area.histograms))
+  ) {
     const read = () =>
       durations().map(([labels, { stats }]) => [labels, inSeconds(stats)] as const);
     pulledHistograms(`clusterkit_${name}`, { ...to, help, read });

@@ -26,7 +26,13 @@ export async function fetchFrom(
   trace: string = "",
 ): Promise<Response> {
   const { method, url, headers, signal } = request;
-  const head = { method, url, headers: listOf(headers), address: remoteAddressOf(request, env), trace };
+  const head = {
+    method,
+    url,
+    headers: listOf(headers),
+    address: remoteAddressOf(request, env),
+    trace,
+  };
   const body = method === "GET" || method === "HEAD" ? null : await bodyOf(request);
   signal.throwIfAborted();
   const pending = new PendingFetch(target, head, body);

@@ -75,11 +75,17 @@ export class PendingCall extends PendingRequest {
   readonly #trace: string;
 
   /** @throws {TypeError | ClusterError} When the arguments cannot be encoded, or are too large. */
-  constructor(target: Target, method: string, args: readonly unknown[], readers: Readers) {
+  constructor(
+    target: Target,
+    method: string,
+    args: readonly unknown[],
+    readers: Readers,
+    trace: string = traceFor(readers),
+  ) {
     super(target);
     this.#method = method;
     this.#readers = readers;
-    this.#trace = traceFor(readers);
+    this.#trace = trace;
     this.#args = args.map((arg) => encodeOptional(arg, readers));
     this.bytes = this.#args.reduce((sum, { length }) => sum + length, method.length);
     assertFits("call a method", "its arguments", this.bytes, MAX_MESSAGE_BYTES);
@@ -88,7 +94,17 @@ export class PendingCall extends PendingRequest {
   send({ link }: Channel, ageMs: number): void {
     const { id, target: { partition, kind, key } } = this;
     const method = this.#method;
-    link.send({ type: "call", id, partition, ageMs, kind, key, method, args: this.#args, trace: this.#trace });
+    link.send({
+      type: "call",
+      id,
+      partition,
+      ageMs,
+      kind,
+      key,
+      method,
+      args: this.#args,
+      trace: this.#trace,
+    });
   }
 
   complete({ value }: Message<"result">): void {

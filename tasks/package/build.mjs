@@ -88,7 +88,11 @@ async function modules(format, folder) {
     dynamicImportInCjs: false, // Jest has import() only behind a flag
     codeSplitting: { groups },
     entryFileNames: "[name].js",
-    chunkFileNames: "chunks/[name]-[hash].js",
+    // `browser` in package.json names the client's chunk.
+    chunkFileNames: ({ facadeModuleId }) =>
+      facadeModuleId === join(root, "client/data/open.ts")
+        ? "client/data.js"
+        : "chunks/[name]-[hash].js",
     // Lines stay: taking them out as well saves no memory, and Node would show a failure as one line of a whole file.
     comments: false,
     sourcemap: true,

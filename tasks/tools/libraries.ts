@@ -89,7 +89,7 @@ export async function tests(project: Project): Promise<void> {
   );
 }
 
-/** esbuild's bundles run without `node_modules`, metrics included. */
+/** esbuild's bundles run without `node_modules`, metrics included. The client bundles for browsers. */
 export async function bundles(project: Project): Promise<void> {
   project.write("app.js", PROGRAM);
   const files = { esm: "out.mjs", cjs: "out.cjs" };
@@ -104,6 +104,8 @@ export async function bundles(project: Project): Promise<void> {
       `--outfile=${file}`,
     ]);
   }
+  project.write("page.js", 'export { createClient } from "@ck/cluster/client";');
+  await project.run(["esbuild", "page.js", "--bundle", "--format=esm", "--outfile=page.out.js"]);
   await Deno.remove(`${project.folder}/node_modules`, { recursive: true });
   for (const file of Object.values(files)) {
     assertEquals(await project.run(["node", file]), "1 42 true\n");

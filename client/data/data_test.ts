@@ -1,0 +1,217 @@
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { connect, createServer } from "node:net";
+import { after, before, describe, it } from "node:test";
+import { CLIENT_PROTOCOL, REQUEST } from "../../cluster/clients/protocol.ts";
+import { systemClock } from "../../kit/clock.ts";
+import { Cluster } from "../../mod.ts";
+import { objects } from "../../objects/mod.ts";
+import { range } from "../../store/_harness.ts";
+import { needs } from "../../tests/_needs.ts";
+import { http2 } from "../../transport/http2.ts";
+import { Protocols } from "../../transport/protocols/protocols.ts";
+import { MemberRpc } from "../../transport/rpc/member_rpc.ts";
+import { secured } from "../../transport/rpc/secret.ts";
+import { ClusterError, createClient, StoppedError } from "../mod.ts";
+
+const secret = "correct horse battery staple";
+const join = (options = {}) =>
+  Cluster.join({ listen: "127.0.0.1:0", partitions: 4, logger: false, secret, ...options });
+const clientAt = (addr: string, options = {}) =>
+  createClient({
+    endpoints: [addr],
+    secret,
+    timeoutMs: 30_000,
+    connectTimeoutMs: 30_000,
+    ...options,
+  });
+
+/** A TCP proxy that records what clients send, and can drop the responses to them. */
+async function proxyTo(addr: string) {
+  const sent: Buffer[] = [];
+  const sockets = new Set();
+  const state = { isMuted: false };
+  const server = createServer((front) => {
+    const back = connect(Number(addr.split(":")[1]), "127.0.0.1");
+    for (const [from, to] of [[front, back], [back, front]]) {
+      sockets.add(from);
+      from.on("error", () => {}).on("close", () => to.destroy()).on("data", (bytes) => {
+        if (from === front) sent.push(bytes);
+        if (from === front || !state.isMuted) to.write(bytes);
+      });
+    }
+  });
+  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const reset = () => {
+    sockets.forEach((socket) => socket.destroy());
+    state.isMuted = false;
+  };
+  return {
+    addr: `127.0.0.1:${server.address().port}`,
+    sent,
+    mute: () => state.isMuted = true,
+    reset,
+    [Symbol.dispose]: () => (reset(), server.close()),
+  };
+}
+
+async function assertFails(call: Promise<unknown>, reason: string, outcome: string) {
+  const error = await assertRejects(() => call, ClusterError);
+  assertEquals([error.reason, error.outcome], [reason, outcome], error.message);
+}
+
+describe("a client with the secret", needs("net", "env", "sys"), () => {
+  let a, b, client;
+  before(async () => {
+    a = await join({ name: "a" });
+    b = await join({ name: "b", seeds: [a.self.addr] });
+    for (const member of [a, b]) {
+      objects(member, "counter", ({ storage }) => ({
+        add(amount: bigint) {
+          storage.set("sum", (storage.get("sum") ?? 0n) + amount);
+          return storage.get("sum");
+        },
+        fail() {
+          throw Object.assign(new RangeError("too many"), { code: 7 });
+        },
+        hang: () => new Promise((resolve) => setTimeout(resolve, 1_500)),
+      }));
+    }
+    client = await clientAt(a.self.addr);
+  });
+  after(async () => {
+    for (const one of [client, b, a]) await one.close();
+  });
+
+  it("shares stores with the members, and is none itself", async () => {
+    const store = client.store("things");
+    const value = { at: new Date(5), tags: new Set(["x"]), bytes: Uint8Array.of(1), none: null };
+    await store.set("key", value);
+    assertEquals(await b.store("things").get("key"), value);
+    assertEquals(await store.entry("key"), { value, expiresAt: undefined });
+    assertEquals([await store.add("key", 1), await store.add("other", 1)], [false, true]);
+    assertEquals(await store.increment("other", 2), { value: 3, expiresAt: undefined });
+    assertEquals(await store.take("other"), 3);
+    await store.delete("key");
+    assertEquals([await store.get("key"), await store.entry("other")], [undefined, undefined]);
+    assertEquals(a.members.length, 2);
+  });
+
+  it("applies the handle's TTL unless a call has its own", async () => {
+    const store = client.store("codes", { ttlMs: 60_000 });
+    await store.set("key", 1);
+    assert((await store.entry("key")).expiresAt instanceof Date);
+    assertEquals(await store.touch("key", { ttlMs: Infinity }), true);
+    assertEquals((await store.entry("key")).expiresAt, undefined);
+  });
+
+  it("loses no update beside those of members", async () => {
+    const bump = (store) => store.update("key", (old = { n: 0 }) => ({ n: old.n + 1 }));
+    await Promise.all(range(40).flatMap(() => [client, b].map((one) => bump(one.store("sums")))));
+    assertEquals(await client.store("sums").get("key"), { n: 80 });
+    assertEquals(await client.store("sums").update("key", () => undefined), undefined);
+    assertEquals(await b.store("sums").get("key"), undefined);
+  });
+
+  it("lists and clears several pages of each partition", async () => {
+    const store = client.store("pages");
+    const keys = range(200).map((i) => `p${i}`);
+    await Promise.all([...keys, "kept"].map((key) => store.set(key, key.padEnd(20_000))));
+    const listed = await Array.fromAsync(store.list({ prefix: "p" }));
+    assertEquals(listed.map(([, value]) => value.trim()).sort(), keys.sort());
+    await assertRejects(() => store.clear({ prefx: "p" }), TypeError);
+    assertEquals(await store.clear({ prefix: "p" }), 200);
+    assertEquals((await Array.fromAsync(store.list())).map(([key]) => key), ["kept"]);
+  });
+
+  it("calls objects, and gets their errors", async () => {
+    const counters = client.objects("counter");
+    await counters.get("x").add(2n);
+    assertEquals(await counters.get("x").add(3n), 5n);
+    const error = await assertRejects(() => counters.get("x").fail(), RangeError, "too many");
+    assertEquals(error.code, 7);
+    const unknown = await assertRejects(() => counters.get("x").sub(), TypeError, "no such method");
+    assertEquals(unknown.outcome, "not-done");
+  });
+
+  it("rejects bad input as a member does", async () => {
+    const store = client.store("things");
+    await assertRejects(() => store.set("key", undefined), TypeError, "delete()");
+    await assertRejects(() => store.set("key", () => {}), TypeError);
+    await assertRejects(() => store.get(7), TypeError);
+    await assertRejects(() => store.set("key", 1, { ttlMs: -1 }), RangeError);
+    await assertRejects(() => client.store("a\0b").list().next(), TypeError, "NUL");
+    await assertFails(store.set("key", "x".repeat(2 ** 20)), "tooLarge", "not-done");
+    await assertRejects(
+      () => store.get("key", { signal: AbortSignal.abort(new URIError()) }),
+      URIError,
+    );
+  });
+
+  it("never sends the secret, and repeats only what is safe", async () => {
+    using proxy = await proxyTo(a.self.addr);
+    await using far = await clientAt(proxy.addr, { discover: false });
+    const store = far.store("repeats");
+    proxy.mute();
+    const calls = Promise.allSettled([
+      store.increment("plain"),
+      store.increment("named", 1, { id: "once" }),
+      store.get("absent"),
+    ]);
+    while (!(await a.store("repeats").get("plain") && await a.store("repeats").get("named"))) {
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    proxy.reset();
+    const [plain, named, read] = await calls;
+    assertEquals([plain.reason?.reason, plain.reason?.outcome], ["unreachable", "unknown"]);
+    assertEquals([named.value?.value, read.status], [1, "fulfilled"]);
+    assertEquals([await store.get("plain"), await store.get("named")], [1, 1]);
+    const bytes = Buffer.concat(proxy.sent);
+    assert(bytes.includes("repeats") && !bytes.includes(secret));
+  });
+
+  it("ends calls at the timeout and at close()", async () => {
+    const hasty = await clientAt(a.self.addr, { timeoutMs: 1_000 });
+    await assertFails(hasty.objects("counter").get("slow").hang(), "timeout", "unknown");
+    const stopped = assertRejects(() => hasty.objects("counter").get("slow").hang(), StoppedError);
+    await hasty.close();
+    await stopped;
+    await assertRejects(() => hasty.store("things").get("key"), StoppedError);
+  });
+
+  it("moves to another member when its own has no objects, or leaves", async () => {
+    const c = await join({ name: "c", seeds: [a.self.addr], weight: 0 });
+    await using first = await clientAt(c.self.addr);
+    await using second = await clientAt(c.self.addr);
+    assertEquals(await first.objects("counter").get("y").add(1n), 1n);
+    const leaving = c.leave();
+    for (const i of range(50)) {
+      assertEquals((await second.store("moves").increment("n")).value, i + 1);
+    }
+    await leaving;
+  });
+
+  it("is refused with another secret, and has no stores without one", async () => {
+    await assertFails(clientAt(a.self.addr, { secret: "other" }), "otherSecret", "not-done");
+    await using plain = await clientAt(a.self.addr, { secret: undefined });
+    assertThrows(() => plain.store("things"), TypeError, "secret");
+    assertThrows(() => plain.objects("counter"), TypeError, "secret");
+  });
+
+  it("is refused by a cluster without a secret, as is a peer without one", async () => {
+    await using open = await join({ secret: undefined });
+    await assertFails(clientAt(open.self.addr), "otherSecret", "not-done");
+    await using protocols = new Protocols(secured(http2(), { secret: undefined, refused() {} }));
+    const rpc = new MemberRpc({
+      transport: protocols.transport(CLIENT_PROTOCOL),
+      addr: "~",
+      clock: systemClock(),
+      defer: queueMicrotask,
+      timeoutMs: 30_000,
+      onError() {},
+    });
+    const request = { type: "store", store: "things", method: "get", args: ['"key"'] };
+    const response = await rpc.request(open.self.addr, REQUEST, request).finally(() => rpc.close());
+    assertEquals(response, { type: "refused", why: "noSecret" });
+  });
+});

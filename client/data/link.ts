@@ -1,0 +1,67 @@
+import {
+  type ClientRequest,
+  type ClientResponse,
+  PING,
+  REQUEST,
+} from "../../cluster/clients/protocol.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { systemClock } from "../../kit/clock.ts";
+import { Connection } from "../../transport/rpc/connection.ts";
+import type { Method } from "../../transport/rpc/method.ts";
+import type { Conn } from "../../transport/transport.ts";
+
+const PING_INTERVAL_MS = 1_000;
+/** Counted in intervals, so that a pause of this process is not held against the member. */
+const MAX_SILENT_INTERVALS = 5;
+
+/** A stream to one member. It closes when the member stops responding, however long its calls take. */
+export class Link {
+  readonly #connection: Connection;
+  #silentIntervals = 0;
+
+  /** @param timeoutMs After twice this long, a call that was given up is forgotten. */
+  constructor(conn: Conn, timeoutMs: number, onClose: () => void) {
+    this.#connection = new Connection(Promise.resolve(conn), conn.remoteAddr, {
+      clock: systemClock(),
+      defer: (act) => queueMicrotask(act),
+      timeoutMs: 2 * Math.max(timeoutMs, PING_INTERVAL_MS * MAX_SILENT_INTERVALS),
+      services: new Map(),
+      onError: () => {}, // the calls in flight get it
+    });
+    const timer = setInterval(() => this.#check(), PING_INTERVAL_MS);
+    this.#connection.closeListeners.add(onClose).add(() => clearInterval(timer));
+  }
+
+  /** Resolves to the name of the member's cluster. */
+  ping(): Promise<string> {
+    return this.#call(PING, null);
+  }
+
+  /** @throws {ClusterError} `overloaded`, before anything is sent. */
+  assertWritable(): void {
+    if (!this.#connection.isBacklogged) return;
+    const message =
+      "Cannot send the call as too many are waiting: await some before you start more";
+    throw new ClusterError("overloaded", message);
+  }
+
+  /** After a rejection the request may have been executed. */
+  request(request: ClientRequest): Promise<ClientResponse> {
+    return this.#call(REQUEST, request);
+  }
+
+  close(cause?: Error): void {
+    this.#connection.close(cause);
+  }
+
+  #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
+    return new Promise<Res>((resolve, reject) =>
+      this.#connection.call(method, request, { resolve, reject })
+    ).then((response) => (this.#silentIntervals = 0, response));
+  }
+
+  #check(): void {
+    if (++this.#silentIntervals <= MAX_SILENT_INTERVALS) this.ping().catch(() => {});
+    else this.close(new Error(`it sent nothing for ${MAX_SILENT_INTERVALS * PING_INTERVAL_MS} ms`));
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * The part of the client that needs the secret. It is loaded only then, and `package.json` leaves
+ * it out of browser bundles, as it needs the members' transport.
+ *
+ * @module
+ */
+import { pack, unpack } from "../../cluster/clients/protocol.ts";
+import { inSpan, traceContext } from "../../kit/tracing.ts";
+import { labelOf } from "../../objects/failures.ts";
+import { assertName } from "../../objects/values.ts";
+import type { ClusterClient } from "../client.ts";
+import type { ClientContext } from "../scope.ts";
+import { Session } from "./session.ts";
+import { clientStore } from "./store.ts";
+import type { ClientObjects } from "./types.ts";
+
+/** What the secret adds to a client. */
+export type ClientData = Pick<ClusterClient, "store" | "objects" | "close">;
+
+/** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
+export async function openData(context: ClientContext): Promise<ClientData> {
+  const session = new Session(context);
+  const { signal } = context.settings;
+  try {
+    await session.request({ type: "ready" }, { ...(signal && { signal }), repeat: "read" });
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
+  return {
+    store: (name, options) => clientStore(session, name, options),
+    objects: (kind) => clientObjects(session, kind),
+    close: () => session.close(),
+  };
+}
+
+function clientObjects<T>(session: Session, kind: string): ClientObjects<T> {
+  assertName("use objects", "kind", kind);
+  const call = async (key: string, method: string, values: readonly unknown[]) => {
+    const [args, trace] = [values.map(pack), traceContext()];
+    const { value } = await session.request({ type: "object", kind, key, method, args, trace });
+    return unpack(value);
+  };
+  const methods: ProxyHandler<{ readonly key: string }> = {
+    get({ key }, method) {
+      // JavaScript reads these implicitly when a value is awaited or printed.
+      if (typeof method === "symbol" || ["then", "toJSON", "valueOf"].includes(method)) return;
+      if (method === "toString") return () => labelOf({ kind, key });
+      return (...args: unknown[]) =>
+        inSpan({ service: kind, method }, () => call(key, method, args));
+    },
+  };
+  return Object.freeze({
+    get(key: string) {
+      assertName("get an object", "key", key);
+      return new Proxy({ key }, methods) as unknown as ReturnType<ClientObjects<T>["get"]>;
+    },
+  });
+}

@@ -1,0 +1,173 @@
+import {
+  CLIENT_PROTOCOL,
+  type ClientRequest,
+  type ClientResponse,
+  REFUSALS,
+} from "../../cluster/clients/protocol.ts";
+import { backoffMs, pause, rootMessageOf } from "../../cluster/http/retry.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { listed, shown } from "../../kit/pure/words.ts";
+import { decodeError } from "../../objects/wire/errors.ts";
+import { http2 } from "../../transport/http2.ts";
+import { NotServedError, Protocols } from "../../transport/protocols/protocols.ts";
+import { SecretError, secured } from "../../transport/rpc/secret.ts";
+import type { Transport } from "../../transport/transport.ts";
+import { type ClientContext, Scope } from "../scope.ts";
+import { Link } from "./link.ts";
+
+/** A response to a request that was executed. */
+export type Served = ClientResponse & { readonly type: "result" | "conflict" };
+
+/** Options of {@link Session.request}. */
+export interface RequestOptions extends CallOptions {
+  /** Whether it may be sent again after it may have been executed. */
+  readonly repeat?: "read" | "deduplicated" | undefined;
+}
+
+/** Why an address did not serve a request. */
+interface Failure {
+  readonly reason: string;
+  readonly why: string;
+}
+
+/** Sends requests to one member, and changes to another when that one cannot serve them. */
+export class Session {
+  readonly context: ClientContext;
+  readonly #protocols: Protocols;
+  readonly #transport: Transport;
+  readonly #links = new Map<string, Promise<Link>>();
+  readonly #open = new Set<Link>();
+  readonly #endpoints: readonly string[];
+  #preferred: string | undefined;
+
+  constructor(context: ClientContext) {
+    const { secret, tls, endpoints } = (this.context = context).settings;
+    this.#protocols = new Protocols(secured(http2(tls && { tls }), { secret, refused() {} }));
+    this.#transport = this.#protocols.transport(CLIENT_PROTOCOL);
+    this.#endpoints = endpoints.map((url) => new URL(url))
+      .filter(({ protocol }) => protocol === (tls ? "https:" : "http:"))
+      .map(({ hostname, port }) => `${hostname}:${port || (tls ? 443 : 80)}`);
+  }
+
+  /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
+  async request(request: ClientRequest, { signal, repeat }: RequestOptions = {}): Promise<Served> {
+    const scope = new Scope(this.context, signal === undefined ? {} : { signal });
+    const failures = new Map<string, Failure>();
+    let mayHaveRun = false;
+    const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && repeat !== "read");
+    try {
+      for (let rounds = 0;; rounds++) {
+        for (const addr of this.#addresses()) {
+          const failed = (error: unknown): undefined => {
+            if (scope.ended === "stopped") throw error;
+            if (scope.ended === undefined || !failures.has(addr)) {
+              failures.set(addr, failureOf(error));
+            }
+            if (this.#preferred === addr) this.#preferred = undefined;
+            if (scope.ended === "timeout") throw failure(failures.get(addr)!.reason);
+          };
+          const link = await scope.run(() => this.#link(addr)).catch(failed);
+          if (!link) continue;
+          link.assertWritable();
+          const mayHaveRunBefore: boolean = mayHaveRun;
+          const response = await scope.run(() => (mayHaveRun = true, link.request(request)))
+            .catch(failed);
+          if (response?.type === "refused") {
+            mayHaveRun = mayHaveRunBefore;
+            failed(new ClusterError(REASONS[response.why], REFUSALS[response.why]));
+          } else if (response === undefined || response.type === "interrupted") {
+            if (response !== undefined) failed(new Error(REFUSALS.closing));
+            if (repeat === undefined) throw failure("unreachable");
+          } else {
+            this.#preferred = addr;
+            if (response.type !== "threw") return response;
+            const isOpen = mayHaveRunBefore && repeat !== "read";
+            const { outcome } = response;
+            const error = decodeError(response);
+            throw outcome ? Object.assign(error, { outcome: isOpen ? "unknown" : outcome }) : error;
+          }
+        }
+        const reasons = [...failures.values()].map(({ reason }) => reason);
+        if (reasons.includes("otherSecret")) throw failure("otherSecret");
+        if (reasons.every((reason) => reason === "unknownKind" || reason === "upgradePending")) {
+          throw failure(reasons[0] ?? "unreachable");
+        }
+        await scope.run(({ signal }) => pause(backoffMs(rounds), signal)).catch((error) => {
+          throw scope.ended === "timeout" ? failure(reasons.at(-1)!) : error;
+        });
+      }
+    } finally {
+      scope.dispose();
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const link of this.#open) link.close();
+    await this.#protocols.close();
+  }
+
+  /** Endpoints come before members, whose own addresses a script may not reach. */
+  #addresses(): ReadonlySet<string> {
+    const { settings, cache } = this.context;
+    const members = cache.view.members.filter(({ live }) => live && settings.discover);
+    const first = this.#preferred === undefined ? [] : [this.#preferred];
+    return new Set([...first, ...this.#endpoints, ...members.map(({ addr }) => addr)]);
+  }
+
+  #link(addr: string): Promise<Link> {
+    const known = this.#links.get(addr);
+    if (known !== undefined) return known;
+    const forget = () => void (this.#links.get(addr) === link && this.#links.delete(addr));
+    const link = this.#dial(addr, forget);
+    this.#links.set(addr, link);
+    link.catch(forget);
+    return link;
+  }
+
+  async #dial(addr: string, forget: () => void): Promise<Link> {
+    const { settings: { connectTimeoutMs, timeoutMs }, cache } = this.context;
+    const conn = await this.#transport.dial(addr, { timeoutMs: connectTimeoutMs });
+    const link = new Link(conn, timeoutMs, () => (this.#open.delete(link), forget()));
+    this.#open.add(link);
+    try {
+      const name = await link.ping();
+      if (name === cache.received!.cluster) return link;
+      throw new Error(`it belongs to the cluster ${shown(name)}`);
+    } catch (error) {
+      link.close();
+      throw error;
+    }
+  }
+}
+
+const REASONS = {
+  noSecret: "otherSecret",
+  closing: "unreachable",
+  noMajority: "noMajority",
+  noObjects: "unknownKind",
+} as const;
+
+function failureOf(error: unknown): Failure {
+  if (error instanceof ClusterError) return { reason: error.reason, why: error.message };
+  if (error instanceof SecretError) return { reason: "otherSecret", why: error.message };
+  return error instanceof NotServedError
+    ? { reason: "upgradePending", why: "it serves no clients: upgrade @ck/cluster on it" }
+    : { reason: "unreachable", why: rootMessageOf(error) };
+}
+
+function errorOf(
+  reason: string,
+  failures: ReadonlyMap<string, Failure>,
+  mayHaveRun: boolean,
+): ClusterError {
+  const causes = [...failures].map(([addr, { why }]) =>
+    why.startsWith(addr) ? why : `${addr}: ${why}`
+  );
+  const why = listed(causes, "; ") ||
+    "no address is known: give a member's own port in 'endpoints'";
+  const done = mayHaveRun ? "it may have been done" : "nothing was done";
+  return new ClusterError(reason, `Cannot finish the call to the cluster, ${done}: ${why}`, {
+    outcome: mayHaveRun ? "unknown" : "not-done",
+  });
+}

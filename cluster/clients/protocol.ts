@@ -1,0 +1,113 @@
+/**
+ * The requests of `@ck/cluster/client` to a member, on a stream that has passed the members'
+ * handshake. The member executes them as its own calls, so any member serves any key.
+ *
+ * @module
+ */
+import { NO_STATE } from "../../coordination/core/state.ts";
+import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
+import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
+
+/** The name of the stream's protocol. */
+export const CLIENT_PROTOCOL = "client";
+
+/** The methods of a store that a member calls with the client's arguments. */
+export const STORE_METHODS = [
+  "get",
+  "entry",
+  "set",
+  "add",
+  "delete",
+  "take",
+  "touch",
+  "increment",
+] as const;
+
+/** Calls a method of an object. */
+export interface ObjectRequest {
+  readonly type: "object";
+  readonly kind: string;
+  readonly key: string;
+  readonly method: string;
+  readonly args: readonly string[];
+  readonly trace: string;
+}
+
+/** `args`, `expected` and `value` are written by {@link pack}. */
+export type ClientRequest =
+  | { readonly type: "ready" }
+  | {
+    readonly type: "store";
+    readonly store: string;
+    readonly method: typeof STORE_METHODS[number];
+    readonly args: readonly string[];
+  }
+  /** Writes `value` if the key still holds `expected`. */
+  | {
+    readonly type: "swap";
+    readonly store: string;
+    readonly key: string;
+    readonly expected: string;
+    readonly value: string;
+    readonly options: object;
+  }
+  /** One page of a partition, from cursor 0 on. The result is a {@link ClientPage}. */
+  | {
+    readonly type: "scan" | "clear";
+    readonly store: string;
+    readonly prefix: string;
+    readonly partition: number;
+    readonly cursor: number;
+  }
+  | ObjectRequest;
+
+/** The result of `scan` and `clear`. */
+export interface ClientPage {
+  readonly entries: readonly (readonly [key: string, value: string])[];
+  readonly deleted: number;
+  /** Absent after the last page. */
+  readonly cursor?: number;
+}
+
+export type ClientResponse =
+  | { readonly type: "result"; readonly value: string }
+  /** `swap` found this value. */
+  | { readonly type: "conflict"; readonly value: string }
+  /** As `objects/wire/errors.ts` encodes it. `outcome` is that of a `ClusterError`. */
+  | {
+    readonly type: "threw";
+    readonly error: readonly string[];
+    readonly details: string;
+    readonly outcome?: "not-done" | "unknown" | undefined;
+  }
+  /** Nothing was done, and another member may serve it. */
+  | { readonly type: "refused"; readonly why: keyof typeof REFUSALS }
+  /** The member closed during the call. */
+  | { readonly type: "interrupted" };
+
+/** Why a member refuses a request. */
+export const REFUSALS = {
+  noSecret: "it belongs to a cluster without a secret",
+  closing: "it is closing",
+  noMajority: "it cannot reach a majority",
+  noObjects: "it has not called objects()",
+} as const;
+
+export const REQUEST: Method<ClientRequest, ClientResponse> = jsonMethod("client.request", "data");
+/** The response is the cluster's name. */
+export const PING: Method<null, string> = jsonMethod("client.ping", "data");
+
+/** Both ends read all types. The member checks them against its peers when it writes. */
+const READERS: Readers = { state: { ...NO_STATE, level: 2 } };
+/** Above the limits of stores and objects, which the member enforces. */
+const MAX_LENGTH = 32 * 1024 * 1024;
+
+/** Encodes a value or `undefined`. @throws {TypeError | ClusterError} As `encodeValue` does. */
+export function pack(value: unknown): string {
+  return value === undefined ? "" : encodeValue(value, READERS, MAX_LENGTH);
+}
+
+/** Reads what {@link pack} wrote. */
+export function unpack(text: string): unknown {
+  return text === "" ? undefined : decodeValue(text);
+}

@@ -1,0 +1,159 @@
+import { assertConsensus } from "../../coordination/coordination.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
+import { restoring } from "../../store/client/failures.ts";
+import type { StoreContext, StoreHost } from "../../store/client/member.ts";
+import { storeNamespace } from "../../store/core/keys.ts";
+import { type Done, operation } from "../../store/core/operation.ts";
+import { storeOf } from "../../store/store.ts";
+import { END_CURSOR } from "../../store/table/table.ts";
+import { MemberRpc } from "../../transport/rpc/member_rpc.ts";
+import {
+  CLIENT_PROTOCOL,
+  type ClientPage,
+  type ClientRequest,
+  type ClientResponse,
+  type ObjectRequest,
+  pack,
+  PING,
+  REQUEST,
+  STORE_METHODS,
+  unpack,
+} from "./protocol.ts";
+
+/** A stream on which no ping arrives for this long is closed. */
+const IDLE_TIMEOUT_MS = 60_000;
+
+/** Options of {@link ClientService}. */
+export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
+  readonly clusterName: string;
+  readonly hasSecret: boolean;
+  readonly isClosing: () => boolean;
+}
+
+type RequestOf<Type> = ClientRequest & { readonly type: Type };
+
+/** Serves the stores and objects of a member to clients that have proven the secret. */
+export class ClientService {
+  /** Set by the objects module, if this member uses it. */
+  callObject: ((request: ObjectRequest, partition: number) => Promise<ClientResponse>) | undefined;
+  readonly #context: StoreContext;
+  readonly #options: ClientServiceOptions;
+  readonly #host: StoreHost;
+  readonly #rpc: MemberRpc;
+
+  constructor(context: StoreContext, options: ClientServiceOptions) {
+    const { clock, defer, logger, protocols } = this.#context = context;
+    this.#options = options;
+    this.#host = {
+      running: () => context,
+      onStart: (listener) => listener(context),
+      partition: options.partition,
+      waiting: (promise) => promise,
+    };
+    this.#rpc = new MemberRpc({
+      transport: protocols.transport(CLIENT_PROTOCOL),
+      addr: "", // it never dials
+      clock,
+      defer,
+      timeoutMs: IDLE_TIMEOUT_MS,
+      onError: (error, peer) => logger.warn("a client's message was malformed", { peer, error }),
+    });
+    this.#rpc.respond(PING, () => options.clusterName);
+    this.#rpc.respond(REQUEST, (request) => this.#handle(request).catch(responseTo));
+  }
+
+  close(): void {
+    this.#rpc.close();
+  }
+
+  async #handle(request: ClientRequest): Promise<ClientResponse> {
+    const { hasSecret, isClosing } = this.#options;
+    // Without a secret the handshake admits everyone.
+    if (!hasSecret) return { type: "refused", why: "noSecret" };
+    assertConsensus(this.#context.coordination, "use stores or objects");
+    if (isClosing()) return { type: "refused", why: "closing" };
+    const { local, state } = this.#context;
+    if (!local.hasQuorum || state.partitions.length === 0) {
+      return { type: "refused", why: "noMajority" };
+    }
+    switch (request.type) {
+      case "ready":
+        return { type: "result", value: "" };
+      case "store":
+        return { type: "result", value: pack(await this.#callStore(request)) };
+      case "swap":
+        return await this.#swap(request);
+      case "scan":
+      case "clear":
+        return { type: "result", value: JSON.stringify(await this.#page(request)) };
+      case "object":
+        return await this.callObject?.(request, this.#host.partition(request.key)) ??
+          { type: "refused", why: "noObjects" };
+      default:
+        throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
+    }
+  }
+
+  #callStore({ store, method, args }: RequestOf<"store">): Promise<unknown> {
+    if (!STORE_METHODS.includes(method)) invalid("the method must be one that it has", method);
+    const handle = storeOf(store, undefined, this.#host);
+    return (handle[method] as (...args: unknown[]) => Promise<unknown>)(...args.map(unpack));
+  }
+
+  /** Comparing values is enough, as the client's `change` sees nothing else. */
+  async #swap(request: RequestOf<"swap">): Promise<ClientResponse> {
+    const { store, key, expected, value, options } = request;
+    let conflict: ClientResponse | undefined;
+    try {
+      const written = await storeOf(store, undefined, this.#host).update(key, (old) => {
+        if (pack(old) === expected) return unpack(value);
+        throw conflict = { type: "conflict", value: pack(old) };
+      }, options);
+      return { type: "result", value: pack(written) };
+    } catch (error) {
+      if (conflict !== undefined && error === conflict) return conflict;
+      throw error;
+    }
+  }
+
+  #page(request: RequestOf<"scan" | "clear">): Promise<ClientPage> {
+    const { type, store, prefix, partition, cursor } = request;
+    const { state, data, requests } = this.#context;
+    checkName("its name", store);
+    if (store.includes("\0")) invalid("its name must not contain NUL", store);
+    checkKey(prefix);
+    if (!Number.isInteger(partition) || state.partitions[partition] === undefined) {
+      invalid("the partition must exist", partition);
+    }
+    if (!Number.isInteger(cursor) || cursor < 0 || cursor >= END_CURSOR) {
+      invalid("the cursor must come from the last page", cursor);
+    }
+    if (state.restore !== undefined) throw restoring("use a store");
+    if (data.level < 2) throw upgradePending(state, "list or clear a store");
+    const namespace = storeNamespace(store);
+    const next = (cursor: number) => cursor < END_CURSOR && { cursor };
+    const first = operation(type, namespace + prefix, null, cursor);
+    return requests.run(partition, first, {}, (result): ClientPage => {
+      if (result.type !== "page") {
+        const [deleted, cursor] = JSON.parse((result as Done).result!) as [number, number];
+        return { entries: [], deleted, ...next(cursor) };
+      }
+      const entries = result.entries.map(([key, text]) =>
+        [key.slice(namespace.length), text] as const
+      );
+      return { entries, deleted: 0, ...next(result.cursor) };
+    });
+  }
+}
+
+/** A store's errors need no more than their summary. */
+function responseTo(thrown: unknown): ClientResponse {
+  if (thrown instanceof StoppedError) return { type: "interrupted" };
+  const { name, message } = thrown as Error;
+  return thrown instanceof ClusterError
+    ? { type: "threw", error: [name, message, thrown.reason], details: "", outcome: thrown.outcome }
+    : { type: "threw", error: [name, message], details: "" };
+}

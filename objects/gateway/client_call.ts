@@ -1,0 +1,39 @@
+import type { ClientResponse, ObjectRequest } from "../../cluster/clients/protocol.ts";
+import { failureOf, labelOf } from "../failures.ts";
+import type { ClusterError } from "../../coordination/errors.ts";
+import { levelOf } from "../../coordination/protocol.ts";
+import { assertName, decodeOptional } from "../values.ts";
+import { bufferResponseOf, encodeError } from "../wire/errors.ts";
+import type { Message } from "../wire/messages.ts";
+import type { Gateway } from "./gateway.ts";
+import { PendingCall } from "./pending.ts";
+
+/** Keeps the result encoded. */
+class RelayedCall extends PendingCall {
+  override complete({ value }: Message<"result">): void {
+    this.resolve(value);
+  }
+}
+
+/** Makes the call of a client as one of this member. */
+export async function callForClient(
+  gateway: Gateway,
+  partition: number,
+  { kind, key, method, args, trace }: ObjectRequest,
+): Promise<ClientResponse> {
+  assertName("call an object", "kind", kind);
+  assertName("call an object", "key", key);
+  assertName("call an object", "method", method);
+  const { readers } = gateway;
+  const target = { partition, kind, key };
+  if (readers.state.restore !== undefined) throw failureOf(labelOf(target), "restoring", false);
+  const context = typeof trace === "string" && levelOf(readers.state) >= 2 ? trace : "";
+  const call = new RelayedCall(target, method, args.map(decodeOptional), readers, context);
+  gateway.route(target.partition).submit(call);
+  try {
+    return { type: "result", value: await call.promise as string };
+  } catch (error) {
+    await bufferResponseOf(error);
+    return { type: "threw", ...encodeError(error), outcome: (error as ClusterError).outcome };
+  }
+}
