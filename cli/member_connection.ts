@@ -11,6 +11,7 @@ import {
 } from "../cluster/operator/protocol.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { timeout } from "../kit/timeout.ts";
+import { dialWithin } from "../transport/dial_within.ts";
 import { http2 } from "../transport/http2.ts";
 import { NotServedError } from "../transport/protocols/greeting.ts";
 import { Protocols } from "../transport/protocols/protocols.ts";
@@ -43,7 +44,7 @@ export async function connect<M extends object>(
 ): Promise<MemberConnection<M>> {
   const { addr, tls } = remote.endpoint;
   const protocols = new Protocols(secured(http2(tls && { tls }), { secret, refused() {} }));
-  const conn = await protocols.transport(protocol).dial(addr, { timeoutMs: DIAL_TIMEOUT_MS })
+  const conn = await dialWithin(protocols.transport(protocol), addr, DIAL_TIMEOUT_MS)
     .catch(async (error) => {
       await protocols.close();
       if (error instanceof SecretError) throw new Failure("denied", error.message);

@@ -74,7 +74,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
         fail() {
           throw Object.assign(new RangeError("too many"), { code: 7 });
         },
-        hang: () => new Promise((resolve) => setTimeout(resolve, 1_500)),
+        hang: (ms: number) => new Promise((resolve) => setTimeout(resolve, ms)),
       }));
     }
     client = await clientAt(a.self.addr);
@@ -170,10 +170,26 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     assert(bytes.includes("repeats") && !bytes.includes(secret));
   });
 
+  it("keeps its stream for longer than the connect timeout", async () => {
+    await using patient = await clientAt(a.self.addr, { connectTimeoutMs: 1_000 });
+    assertEquals(await patient.objects("counter").get("slow").hang(1_500), undefined);
+  });
+
+  it("changes members when its own stops responding", async () => {
+    using proxy = await proxyTo(a.self.addr);
+    await using far = await clientAt(proxy.addr, { connectTimeoutMs: 1_000 });
+    await far.store("muted").set("key", 1);
+    proxy.mute();
+    assertEquals(await far.store("muted").get("key"), 1);
+  });
+
   it("ends calls at the timeout and at close()", async () => {
-    const hasty = await clientAt(a.self.addr, { timeoutMs: 1_000 });
-    await assertFails(hasty.objects("counter").get("slow").hang(), "timeout", "unknown");
-    const stopped = assertRejects(() => hasty.objects("counter").get("slow").hang(), StoppedError);
+    const hasty = await clientAt(a.self.addr, { timeoutMs: 3_000 });
+    await assertFails(hasty.objects("counter").get("slow").hang(3_500), "timeout", "unknown");
+    const stopped = assertRejects(
+      () => hasty.objects("counter").get("slow").hang(3_500),
+      StoppedError,
+    );
     await hasty.close();
     await stopped;
     await assertRejects(() => hasty.store("things").get("key"), StoppedError);

@@ -9,6 +9,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import { decodeError } from "../../objects/wire/errors.ts";
+import { dialWithin } from "../../transport/dial_within.ts";
 import { http2 } from "../../transport/http2.ts";
 import { NotServedError, Protocols } from "../../transport/protocols/protocols.ts";
 import { SecretError, secured } from "../../transport/rpc/secret.ts";
@@ -127,7 +128,7 @@ export class Session {
 
   async #dial(addr: string, forget: () => void): Promise<Link> {
     const { settings: { connectTimeoutMs, timeoutMs }, cache } = this.context;
-    const conn = await this.#transport.dial(addr, { timeoutMs: connectTimeoutMs });
+    const conn = await dialWithin(this.#transport, addr, connectTimeoutMs);
     const link = new Link(conn, timeoutMs, () => (this.#open.delete(link), forget()));
     this.#open.add(link);
     try {
