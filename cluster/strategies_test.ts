@@ -278,6 +278,18 @@ function whereMembersAgree(it: It): void {
     assertEquals(await read(c), keys);
   });
 
+  it("a backup is restored, with larger tokens", async (cluster) => {
+    const { members: [a, b] } = await cluster(["a", "b"], { partitions: 4 });
+    await write(a);
+    const backup = await new Response(a.backup()).blob();
+    const tokenOf = (key: string) => (a.leadership(key) ?? b.leadership(key))!.token;
+    const before = tokenOf("key");
+    await a.store("s").clear();
+    await b.restore(backup.stream());
+    assertEquals(await read(a), keys);
+    assert(tokenOf("key") > before);
+  });
+
   it("updates of an entry, and of a setting, by all at once happen once each", async (cluster) => {
     const { ground, members } = await cluster(["a", "b", "c"], { partitions: 3 });
     await Promise.all([...members, ...members].flatMap((one) => [
