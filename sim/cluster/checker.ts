@@ -50,10 +50,13 @@ export class Checker {
     if (!this.excused) this.#failure ??= what;
   }
 
-  /** Disks went back in time: all of them from this version, or one (-1). Tokens must still grow. */
-  restored(version: number): void {
-    this.#abandonedVersion = version;
-    this.#states = new StateChecker(this.#options.living, true);
+  /** Disks went back in time: one, or all of them from a version. Tokens must still grow. */
+  restored(abandonedVersion: number | undefined): void {
+    if (abandonedVersion !== undefined) {
+      this.#abandonedVersion = abandonedVersion;
+      this.#states = new StateChecker(this.#options.living);
+    }
+    this.#states.hasRestoredDisks = true;
   }
 
   /** Starts checking a process. */

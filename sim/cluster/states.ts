@@ -15,11 +15,10 @@ export class StateChecker {
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
 
-  readonly #isRestored: boolean;
+  /** Whether disks may lack replicas that the state lists. */
+  hasRestoredDisks: boolean = false;
 
-  /** @param isRestored Whether disks may lack replicas that the state lists. */
-  constructor(living: () => readonly Process[], isRestored = false) {
-    this.#isRestored = isRestored;
+  constructor(living: () => readonly Process[]) {
     this.#living = living;
   }
 
@@ -126,7 +125,7 @@ export class StateChecker {
     );
     const whole = before.synced.filter(({ member }) =>
       live.has(member) &&
-      !(this.#isRestored && this.#living().some((process) =>
+      !(this.hasRestoredDisks && this.#living().some((process) =>
         process.strategy?.member === member && replicaOf(process, partition) === undefined
       ))
     );

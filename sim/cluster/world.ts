@@ -86,9 +86,9 @@ export class ClusterWorld {
     for (const workload of this.workloads) workload.committed?.(state, process);
   }
 
-  /** Disks went back in time: all of them from this version, or one (-1). */
-  restored(version: number): void {
-    this.#checker.restored(version);
+  /** Disks went back in time: one, or all of them from a version. */
+  restored(abandonedVersion?: number): void {
+    this.#checker.restored(abandonedVersion);
   }
 
   /** Whether bytes go from one address to another. */

@@ -127,7 +127,7 @@ export class Rollback implements Workload {
     world.say(`rewinds the disk of ${process.name}`);
     world.kill(process);
     restore();
-    world.restored(-1);
+    world.restored();
     this.#rewound = { addr, keys: [...this.#acknowledged] };
     world.start(process);
   }
