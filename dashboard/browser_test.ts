@@ -102,6 +102,7 @@ describe("the page in a browser", needsBrowser(), () => {
       );
       await visit(`http://${server.addr}/open`, {}, async (page) => {
         await page.getByText("1 lock held").waitFor();
+        await page.getByText("The last run of 1 job did not succeed.").waitFor();
         await page.locator("#jobs summary").getByText("failed", { exact: true }).waitFor();
         assert(!(await page.content()).includes("private"));
       });

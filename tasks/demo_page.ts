@@ -67,7 +67,9 @@ try {
     deviceScaleFactor: 1.5,
   });
   await page?.goto(url);
-  await (picture === undefined ? timeToLook() : pause(30_000)); // fills the plots
+  await (picture === undefined
+    ? timeToLook()
+    : pause(25_000, undefined, { signal: remote.signal })); // fills the plots
   members.push(start(members.length));
   await shows(
     "the tenth gets its share",

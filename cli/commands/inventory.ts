@@ -7,6 +7,7 @@ import { type HolderStatus, type Inventory, MAX_LISTED } from "../../dashboard/c
 import {
   durationOf,
   hitRateOf,
+  lastEndedRun,
   memoryToneOf,
   nextRunOf,
   outcomesOf,
@@ -57,7 +58,7 @@ export async function jobs(invocation: Invocation): Promise<Outcome> {
       last ? durationOf(last) : "",
       last?.member ?? "",
       outcomesOf(job),
-      job.runs.find(({ outcome }) => outcome !== "running")?.error ?? "",
+      lastEndedRun(job)?.error ?? "",
     ];
   });
   const head = [

@@ -13,6 +13,7 @@ import {
   MAX_SAMPLES,
   type TrafficSample,
 } from "./inventory.ts";
+import { isFailing } from "./inventory_words.ts";
 
 const STORE_COUNTERS = [
   "entries",
@@ -132,10 +133,8 @@ function sum<K extends string, T extends Readonly<Record<K, number>>>(
   return { ...rows[0]!, ...Object.fromEntries(totals) };
 }
 
-function urgencyOf({ runs, nextMs }: JobStatus): number {
-  if (nextMs === undefined) return 2;
-  const last = runs.find(({ outcome }) => outcome !== "running");
-  return last === undefined || last.outcome === "done" ? 1 : 0;
+function urgencyOf(job: JobStatus): number {
+  return isFailing(job) ? 0 : job.nextMs === undefined ? 2 : 1;
 }
 
 /** Members respond at different moments, so two may name a holder: the later has the higher token. */

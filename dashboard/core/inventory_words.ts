@@ -17,6 +17,16 @@ export const RUN_TONES: Readonly<Record<RunStatus["outcome"], Tone>> = {
   running: "plain",
 };
 
+/** The latest run that has ended. */
+export function lastEndedRun({ runs }: JobStatus): RunStatus | undefined {
+  return runs.find(({ outcome }) => outcome !== "running");
+}
+
+/** Whether a job is declared, and its latest run has failed or was lost. */
+export function isFailing(job: JobStatus): boolean {
+  return job.nextMs !== undefined && (lastEndedRun(job)?.outcome ?? "done") !== "done";
+}
+
 /** `12 s ago`, `in 3 min`. */
 export function relative(atMs: number, nowMs: number): string {
   const span = duration(Math.max(1_000, Math.abs(atMs - nowMs)));

@@ -8,6 +8,7 @@ import type { HolderStatus, Inventory, MemoryStatus } from "../core/inventory.ts
 import {
   durationOf,
   hitRateOf,
+  lastEndedRun,
   memoryToneOf,
   nextRunOf,
   outcomesOf,
@@ -90,7 +91,7 @@ ${scrolling("Jobs", inventory.jobs.map((one) => job(one, nowMs)))}`;
 function job(job: JobStatus, nowMs: number): Markup {
   const { name, runs } = job;
   const [last] = runs;
-  const error = runs.find(({ outcome }) => outcome !== "running")?.error;
+  const error = lastEndedRun(job)?.error;
   const marks = runs.toReversed().map(({ outcome }) =>
     markup`<i class="${RUN_TONES[outcome]}">${MARKS[outcome]}</i>`
   );

@@ -22,15 +22,24 @@ export function ratePlot(samples: readonly TrafficSample[]): Markup {
     writesPerSecond: "writes",
     failuresPerSecond: "failures",
   };
-  return plot("Store calls", "/s", series, samples);
+  return plot("Store calls", (rate) => `${compact(rate)}/s`, series, samples);
 }
 
 /** Of the slowest member. */
 export function latencyPlot(samples: readonly TrafficSample[]): Markup {
-  return plot("Store latency", " ms", { p50Ms: "median", p99Ms: "p99" }, samples);
+  return plot("Store latency", latencyOf, { p50Ms: "median", p99Ms: "p99" }, samples);
 }
 
-function plot(title: string, unit: string, series: Series, all: readonly TrafficSample[]): Markup {
+function latencyOf(ms: number): string {
+  return ms < 1_000 ? `${compact(ms)} ms` : `${compact(ms / 1_000)} s`;
+}
+
+function plot(
+  title: string,
+  format: (value: number) => string,
+  series: Series,
+  all: readonly TrafficSample[],
+): Markup {
   const fields = Object.keys(series) as (keyof Series)[];
   const last = all.at(-1);
   const sampledMs = last === undefined ? 0 : last.atMs - all[0]!.atMs;
@@ -54,12 +63,12 @@ function plot(title: string, unit: string, series: Series, all: readonly Traffic
   const legend = fields.map((field, index) => {
     const value = last?.[field];
     return markup`<li><i class="series${index}"></i>${series[field]} <b>${
-      value === undefined ? "–" : compact(value) + unit
+      value === undefined ? "–" : format(value)
     }</b></li>`;
   });
   const span = `${spanMs / MINUTE_MS} min`;
   return markup`<div class="head"><h2>${title}</h2><ul class="legend">${legend}</ul></div>
-<small>${compact(top)}${unit}</small>
+<small>${format(top)}</small>
 <svg viewBox="0 0 ${SIDE} ${SIDE}" preserveAspectRatio="none" role="img" aria-label="${title} over the last ${span}">${lines.toReversed()}</svg>
 <p class="axis"><small>${span} ago</small><small>now</small></p>`;
 }

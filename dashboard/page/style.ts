@@ -125,6 +125,8 @@ const INVENTORY = `
 #rate, #latency, #memory { flex: 1 1 22rem }
 #rate, #latency { display: flex; flex-direction: column }
 #rate:empty, #latency:empty { display: none }
+#rate h2, #latency h2 { width: 100% }
+#stores th small { display: block }
 .legend b { color: var(--text) }
 svg { flex: 1 0 84px; width: 100%; height: 84px; overflow: visible; border-block: 1px solid var(--line) }
 path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round; stroke-linejoin: round; vector-effect: non-scaling-stroke }

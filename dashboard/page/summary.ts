@@ -4,6 +4,7 @@
  * @module
  */
 import { conditionsOf, findingsOf, type Tone, toneOf } from "../core/reading.ts";
+import { isFailing } from "../core/inventory_words.ts";
 import { counted, duration } from "../core/words.ts";
 import type { Status } from "../status.ts";
 import { type Markup, markup } from "./markup.ts";
@@ -17,7 +18,10 @@ export function heading({ clusterName, self, coordination }: Status): Markup {
 /** The health with its reasons, and a few figures. */
 export function summary(status: Status): Markup {
   const { health, members, partitions } = status;
-  const reasons = health.reasons.length > 0 ? health.reasons : ["Nothing needs attention."];
+  const failing = status.inventory?.jobs.filter(isFailing).length;
+  const reasons = [...health.reasons];
+  if (failing) reasons.push(`The last run of ${counted(failing, "job")} did not succeed.`);
+  if (reasons.length === 0) reasons.push("Nothing needs attention.");
   const up = members.filter(({ state }) => state !== "down");
   const withView = members.filter(({ says }) => says !== undefined && says.version !== 0);
   const agreeing = withView.filter(({ differs }) => differs === undefined);
