@@ -3,8 +3,8 @@
  * `deno task demo:page [--once] [--picture FILE]`: fills the live page. Ten members in three zones, on Deno, Bun and Node, lose one by SIGKILL,
  * replace its copies, and get it back, again and again until Ctrl-C.
  *
- * `--once` ends after one round, with 0 only if the status showed every step. `--picture docs/operating/dashboard.png` does the same, and has Chromium take a
- * picture on the way.
+ * `--once` ends after one round, with 0 only if the status showed every step. `--picture docs/operating/dashboard.png` ends at the first loss, of which
+ * Chromium takes a picture.
  *
  * @module
  */
@@ -59,30 +59,37 @@ const isCalm = (count: number) => ({ health, members, rebalance, moves }: Status
   moves.length === 0 && members.every(({ leads }) => leads > 0);
 const timeToLook = () => pause(once ? 0 : 10_000, undefined, { signal: remote.signal });
 
-let failed = 0;
-try {
-  await shows(`nine members share 64 partitions: open ${url}`, isCalm(9));
-  const page = await browser?.newPage({
+async function killOne(): Promise<void> {
+  await members[VICTIM]!.end("SIGKILL");
+  await shows(
+    `shop-${VICTIM + 1} was killed: it is down, and others lead what it led`,
+    ({ members }) => members.some(({ state, leads }) => state === "down" && leads === 0),
+  );
+}
+
+async function takePicture(path: string): Promise<void> {
+  const page = await browser!.newPage({
     viewport: { width: 1360, height: 800 },
-    deviceScaleFactor: 1.5,
+    deviceScaleFactor: 1.25,
   });
-  await page?.goto(url);
-  await (picture === undefined
-    ? timeToLook()
-    : pause(25_000, undefined, { signal: remote.signal })); // fills the plots
+  await page.goto(url);
+  await shows("the plots have samples", ({ inventory }) => (inventory?.traffic.length ?? 0) >= 6);
+  await killOne();
+  await page.locator("[data-state=down]").waitFor();
+  const { y, height } = (await page.locator("#members").boundingBox())!;
+  const clip = { x: 0, y: 0, width: 1360, height: y + height + 12 };
+  await page.screenshot({ path, fullPage: true, clip });
+}
+
+async function playRounds(): Promise<void> {
+  await timeToLook();
   members.push(start(members.length));
   await shows(
     "the tenth gets its share",
     ({ members }) => members.length === 10 && members.every(({ holds }) => holds >= 9),
   );
   do {
-    await members[VICTIM]!.end("SIGKILL");
-    await shows(
-      `shop-${VICTIM + 1} was killed: it is down, and others lead what it led`,
-      ({ members }) => members.some(({ state, leads }) => state === "down" && leads === 0),
-    );
-    await page?.locator("[data-state=down]").waitFor();
-    await page?.screenshot({ path: picture!, fullPage: true });
+    await killOne();
     await shows(
       "it is evicted, and its copies are made anew",
       ({ members, moves }) => members.length === 9 && moves.some(({ bytes }) => bytes),
@@ -93,6 +100,12 @@ try {
     await shows("it is back, and has its share", isCalm(10));
     await timeToLook();
   } while (!once);
+}
+
+let failed = 0;
+try {
+  await shows(`nine members share 64 partitions: open ${url}`, isCalm(9));
+  await (picture === undefined ? playRounds() : takePicture(picture));
 } catch (error) {
   if (!remote.signal.aborted) console.error(error);
   failed = Number(once || !remote.signal.aborted);
