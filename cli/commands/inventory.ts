@@ -228,7 +228,7 @@ function report(
   const { missing } = inventory;
   const truncated = lists.filter((list) => inventory.truncated.includes(list));
   const lines = tables.flatMap((lines) => lines.length === 0 ? [] : ["", ...lines]).slice(1);
-  if (!invocation.has("json")) print(lines.length > 0 ? lines : [ifEmpty]);
+  if (!invocation.has("json")) print(lines.length > 0 || missing.length > 0 ? lines : [ifEmpty]);
   else {printJson({
       ...Object.fromEntries(lists.map((list) => [list, inventory[list]])),
       truncated,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { nameOf } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { type Inventory, type InventoryQuery } from "../../dashboard/core/inventory.ts";
 import { isInventory, mergeInventories } from "../../dashboard/core/inventory_merge.ts";
@@ -66,8 +67,14 @@ async function askOthers<Req, Res>(
     ),
   );
   const valid = responses.map((response) => isValid(response) ? response : undefined);
+  const live = new Set(state.members.flatMap(({ id, session }) => session ? id : []));
+  // Nobody reports a partition whose replicas are all down.
+  const down = state.partitions.flatMap(({ synced }) =>
+    synced.some(({ member }) => live.has(member)) ? [] : synced.map(({ member }) => nameOf(member))
+  );
+  const silent = others.flatMap(({ name }, index) => valid[index] === undefined ? name : []);
   return {
     responses: valid.filter((response) => response !== undefined),
-    missing: others.flatMap(({ name }, index) => valid[index] === undefined ? name : []),
+    missing: [...new Set([...silent, ...down])],
   };
 }

@@ -129,6 +129,17 @@ describe("the inventory", () => {
       assertEquals((await inventory()).missing, ["c"]);
     },
   );
+
+  it("names a member that is down while it has the only replicas", SLOW, async () => {
+    const { members, world, inventory } = await clusterOf({ replicas: 1 });
+    const [a, , c] = members.all;
+    await members.finish(Promise.all(range(50).map((i) => a.store("s").set(`${i}`, i))));
+    members.crash(c);
+    await world.advance(8_000);
+    assertEquals(a.members.map(({ live }) => live), [true, true, false]);
+    const { stores: [{ entries }], missing } = await inventory();
+    assertEquals([entries < 50, missing], [true, ["c"]]);
+  });
 });
 
 describe("an operator", () => {
