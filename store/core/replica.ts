@@ -25,6 +25,8 @@ export class Replica {
   timeMs: number = 0;
   /** False during a snapshot transfer. */
   isComplete: boolean;
+  /** It was loaded from a disk, which may have gone back in time, and no peer has confirmed its log since. */
+  isUnconfirmed: boolean = false;
   snapshot: SnapshotId = [0, 0];
   readonly log: ChangeLog;
   readonly entries: Entries;
@@ -73,6 +75,7 @@ export class Replica {
     const { log, entries } = this;
     const end = Math.min(position, log.lastIndex);
     if (end <= log.commitIndex) return;
+    this.isUnconfirmed = false;
     while (log.commitIndex < end) {
       const change = log.commitNext();
       this.timeMs = change.timeMs;
@@ -150,6 +153,7 @@ export class Replica {
     }
     // Changes beyond this request may be an earlier leader's.
     const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
+    this.isUnconfirmed = false;
     this.#completeSnapshot();
     if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
     return this.#ack(matchIndex);

@@ -221,8 +221,10 @@ export class Replicator {
     const { inSync, down, minInSync } = this.assignment;
     for (const follower of this.#followers.all) {
       if (follower.waitingSinceMs === undefined) continue;
-      // A member that is down has been unreachable for a lease already, or has closed.
-      if (nowMs - follower.waitingSinceMs <= this.#ackTimeoutMs && !follower.isDown) continue;
+      // A member that is down has been unreachable for a lease already, or has closed. After a
+      // restart of all members it may be starting too, with a newer disk.
+      const isOverdue = follower.isDown && !this.#replica.isUnconfirmed;
+      if (nowMs - follower.waitingSinceMs <= this.#ackTimeoutMs && !isOverdue) continue;
       if (follower.isInSync) {
         const remaining = inSync.filter((id) => id !== follower.id && !down.includes(id));
         if (remaining.length >= minInSync) this.#propose("demote", follower);

@@ -77,6 +77,7 @@ export class Replicas implements JournalContent<WalRecord> {
   attach(journal: Journal<WalRecord>): void {
     this.journal = journal;
     for (const [partition, { replica }] of this.all) {
+      replica.isUnconfirmed = true;
       if (replica.isComplete) this.#persist(partition, replica);
       else this.apply(["drop", partition]);
     }
