@@ -132,10 +132,14 @@ export class Operator {
       await this.result({ type: "admin", path, body });
     } catch (error) {
       if (!(error instanceof NoHandshake)) throw error;
+      const { addr } = this.#remote.endpoint;
+      const { members } = await this.#remote.status();
+      // A member's own port has a handshake, unless it says otherwise: this failure was the network's.
+      if (error.outcome === "unreachable" && members.some((member) => member.addr === addr)) {
+        throw error;
+      }
+      note([`The secret is sent over HTTP, as ${addr} offers no handshake for this command.`]);
       await this.#remote.execute(path, body, this.#options);
-      note([
-        `The secret was sent over HTTP, as ${this.#remote.endpoint.addr} offers no handshake for this command.`,
-      ]);
     }
   }
 }

@@ -43,9 +43,11 @@ export class Scheduler {
   readonly #runs: Runs;
   readonly #claims: Claims;
   readonly #timer: DeadlineTimer;
+  readonly #startedMs: number;
 
   constructor(options: SchedulerOptions) {
     const { context: { clock, local }, saved, epoch, signal, isStaying } = this.#options = options;
+    this.#startedMs = clock.now();
     this.#locks = new Locks(saved, epoch);
     this.#singletons = new Singletons(saved, epoch, local.session);
     const memberNameOf = (number: number) =>
@@ -89,9 +91,13 @@ export class Scheduler {
     switch (request.type) {
       case "stats":
         return this.#runs.stats(request.name);
-      case "run":
+      case "run": {
         this.#perform(this.#runs.step(request, this.#wallMs));
-        return this.#runs.manualRun(request.name, request.by);
+        const outcome = this.#runs.manualRun(request.name, request.by);
+        // Members declare their jobs to each new leader.
+        const mayBeDeclared = context.clock.now() - this.#startedMs < context.local.leaseMs;
+        return outcome === "undeclared" && mayBeDeclared ? null : outcome;
+      }
       case "reliesOn":
         return this.#runs.reliesOn(request.session);
       case "isBlocked":

@@ -65,6 +65,7 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ClusterJobFailing: ['job_runs_total{name="report",outcome="failed"}', "0+0x15 1+0x5"],
   ClusterJobMissed: ['job_runs_total{name="report",outcome="missed"}', "0+0x15 1+0x5"],
   ClusterJobOverdue: ['job_overdue_seconds{name="report"}', "0+60x20"],
+  ClusterJobUndeclared: ['job_overdue_seconds{name="report"}', "0+0x10 stale"],
   ClusterLockWaitLong: ["lock_longest_wait_seconds", "0+60x20"],
 };
 

@@ -21,7 +21,7 @@ const SAMPLE_DELAY_MS = 500;
 export interface ObjectListing {
   readonly objects: readonly ObjectStatus[];
   readonly isTruncated: boolean;
-  /** The members that did not respond. */
+  /** The members that did not respond, or that a partition waits for. */
   readonly missing: readonly string[];
 }
 
@@ -68,10 +68,12 @@ async function askOthers<Req, Res>(
   );
   const valid = responses.map((response) => isValid(response) ? response : undefined);
   const live = new Set(state.members.flatMap(({ id, session }) => session ? id : []));
-  // Nobody reports a partition whose replicas are all down.
-  const down = state.partitions.flatMap(({ synced }) =>
-    synced.some(({ member }) => live.has(member)) ? [] : synced.map(({ member }) => nameOf(member))
-  );
+  // Nobody may report a partition that has no leader, or whose new leader cannot commit.
+  const down = state.partitions.flatMap(({ synced, leader, floor = 1 }) => {
+    const absent = synced.filter(({ member }) => !live.has(member));
+    const isServed = leader !== undefined && synced.length - absent.length >= floor;
+    return isServed ? [] : absent.map(({ member }) => nameOf(member));
+  });
   const silent = others.flatMap(({ name }, index) => valid[index] === undefined ? name : []);
   return {
     responses: valid.filter((response) => response !== undefined),

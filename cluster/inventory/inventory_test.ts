@@ -38,6 +38,38 @@ async function clusterOf(options = {}) {
 }
 
 describe("the inventory", () => {
+  it(
+    "is incomplete, and a manual run undecided, while a partition cannot commit",
+    SLOW,
+    async () => {
+      const { members, world, inventory, run } = await clusterOf({ minReplicas: 3 });
+      const [leader, worker] = members.around("x");
+      once(worker, "x", "0 6 * * *", () => {});
+      await world.advance(1_000);
+      members.all.sort((a, b) => +(b === worker) - +(a === worker));
+      world.crash(leader.self.name);
+      await world.advance(10_000);
+      assertEquals((await inventory()).missing, [leader.self.name]);
+      await assertRejects(
+        () => run({ type: "runJob", name: "x" }, worker),
+        Error,
+        "may still start",
+      );
+    },
+  );
+
+  it("runs a job by hand right after its leader has changed", SLOW, async () => {
+    const { members, world, run } = await clusterOf();
+    const [, worker, next] = members.around("x");
+    let runs = 0;
+    once(worker, "x", "0 6 * * *", () => void runs++);
+    await world.advance(1_000);
+    await members.finish(next.transferLeadership("x", next.self.name));
+    await run({ type: "runJob", name: "x" }, next);
+    await world.advance(1_000);
+    assertEquals(runs, 1);
+  });
+
   it("keeps the last ten runs of a job when its leader dies", SLOW, async () => {
     const { members, world, inventory } = await clusterOf();
     const [leader, worker] = members.around("x");

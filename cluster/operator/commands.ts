@@ -111,7 +111,11 @@ async function runJob(name: string, { cluster, runtime, signal }: CommandContext
   );
   if (typeof response === "number") return response;
   if (response === null) {
-    throw leaderTimeoutError("start a run", name, { state: runtime.state, partition });
+    const { message } = leaderTimeoutError("start a run", name, {
+      state: runtime.state,
+      partition,
+    });
+    throw new Error(`${message}. It may still start: see jobs show before you repeat this`);
   }
   const cause = response === "running" ? "its previous run has not ended" : "no member declares it";
   throw new Error(`Cannot start the job ${shown(name)} as ${cause}: see jobs`);

@@ -193,6 +193,18 @@ groups:
           description: >-
             The previous run has not ended. Find what hangs, and set timeoutMs.
 
+      - alert: ClusterJobUndeclared
+        expr: |
+          max by (job, name) (max_over_time(clusterkit_job_overdue_seconds[1h]))
+            unless max by (job, name) (clusterkit_job_overdue_seconds)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No running member declares the job {{ $labels.name }} any more."
+          description: >-
+            It does not run. Start the members that declare it, unless you removed it on purpose.
+
       - alert: ClusterLockWaitLong
         expr: |
           clusterkit_lock_longest_wait_seconds > 300
