@@ -17,6 +17,8 @@ const place = await Deno.makeTempDir({ prefix: "install-" });
 const bun = await runtime("bun");
 const node = await runtime("node");
 const deno = [Deno.execPath(), "run", "-A"];
+/** A `bin` runs on the first `node` in the path, which may be too old. */
+const withNode = node === "node" ? [] : ["env", `PATH=${dirname(node)}:${Deno.env.get("PATH")}`];
 const hono = "hono@4";
 
 /** Nothing of these installs stays in the caches of whoever runs this. */
@@ -189,7 +191,7 @@ async function withNpm({ file, url }: Packages): Promise<void> {
     await programs("Deno, npm's node_modules", deno, fromFile);
     await commandLine(
       "Node, npm, file",
-      { launcher: ["npx", "--no", "@ck/cluster"], runs: [node] },
+      { launcher: [...withNode, "npx", "--no", "@ck/cluster"], runs: [node] },
       fromFile,
     );
     await commandLine("Deno, npm's node_modules", {
