@@ -93,9 +93,10 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
     ]);
     assertStringIncludes(plan.out, "8 replicas would move");
     assertStringIncludes(unknown.err, "there are a, b");
-    assertEquals([held(), denied.err], [
+    assertStringIncludes(denied.err, "The secret is sent over HTTP");
+    assertEquals([held(), denied.err.trimEnd().split("\n").at(-1)], [
       8,
-      `ck-cluster: http://${place.addr}/guarded has another secret\n`,
+      `ck-cluster: http://${place.addr}/guarded has another secret`,
     ]);
     writeFileSync(`${place.cwd}/secret`, `\ufeff${secret}\r\n`, "utf16le");
     await exits(0, ["drain", ODD, "--secret-file", "secret"], { ...place, env });

@@ -133,10 +133,10 @@ export class Operator {
     } catch (error) {
       if (!(error instanceof NoHandshake)) throw error;
       const { addr } = this.#remote.endpoint;
-      const { members } = await this.#remote.status();
       // A member's own port has a handshake, unless it says otherwise: this failure was the network's.
-      if (error.outcome === "unreachable" && members.some((member) => member.addr === addr)) {
-        throw error;
+      if (error.outcome === "unreachable" && this.#remote.hasDefaultPath) {
+        const { members } = await this.#remote.status();
+        if (members.some((member) => member.addr === addr)) throw error;
       }
       note([`The secret is sent over HTTP, as ${addr} offers no handshake for this command.`]);
       await this.#remote.execute(path, body, this.#options);

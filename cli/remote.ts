@@ -56,6 +56,11 @@ export class Remote {
     };
   }
 
+  /** Whether that member's API is where `Cluster.join()` mounts it. */
+  get hasDefaultPath(): boolean {
+    return /^\/cluster\/?$/.test(this.#urls[0]!.pathname);
+  }
+
   /** Aborts all requests. */
   close(): void {
     this.#closed.abort();
