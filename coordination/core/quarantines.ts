@@ -30,7 +30,7 @@ interface History {
   servesFromMs: number;
 }
 
-/** The quarantines of one controller term. A new controller starts all backoffs anew. */
+/** The quarantines of one controller term. A new controller resets all backoffs. */
 export class Quarantines {
   readonly #leaseMs: number;
   readonly #maxBackoffMs: number;

@@ -32,7 +32,7 @@ export async function spreads(all: readonly Cluster[]): Promise<number> {
 export async function outage(
   trial: ClusterUnderTest,
   said: RegExp,
-  mend: () => unknown,
+  repair: () => unknown,
 ): Promise<string> {
   const { all, members, witness } = trial;
   const routes = () => all.map((one) => one.partitions.map(({ leader }) => leader!.name));
@@ -49,7 +49,7 @@ export async function outage(
     }
   });
   const line = await members.logged(/^\w: (etcd at|PostgreSQL)/);
-  await mend();
+  await repair();
   await settled(all);
   assertEquals(witness.downs, []);
   return line;
