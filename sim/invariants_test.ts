@@ -172,6 +172,26 @@ describe("invariants on broken traces", () => {
     breaks("no-return", () => watcher.sent(packet(viewer, alive("b", 1, 1))));
   });
 
+  it("no-return: a record that returned is judged by its own incarnations, even if it was never gossiped", () => {
+    const returned = (atMs) => {
+      const viewer = fakeLife({ name: "a" });
+      const dead = (incarnation) => ({ type: "dead", node: "b", incarnation, from: "c" });
+      const watcher = made(noReturn, fakeFacts([viewer, b]));
+      watcher.sent(packet(viewer, alive("b", 1, 2)));
+      watcher.viewed(viewer, lost);
+      watcher.sent(packet(viewer, dead(2)));
+      watcher.delivered(viewer, packet(b, dead(2)));
+      viewer.localMs = atMs;
+      watcher.viewed(viewer, { before: lost.peers, peers: lost.before });
+      watcher.viewed(viewer, lost);
+      watcher.sent(packet(viewer, dead(1)));
+      return (incarnation) => watcher.sent(packet(viewer, alive("b", 1, incarnation)));
+    };
+    returned(30_001)(2);
+    breaks("no-return", () => returned(30_001)(1));
+    breaks("no-return", () => returned(29_999)(2));
+  });
+
   it("suspected-first: a death at an incarnation at which nobody was suspected", () => {
     const watcher = made(suspectedFirst, fakeFacts([a, b]));
     const dead: PacketMessage = { type: "dead", node: "b", incarnation: 2, from: "a" };

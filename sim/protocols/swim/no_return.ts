@@ -1,7 +1,7 @@
 import { generationOf } from "../../../gossip/swim/generation.ts";
 import type { Tapped } from "./tapped.ts";
 import type { Life, Watcher } from "../../observation.ts";
-import { lost } from "../../view_change.ts";
+import { gained, lost } from "../../view_change.ts";
 import { ofEachName } from "./of_each_name.ts";
 import { ViolationError } from "../../violation.ts";
 
@@ -80,6 +80,11 @@ export function noReturn({ facts, tap, settings }: Tapped): Watcher {
         const belief = beliefOf(life, name);
         belief.lostAtMs = life.localMs;
         belief.heard = false;
+      }
+      // A permitted return begins a new record, maybe at an older incarnation, and a death may replace its broadcast before it is sent.
+      for (const { name } of gained(change)) {
+        const belief = beliefs(life).get(name);
+        if (belief?.gone === true && mayReturn(life, name, belief)) belief.incarnation = 0;
       }
     },
     delivered(life, { from }) {
