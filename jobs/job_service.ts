@@ -242,10 +242,12 @@ export class JobService {
     if (grant.session !== this.#context.local.session) return null;
     if (grant.kind !== "lock") return this.#runner.offered(partition, grant);
     if (!this.#grants.holdsLease(grant.session)) return null;
-    this.#clients.get(partition)?.take(grant.id)?.granted(grant);
+    const client = this.#clients.get(partition);
+    client?.take(grant.id)?.granted(grant);
     const hold = this.#locks.get(grant.id);
-    if (hold === undefined) return { outcome: "done" };
-    return isPoll ? { outcome: "busy" } : hold.reply();
+    if (hold !== undefined) return isPoll ? { outcome: "busy" } : hold.reply();
+    client?.reported(grant.id);
+    return { outcome: "done" };
   }
 
   #client(partition: number): LockClient {

@@ -9,6 +9,7 @@ import {
   fullError,
   LEADER_TIMEOUT_MS,
   leaderTimeoutError,
+  POLL_TIMEOUT_LEASES,
   type SendRequest,
   sleep,
   type UpdateResponse,
@@ -44,7 +45,8 @@ export class LockClient {
   /** Waiters whose tickets are not known to be committed, and since when. */
   #unacknowledged = new Map<number, number>();
   readonly #cancels = new Set<number>();
-  readonly #released: number[] = [];
+  readonly #released = new Set<number>();
+  #isReportDue = false;
   #mustDeclare = false;
   #hadJobs = false;
   #isSending = false;
@@ -100,9 +102,15 @@ export class LockClient {
     void this.#flush();
   }
 
-  /** Reports the release of an inline grant with the next update, without sending one for it. */
+  /** Reports the release of an inline grant with the next update, which is sent soon unless the leader asks first. */
   releaseLazily(id: number): void {
-    this.#released.push(id);
+    this.#released.add(id);
+    if (!this.#isReportDue) void this.#reportReleases();
+  }
+
+  /** The leader has asked about a ticket that is released. */
+  reported(id: number): void {
+    this.#released.delete(id);
   }
 
   /** Rejects all waiters. */
@@ -157,6 +165,17 @@ export class LockClient {
     return this.#mustDeclare || this.#unacknowledged.size + this.#cancels.size > 0;
   }
 
+  /** The leader's requests may not reach this member, as when its dial hangs after a network partition. */
+  async #reportReleases(): Promise<void> {
+    const { context, signal } = this.#options;
+    this.#isReportDue = true;
+    await sleep(context, POLL_TIMEOUT_LEASES / 2 * context.local.leaseMs, signal);
+    this.#isReportDue = false;
+    for (const id of this.#released) this.#cancels.add(id);
+    this.#released.clear();
+    await this.#flush();
+  }
+
   async #flush(): Promise<void> {
     if (this.#isSending) return;
     this.#isSending = true;
@@ -177,7 +196,8 @@ export class LockClient {
     this.update();
     const { session } = context.local;
     const leader = context.state.partitions[partition]?.leader;
-    const cancels = [...this.#cancels, ...this.#released.splice(0)];
+    const cancels = [...this.#cancels, ...this.#released];
+    this.#released.clear();
     this.#cancels.clear(); // best effort: a leftover ticket is released when it is offered
     if (leader === undefined || session !== this.#session) return false;
     const unacknowledged = this.#unacknowledged;

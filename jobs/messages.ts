@@ -59,6 +59,9 @@ export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<
 /** How long a call tries to reach a leader. */
 export const LEADER_TIMEOUT_MS = 30_000;
 
+/** How long a leader waits for a polled holder, in leases. A holder reports a release by itself in half that time. */
+export const POLL_TIMEOUT_LEASES = 0.25;
+
 /** The delay after a number of consecutive failures. */
 export function backoffMs(failures: number): number {
   return Math.min(250, 5 * 2 ** failures);

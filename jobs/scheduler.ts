@@ -12,7 +12,13 @@ import { scheduleOf } from "./cron.ts";
 import { jobMetricsOf } from "./job_metrics.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
-import { backoffMs, type LeaderRequest, sleep, withTimeout } from "./messages.ts";
+import {
+  backoffMs,
+  type LeaderRequest,
+  POLL_TIMEOUT_LEASES,
+  sleep,
+  withTimeout,
+} from "./messages.ts";
 
 /** Options of {@link Scheduler}. */
 export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
@@ -132,8 +138,10 @@ export class Scheduler {
         partition,
         turn: holder,
       });
-      const reply = await withTimeout(context, context.local.leaseMs / 4, polled) ??
-        { outcome: sessions.hasEnded(holder.session) ? "lost" : "busy" };
+      const reply =
+        await withTimeout(context, POLL_TIMEOUT_LEASES * context.local.leaseMs, polled) ??
+          { outcome: sessions.hasEnded(holder.session) ? "lost" : "busy" };
+      if (this.#locks.blockerOf(ticket) !== holder) continue; // the release came in an update
       if (reply.outcome === "busy") return true;
       this.#replied(holder, reply);
     }

@@ -46,6 +46,20 @@ describe("exclusive() with ifAvailable", () => {
     );
   });
 
+  it(
+    "takes a released lock whose last holder receives no request of the leader",
+    SLOW,
+    async () => {
+      const members = await Members.of("abc", 1);
+      const [, holder, caller] = members.around("x");
+      intercept(holder, () => new Promise(() => {}));
+      assertEquals(
+        await members.finish(exclusive(holder, "x", () => {}).then(() => tryLock(caller))),
+        "ran",
+      );
+    },
+  );
+
   it("skips the lock of an unreachable holder until its lease expires", SLOW, async () => {
     const members = await Members.of("abc", 1);
     const [, holder, caller] = members.around("x");
@@ -74,7 +88,7 @@ describe("exclusive() with ifAvailable", () => {
 describe("the requests for an uncontended lock", () => {
   for (
     const [maxProtocol, each, last] of [[1, ["wishes", "offer"], []], [2, ["inline"], [
-      "offer",
+      "inline",
     ]]] as const
   ) {
     it(`number ${each.length} at protocol level ${maxProtocol}`, SLOW, async () => {
