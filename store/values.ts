@@ -137,6 +137,11 @@ export function decodeValue(text: string): unknown {
     : frozen(value);
 }
 
+/** Decodes a value that is frozen throughout, so that readers may share it. `undefined` if it has tags. */
+export function decodeShared(text: string): unknown {
+  return text.includes(TAG) ? undefined : frozen(JSON.parse(text));
+}
+
 /** Decodes a value that its owner may change. */
 export function decodeMutable(text: string): unknown {
   return untag(JSON.parse(text), (value) => value);

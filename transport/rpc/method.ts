@@ -1,7 +1,7 @@
 import { type Codec, jsonCodec } from "./encoding.ts";
 
 /** Each lane has its own stream to a peer, so that no lock waits behind a write, and no write behind a snapshot. */
-export type Lane = "control" | "data" | "bulk" | "objects";
+export type Lane = "control" | "data" | "bulk" | "objects" | "channels";
 
 /** A remote procedure. */
 export interface Method<Req, Res> {

@@ -1,0 +1,112 @@
+/**
+ * The handle of a channel. It checks arguments and encodes messages; `broker.ts` batches them, and
+ * `mesh.ts` sends them to the members that subscribe.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { type Internals, internalsOf } from "../../cluster/internals.ts";
+import { NO_STATE } from "../../coordination/core/state.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import { encodeValue } from "../../store/values.ts";
+import { Broker } from "./broker.ts";
+import { MAX_MESSAGE_LENGTH, MAX_NAME_LENGTH } from "./limits.ts";
+import { metricsOf } from "./metrics.ts";
+import type { Callbacks } from "./subscriber.ts";
+import type { Channel, SubscribeOptions } from "./types.ts";
+
+const NO_OPTIONS = Object.freeze({});
+const CALL_OPTIONS = ["signal"];
+
+/**
+ * A publish/subscribe channel between members. Nothing is stored: a message reaches the current
+ * subscribers at most once, in the order in which its member published. It works with every
+ * coordination strategy, and may be created before the member starts.
+ *
+ * @param name 1 to 200 characters.
+ * @throws {TypeError} When `cluster` is no `Cluster`, or the name is invalid.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { channel } from "@ck/cluster/messaging";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const coordination = memory();
+ * await using a = await Cluster.join({ coordination });
+ * await using b = await Cluster.join({ coordination });
+ *
+ * const titles: string[] = [];
+ * using _subscription = await channel<string>(b, "news").subscribe((title) => titles.push(title));
+ * await channel<string>(a, "news").publish("Hello");
+ * await coordination.advance(100);
+ * assertEquals(titles, ["Hello"]);
+ * ```
+ */
+export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T> {
+  const internals = internalsOf(cluster, "use a channel");
+  if (typeof name !== "string" || name === "" || name.length > MAX_NAME_LENGTH) {
+    const rule = `its name must have 1 to ${MAX_NAME_LENGTH} characters`;
+    throw new TypeError(misuse("use a channel", rule, String(name).slice(0, 80)));
+  }
+  const part = internals.part("channels", channelsPart);
+
+  function enter(action: string, options: CallOptions, known: readonly string[]): MemberContext {
+    if (options !== NO_OPTIONS) {
+      if (typeof options !== "object" || options === null) {
+        throw new TypeError(misuse(action, "'options' must be an object", options));
+      }
+      assertKnown(action, options, known);
+      options.signal?.throwIfAborted();
+    }
+    const context = internals.running(action);
+    const { state } = context;
+    if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
+    if (levelOf(state) < 2) throw upgradePending(state, action);
+    return context;
+  }
+
+  return Object.freeze({
+    name,
+    // Not `async`: the calls of one turn share one promise.
+    publish(message: T, options: CallOptions = NO_OPTIONS) {
+      try {
+        const context = enter("publish", options, CALL_OPTIONS);
+        const sent = part.broker!.publish(name, encodeValue(message, context, MAX_MESSAGE_LENGTH));
+        return options.signal === undefined ? sent : abortable(sent, options.signal);
+      } catch (error) {
+        return Promise.reject(error);
+      }
+    },
+    async subscribe(listener: (message: T) => unknown, options: SubscribeOptions = NO_OPTIONS) {
+      enter("subscribe", options, ["onGap", "signal"]);
+      const { onGap, signal } = options;
+      assertFunction("listener", listener);
+      if (onGap !== undefined) assertFunction("onGap", onGap);
+      return await part.broker!.subscribe(name, { listener, onGap } as Callbacks, signal);
+    },
+    async subscriberCount(options: CallOptions = NO_OPTIONS) {
+      enter("count subscribers", options, CALL_OPTIONS);
+      return await part.broker!.subscriberCount(name, options.signal);
+    },
+  });
+}
+
+function assertFunction(name: string, value: unknown): void {
+  if (typeof value === "function") return;
+  throw new TypeError(misuse("subscribe", `'${name}' must be a function`, value));
+}
+
+/** The broker is set when the member starts. */
+function channelsPart({ onStart, addMetrics, waiting }: Internals): { broker?: Broker } {
+  const part: { broker?: Broker } = {};
+  onStart((context) => {
+    part.broker = new Broker(context, waiting);
+    context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.broker)));
+  });
+  return part;
+}

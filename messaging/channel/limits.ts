@@ -1,0 +1,28 @@
+/**
+ * The bounds of channels. Sizes count a message's characters as JSON, plus {@link OVERHEAD_BYTES}.
+ *
+ * @module
+ */
+const MIB = 1024 * 1024;
+
+export const MAX_NAME_LENGTH = 200;
+export const MAX_MESSAGE_LENGTH: number = 4 * MIB;
+/** Per member. It also bounds the channels that a member tracks for each peer. */
+export const MAX_SUBSCRIPTIONS = 100_000;
+export const OVERHEAD_BYTES = 64;
+/** What a member may publish in one turn of the event loop. */
+export const MAX_TURN_BYTES: number = 16 * MIB;
+/** A batch ends at this size, and a peer acknowledges once per this size. */
+export const BATCH_BYTES: number = 256 * 1024;
+/** `publish()` waits while a peer has more than this to acknowledge. */
+export const CONGESTED_BYTES: number = 4 * MIB;
+/** How long one peer may delay `publish()` or `close()`. */
+export const MAX_DELAY_MS = 1_000;
+/** What may wait for one peer or one listener. Beyond it the backlog is dropped. */
+export const MAX_BACKLOG_BYTES: number = 32 * MIB;
+/** What may wait for all listeners of a member together. */
+export const MAX_TOTAL_BACKLOG_BYTES: number = 128 * MIB;
+/** A link is reset after this many ticks of silence. Together they last two leases. */
+export const TIMEOUT_TICKS = 4;
+/** Replaces the lease of `gossip()`, which never expires. */
+export const DEFAULT_LEASE_MS = 2_500;

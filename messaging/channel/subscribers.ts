@@ -1,0 +1,103 @@
+import { ClusterError } from "../../coordination/errors.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { detached } from "../../kit/context.ts";
+import { LogThrottle } from "../../kit/logger.ts";
+import { decodeShared } from "../../store/values.ts";
+import { MAX_SUBSCRIPTIONS } from "./limits.ts";
+import { type Callbacks, Subscriber, type SubscriberHost } from "./subscriber.ts";
+import type { Counts, Message } from "./wire.ts";
+
+const LOG_PERIOD_MS = 10_000;
+
+/** The subscriptions of one member. */
+export class Subscribers implements SubscriberHost {
+  readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0, backlogBytes: 0 };
+  size: number = 0;
+  readonly #context: MemberContext;
+  readonly #channels = new Map<string, Set<Subscriber>>();
+  readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
+  /** The subscribers that have yet to hear of a gap. */
+  readonly #gaps = new Set<Subscriber>();
+
+  constructor(context: MemberContext) {
+    this.#context = context;
+  }
+
+  get counts(): Counts {
+    return [...this.#channels].map(([channel, { size }]) => [channel, size]);
+  }
+
+  countOf(channel: string): number {
+    return this.#channels.get(channel)?.size ?? 0;
+  }
+
+  /** @throws {ClusterError} `overloaded` */
+  add(channel: string, callbacks: Callbacks): Subscriber {
+    if (this.size >= MAX_SUBSCRIPTIONS) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot subscribe as a member may have at most ${MAX_SUBSCRIPTIONS} subscriptions: close those that are no longer used`,
+      );
+    }
+    const subscriber = new Subscriber(channel, callbacks, this);
+    this.#channels.set(channel, (this.#channels.get(channel) ?? new Set()).add(subscriber));
+    this.size++;
+    return subscriber;
+  }
+
+  /** Returns whether it was subscribed. */
+  delete(subscriber: Subscriber): boolean {
+    const subscribers = this.#channels.get(subscriber.channel);
+    if (!subscribers?.delete(subscriber)) return false;
+    if (subscribers.size === 0) this.#channels.delete(subscriber.channel);
+    subscriber.close();
+    this.size--;
+    return true;
+  }
+
+  deliver(messages: readonly Message[]): void {
+    if (this.size === 0) return;
+    detached(() => {
+      this.#flushGaps();
+      for (const { channel, text } of messages) {
+        const subscribers = this.#channels.get(channel);
+        if (subscribers === undefined) continue;
+        const value = decodeShared(text);
+        // A copy, since a listener that subscribes again would get the same message for ever.
+        for (const subscriber of [...subscribers]) subscriber.push(text, value);
+      }
+    });
+  }
+
+  /** Tells every subscriber, once per turn and before any later message: a lost message's channel is unknown. */
+  reportGap(): void {
+    if (this.#gaps.size === 0) this.#context.defer(() => this.#flushGaps());
+    for (const subscribers of this.#channels.values()) {
+      for (const subscriber of subscribers) if (subscriber.isActive) this.#gaps.add(subscriber);
+    }
+  }
+
+  log(level: "warn" | "error", message: string, channel: string, error?: unknown): void {
+    const { clock, logger } = this.#context;
+    const suppressed = this.#throttle.pass(`${level} ${channel}`, clock.now());
+    if (suppressed === undefined) return;
+    logger[level](message, {
+      channel,
+      ...(level === "error" && { error }),
+      ...(suppressed > 0 && { suppressed }),
+    });
+  }
+
+  close(): void {
+    for (const subscribers of this.#channels.values()) {
+      for (const subscriber of subscribers) this.delete(subscriber);
+    }
+  }
+
+  #flushGaps(): void {
+    for (const subscriber of this.#gaps) {
+      this.#gaps.delete(subscriber);
+      subscriber.pushGap();
+    }
+  }
+}
