@@ -18,6 +18,9 @@ import { RESET_AFTER_MS, SimConn } from "./conn.ts";
 import type { SimProcess } from "./process.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
+/** TCP's initial retransmission timeout, which doubles with each attempt. */
+const SYN_RETRY_MS = 1_000;
+
 /** Connects simulated processes. */
 export class SimNetwork {
   readonly time: VirtualTime;
@@ -109,8 +112,19 @@ export class SimTransport implements Transport {
       cancels.push(
         this.process.runAt(time.nowMs + limitMs, () => fail(false, `${to} did not answer`)),
       );
-      time.at(time.nowMs + this.#network.latencyMs(), () => {
-        if (!this.#network.reaches(this.addr, to) || !this.#network.reaches(to, this.addr)) return;
+      const sendSyn = (retryMs: number) =>
+        time.at(time.nowMs + this.#network.latencyMs(), () => {
+          if (this.#network.reaches(this.addr, to) && this.#network.reaches(to, this.addr)) {
+            return connect();
+          }
+          if (settled) return;
+          cancels.push(
+            this.process.runAt(time.nowMs + retryMs, () => {
+              if (!settled && !this.#closed) sendSyn(2 * retryMs);
+            }),
+          );
+        });
+      const connect = () => {
         const place = this.#network.places.get(to);
         const back = time.nowMs + this.#network.latencyMs();
         if (place?.handlers === undefined) {
@@ -134,7 +148,8 @@ export class SimTransport implements Transport {
           this.process.runAt(time.nowMs + timeoutMs, () => own.abort());
         }
         signal?.addEventListener("abort", () => own.abort(), { once: true });
-      });
+      };
+      sendSyn(SYN_RETRY_MS);
     });
   }
 
