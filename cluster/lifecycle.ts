@@ -95,7 +95,11 @@ export class Lifecycle {
 
   start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(new StoppedError("start"));
-    return this.#started ??= this.waiting(this.#start(seedsOf(seeds), options.signal));
+    if (this.#started === undefined) {
+      this.#started = this.waiting(this.#start(seedsOf(seeds), options.signal));
+      this.simulatedHost?.starting?.(this.#started);
+    }
+    return this.#started;
   }
 
   get hasConsensus(): boolean {

@@ -43,6 +43,8 @@ export interface SimulatedHost extends Environment {
   readonly transport: Transport;
   /** Its disk, if it has one. */
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
+  /** Its member has begun to start. Other members may discover it, unless `start` rejects. */
+  readonly starting?: (start: Promise<void>) => void;
   /** Advances virtual time until the promise settles. */
   readonly during: <T>(promise: Promise<T>) => Promise<T>;
 }

@@ -109,6 +109,8 @@ class MemoryWorld {
   readonly #streams: Streams;
   readonly #network: SimNetwork;
   readonly #names = new Map<string, SimTransport>();
+  /** Hosts whose member has begun to start. A bootstrap would wait forever for any other. */
+  readonly #started = new WeakSet<SimTransport>();
   #count = 0;
 
   constructor(seed: number) {
@@ -117,7 +119,8 @@ class MemoryWorld {
   }
 
   get addrs(): readonly string[] {
-    return [...this.#network.places.keys()];
+    return [...this.#network.places.values()].filter((place) => this.#started.has(place))
+      .map(({ addr }) => addr);
   }
 
   of(name: string): SimTransport {
@@ -146,6 +149,14 @@ class MemoryWorld {
       wallMs: () => process.wallMs(),
       random: this.#streams.named(`${name} ${number}`),
       defer: (act) => this.time.defer(() => process.run(act)),
+      starting: (start) => {
+        const named = this.#names.get(name);
+        if (named === undefined || !this.addrs.includes(named.addr)) {
+          this.#names.set(name, transport);
+        }
+        this.#started.add(transport);
+        start.catch(() => this.#started.delete(transport));
+      },
       during: (promise) => this.time.during(promise),
     };
   }
