@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import type { Clock } from "../kit/clock.ts";
+import { pause } from "../kit/pause.ts";
 import type { Status } from "./status.ts";
 
 /** The shortest interval between rounds. */
@@ -84,7 +85,6 @@ export class Feed {
     ended.throwIfAborted();
     const leftMs = this.#readMs + gapMs - clock.now();
     if (leftMs <= 0) return;
-    const due = Promise.withResolvers<void>();
-    await abortable(due.promise, ended).finally(clock.setTimer(leftMs, due.resolve));
+    await pause(clock, leftMs, ended);
   }
 }

@@ -1,5 +1,5 @@
 import type { SchedulerOptions } from "./scheduler.ts";
-import { sleep } from "./messages.ts";
+import { pauseAtMost } from "../kit/pause.ts";
 
 const MAX_SKEW_MS = 1_000;
 const PROBE_INTERVAL_MS = 5_000;
@@ -16,7 +16,7 @@ export async function watchClockSkew(
 ): Promise<void> {
   const { wallMs } = context;
   for (let count = 0;; count++) {
-    await sleep(context, PROBE_INTERVAL_MS, signal);
+    await pauseAtMost(context.clock, PROBE_INTERVAL_MS, signal);
     if (signal.aborted) return;
     const others = context.state.members
       .filter(({ id, session }) => session !== undefined && id !== context.local.member);

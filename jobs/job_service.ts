@@ -11,6 +11,7 @@ import { ClusterError } from "../coordination/errors.ts";
 import { levelOf, upgradePending } from "../coordination/protocol.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
+import { pauseAtMost, within } from "../kit/pause.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import { Schedulers } from "./schedulers.ts";
 import { watchClockSkew } from "./clock_skew.ts";
@@ -29,8 +30,6 @@ import {
   LEADER_TIMEOUT_MS,
   type LeaderRequest,
   leaderTimeoutError,
-  sleep,
-  withTimeout,
 } from "./messages.ts";
 import { Runner, type Work } from "./runner.ts";
 import { Timeouts } from "./timeouts.ts";
@@ -220,7 +219,7 @@ export class JobService {
         const response = await this.#sessions.send<T>(leader.session, message);
         if (response !== null && context.clock.now() < untilMs) return response;
       }
-      await sleep(context, backoffMs(failures), signal);
+      await pauseAtMost(context.clock, backoffMs(failures), signal);
     }
     return null;
   }
@@ -321,15 +320,17 @@ export class JobService {
     const context = this.#context;
     const { clock, local: { leaseMs } } = context;
     this.#stopAccepting();
-    while (this.#grants.size > 0 && !signal.aborted) await sleep(context, DRAIN_POLL_MS, signal);
+    while (this.#grants.size > 0 && !signal.aborted) {
+      await pauseAtMost(context.clock, DRAIN_POLL_MS, signal);
+    }
     const untilMs = clock.now() + leaseMs;
     const released = [...this.#clients.values()].map((client) => client.released());
-    await withTimeout(context, leaseMs, Promise.all(released));
+    await within(context.clock, leaseMs, Promise.all(released));
     while (this.#runner.hasUnreported && clock.now() < untilMs && !signal.aborted) {
-      await sleep(context, DRAIN_POLL_MS, signal);
+      await pauseAtMost(context.clock, DRAIN_POLL_MS, signal);
     }
     await new Promise<void>((resolve) => context.defer(resolve));
-    await withTimeout(context, leaseMs, this.#schedulers.saved());
+    await within(context.clock, leaseMs, this.#schedulers.saved());
   }
 
   #close(): void {

@@ -11,9 +11,9 @@ import {
   leaderTimeoutError,
   POLL_TIMEOUT_LEASES,
   type SendRequest,
-  sleep,
   type UpdateResponse,
 } from "./messages.ts";
+import { pauseAtMost } from "../kit/pause.ts";
 
 /** A call that waits for a lock. */
 export interface Waiter {
@@ -128,7 +128,7 @@ export class LockClient {
       if (memberOf(state, leader.member)?.leaving !== undefined) return;
       const message = { type: "reliesOn", partition, reign: leader.token, session } as const;
       if (await send<boolean>(leader.session, message) === false) return;
-      await sleep(context, backoffMs(tries), signal);
+      await pauseAtMost(context.clock, backoffMs(tries), signal);
     }
   }
 
@@ -169,7 +169,7 @@ export class LockClient {
   async #reportReleases(): Promise<void> {
     const { context, signal } = this.#options;
     this.#isReportDue = true;
-    await sleep(context, POLL_TIMEOUT_LEASES / 2 * context.local.leaseMs, signal);
+    await pauseAtMost(context.clock, POLL_TIMEOUT_LEASES / 2 * context.local.leaseMs, signal);
     this.#isReportDue = false;
     for (const id of this.#released) this.#cancels.add(id);
     this.#released.clear();
@@ -185,7 +185,7 @@ export class LockClient {
       if (await this.#sendUpdate()) failures = 0;
       else {
         this.#expireWaiters();
-        await sleep(context, backoffMs(failures++), signal);
+        await pauseAtMost(context.clock, backoffMs(failures++), signal);
       }
     }
     this.#isSending = false;

@@ -1,6 +1,6 @@
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { HeldGrant } from "./grants.ts";
-import { sleep } from "./messages.ts";
+import { pauseAtMost } from "../kit/pause.ts";
 
 const CHECK_INTERVAL_MS = 1_000;
 const NESTED_AFTER_MS = 5_000;
@@ -44,7 +44,7 @@ export class LockWaits {
     const { context, warn, signal } = this.#options;
     this.#isChecking = true;
     while (this.#waits.size > 0 && !signal.aborted) {
-      await sleep(context, CHECK_INTERVAL_MS, signal);
+      await pauseAtMost(context.clock, CHECK_INTERVAL_MS, signal);
       for (const wait of this.#waits) {
         const waitedMs = Math.round(context.clock.now() - wait.sinceMs);
         const mayBeNested = wait.outer?.hasEnded === false;

@@ -6,7 +6,6 @@
  */
 import { tooFewReplicas } from "../coordination/core/min_replicas.ts";
 import type { State } from "../coordination/core/state.ts";
-import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Claim } from "./core/claims.ts";
 import type { Declaration } from "./core/declarations.ts";
@@ -65,31 +64,6 @@ export const POLL_TIMEOUT_LEASES = 0.25;
 /** The delay after a number of consecutive failures. */
 export function backoffMs(failures: number): number {
   return Math.min(250, 5 * 2 ** failures);
-}
-
-/** Sleeps on the member's clock. Resolves early when `signal` aborts. */
-export function sleep({ clock }: MemberContext, ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = () => {
-      cancel();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const cancel = clock.setTimer(ms, end);
-    signal.addEventListener("abort", end);
-  });
-}
-
-/** The result of a promise, or `null` on timeout. */
-export function withTimeout<T>(
-  { clock }: MemberContext,
-  ms: number,
-  promise: Promise<T>,
-): Promise<T | null> {
-  return new Promise((resolve, reject) => {
-    promise.then(resolve, reject).finally(clock.setTimer(ms, () => resolve(null)));
-  });
 }
 
 /** The error of a call that no leader acknowledged. */

@@ -3,11 +3,11 @@ import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { detached } from "../kit/context.ts";
 import { listed, shown, wordOf } from "../kit/pure/words.ts";
+import { pauseAtMost } from "../kit/pause.ts";
 import { scheduleOf } from "./cron.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { GrantOutcome, Reply, RunGrant, SingletonGrant } from "./core/grant.ts";
 import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
-import { sleep } from "./messages.ts";
 
 /** The code of a job or singleton task. */
 export interface Work {
@@ -184,7 +184,7 @@ export class Runner {
       else {hold.abort(
           new ClusterError("gone", `The ${KIND_LABELS[kind]} has failed`, { cause: error }),
         );}
-      if (kind === "duty") await sleep(this.#context, RESTART_DELAY_MS, stopped);
+      if (kind === "duty") await pauseAtMost(this.#context.clock, RESTART_DELAY_MS, stopped);
       return "failed";
     }
   }

@@ -2,6 +2,7 @@ import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { DeadlineTimer } from "../kit/deadline.ts";
 import type { LogFields } from "../kit/logger.ts";
+import { pauseAtMost, within } from "../kit/pause.ts";
 import { Claims } from "./core/claims.ts";
 import type { Assignments } from "./core/declarations.ts";
 import { Singletons } from "./core/singletons.ts";
@@ -12,13 +13,7 @@ import { scheduleOf } from "./cron.ts";
 import { jobMetricsOf } from "./job_metrics.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
-import {
-  backoffMs,
-  type LeaderRequest,
-  POLL_TIMEOUT_LEASES,
-  sleep,
-  withTimeout,
-} from "./messages.ts";
+import { backoffMs, type LeaderRequest, POLL_TIMEOUT_LEASES } from "./messages.ts";
 
 /** Options of {@link Scheduler}. */
 export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
@@ -139,7 +134,7 @@ export class Scheduler {
         turn: holder,
       });
       const reply =
-        await withTimeout(context, POLL_TIMEOUT_LEASES * context.local.leaseMs, polled) ??
+        await within(context.clock, POLL_TIMEOUT_LEASES * context.local.leaseMs, polled) ??
           { outcome: sessions.hasEnded(holder.session) ? "lost" : "busy" };
       if (this.#locks.blockerOf(ticket) !== holder) continue; // the release came in an update
       if (reply.outcome === "busy") return true;
@@ -193,10 +188,12 @@ export class Scheduler {
         partition,
         turn: grant,
       });
-      if (reply?.outcome === "declined") await sleep(context, DECLINED_PAUSE_MS, signal);
+      if (reply?.outcome === "declined") {
+        await pauseAtMost(context.clock, DECLINED_PAUSE_MS, signal);
+      }
       if (reply !== null) return this.#replied(grant, reply);
       if (sessions.hasEnded(grant.session)) return this.#replied(grant, { outcome: "lost" });
-      await sleep(context, backoffMs(failures), signal);
+      await pauseAtMost(context.clock, backoffMs(failures), signal);
     }
   }
 

@@ -1,18 +1,13 @@
 import { setMaxListeners } from "node:events";
 import type { JobStatus } from "../kit/pure/job_status.ts";
+import { pauseAtMost, within } from "../kit/pause.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { abortable } from "@std/async";
 import { Scheduler, type SchedulerOptions } from "./scheduler.ts";
 import { assign, type Declaration } from "./core/declarations.ts";
 import { scheduleOf } from "./cron.ts";
 import { StateStore } from "./state_store.ts";
-import {
-  backoffMs,
-  type PartitionRequest,
-  type SessionUpdate,
-  sleep,
-  withTimeout,
-} from "./messages.ts";
+import { backoffMs, type PartitionRequest, type SessionUpdate } from "./messages.ts";
 import type { Timeouts } from "./timeouts.ts";
 
 /** Options of {@link Schedulers}. */
@@ -120,7 +115,7 @@ export class Schedulers {
   async #lead(partition: number, held: Held): Promise<void> {
     for (let failures = 0; !held.signal.aborted; failures++) {
       await this.#runScheduler(partition, held);
-      await sleep(this.#options.context, backoffMs(failures), held.signal);
+      await pauseAtMost(this.#options.context.clock, backoffMs(failures), held.signal);
     }
   }
 
@@ -169,7 +164,7 @@ export class Schedulers {
       end();
     }
     await ended.promise;
-    await withTimeout(context, context.local.leaseMs, Promise.resolve(store.committed()));
+    await within(context.clock, context.local.leaseMs, Promise.resolve(store.committed()));
     store.close();
   }
 }

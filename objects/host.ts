@@ -4,6 +4,7 @@ import { levelOf } from "../coordination/protocol.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { detached } from "../kit/context.ts";
+import { pause } from "../kit/pause.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";
@@ -81,7 +82,7 @@ export class Host {
       const untilMs = clock.now() + limitMs;
       do {
         gateway.closeSockets();
-        await new Promise<void>((resolve) => void clock.setTimer(DRAIN_POLL_MS, resolve));
+        await pause(clock, DRAIN_POLL_MS);
       } while (isBusy() && clock.now() < untilMs && !signal.aborted);
     };
     gateway.isDraining = true;

@@ -8,6 +8,7 @@ import { encodeBase64 } from "@std/encoding";
 import { memberOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
+import { pause, within } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import type { Write } from "../../store/core/change.ts";
 import type { PointInTime } from "../../store/core/point_in_time.ts";
@@ -95,19 +96,17 @@ export class LeaderService {
       if (this.#isClosed) throw new StoppedError("back up or restore");
       const { state } = this.#context;
       const leader = memberOf(state, state.partitions[partition]!.leader?.member ?? "");
-      const timeout = Promise.withResolvers<null>();
-      const cancel = clock.setTimer(2 * local.leaseMs, () => timeout.resolve(null));
       const sent = leader?.id === local.member
-        ? Promise.race([this.#handle(request), timeout.promise])
+        ? within(clock, 2 * local.leaseMs, this.#handle(request))
         : leader && rpc.request(leader.addr, BACKUP, request).catch(() => null);
-      const response =
-        await (signal && sent ? abortable(sent, signal) : Promise.resolve(sent)).finally(cancel) ??
-          null;
-      // Local calls need no I/O, and must not keep the member from renewing its lease.
-      await new Promise<void>((resolve) =>
-        response === null ? clock.setTimer(RETRY_MS, resolve) : this.#context.defer(resolve)
-      );
-      if (response !== null) return response as Calls[T][1];
+      const response = await (signal && sent ? abortable(sent, signal) : sent) ??
+        null;
+      if (response !== null) {
+        // Local calls need no I/O, and must not keep the member from renewing its lease.
+        await new Promise<void>((resolve) => this.#context.defer(resolve));
+        return response as Calls[T][1];
+      }
+      await pause(clock, RETRY_MS);
       if ("restore" in body && this.#context.state.restore?.id !== body.restore) {
         throw new ClusterError(
           "restoring",

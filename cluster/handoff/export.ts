@@ -3,6 +3,7 @@ import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
+import { pause } from "../../kit/pause.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { checksumOf, type Page, type WireEntry, wireOf } from "./entries.ts";
 import type { RateLimiter } from "./rate_limiter.ts";
@@ -98,7 +99,7 @@ export class Export {
         const { atMs, wire } = this.#ready;
         const waitMs = Math.min(atMs, dueMs) - clock.now();
         if (waitMs > MIN_DELAY_MS) {
-          await new Promise<void>((resolve) => void clock.setTimer(waitMs, resolve));
+          await pause(clock, waitMs);
         }
         if (atMs > dueMs) break;
         entries.push(wire);

@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
+import { pause } from "../../kit/pause.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { checksumOf, entryOf, type Page, type PageRequest, type PageResponse } from "./entries.ts";
 import type { DataEntry, DataProvider } from "./provider.ts";
@@ -125,10 +126,7 @@ class Pages {
       if (response?.type === "gone" && page > 0) throw this.#fail("lost the transfer's position");
       if (clock.now() - sinceMs >= RESPONSE_TIMEOUT_MS) throw this.#fail("does not answer");
       const pauseMs = Math.min(RETRY_MS, 5 + clock.now() - sinceMs);
-      await abortable(
-        new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve)),
-        signal,
-      );
+      await pause(clock, pauseMs, signal);
     }
   }
 

@@ -1,6 +1,7 @@
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
+import { pause } from "../../kit/pause.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { awaitOtherReplicas } from "../../store/server/leaving.ts";
@@ -33,7 +34,7 @@ export async function handOff(runtime: MemberRuntime, options: HandoffOptions): 
   const cancel = clock.setTimer(drainTimeoutMs, stop);
   const wait: Wait = async (condition) => {
     while (condition() && strategy.hasQuorum && !limit.signal.aborted) {
-      await new Promise<void>((resolve) => void clock.setTimer(POLL_MS, resolve));
+      await pause(clock, POLL_MS);
     }
   };
   try {

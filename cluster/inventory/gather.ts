@@ -7,10 +7,10 @@ import { nameOf } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { type Inventory, type InventoryQuery } from "../../dashboard/core/inventory.ts";
 import { isInventory, mergeInventories } from "../../dashboard/core/inventory_merge.ts";
-import { withTimeout } from "../../jobs/messages.ts";
 import type { Method } from "../../transport/rpc/method.ts";
 import { INVENTORY, OBJECTS } from "./local.ts";
 import { firstObjects, type ObjectsQuery, type ObjectStatus } from "./objects.ts";
+import { within } from "../../kit/pause.ts";
 
 /** How long a command waits for the members. */
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -63,7 +63,7 @@ async function askOthers<Req, Res>(
   const others = state.members.filter(({ id, session }) => session && id !== local.member);
   const responses = await Promise.all(
     others.map(({ addr }) =>
-      withTimeout(context, timeoutMs, rpc.request(addr, method, request)).catch(() => null)
+      within(context.clock, timeoutMs, rpc.request(addr, method, request)).catch(() => null)
     ),
   );
   const valid = responses.map((response) => isValid(response) ? response : undefined);

@@ -6,6 +6,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
+import { pause } from "../../kit/pause.ts";
 import { type Command, type Outcome, outdated } from "../core/commands.ts";
 import { partitionsInRecovery } from "../core/rebalancer.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
@@ -286,7 +287,7 @@ export class Controller {
       // A member did not respond. The next attempt queries all of them again.
     }
     if (partitionsInRecovery(before).length > 0) {
-      await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 10, resolve));
+      await pause(clock, leaseMs / 10);
     } else this.#recoveredState = before;
     this.#recovering = false;
   }

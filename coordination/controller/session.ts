@@ -5,6 +5,7 @@
  */
 import { Calls } from "../../kit/calls.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
+import { pause } from "../../kit/pause.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, SessionLease } from "../core/lease.ts";
 import type { MemberId, State } from "../core/state.ts";
@@ -268,6 +269,6 @@ export class MemberSession {
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#options.clock.setTimer(Math.min(ms, 250), resolve));
+    return pause(this.#options.clock, Math.min(ms, 250));
   }
 }

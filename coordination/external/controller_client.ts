@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { within } from "./pause.ts";
+import { within } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import type { JsonRpc } from "../../compat/transport/json_rpc.ts";

@@ -13,7 +13,7 @@ import {
   MAX_SWAP_BYTES,
   sameValue,
 } from "./key_value.ts";
-import { pause } from "./pause.ts";
+import { pause } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 
 /** The value of the key. */

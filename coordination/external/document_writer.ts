@@ -4,7 +4,7 @@
  * @module
  */
 import { type Change, MAX_SWAP_BYTES } from "./key_value.ts";
-import { pause } from "./pause.ts";
+import { pause } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";

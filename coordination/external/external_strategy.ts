@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { within } from "./pause.ts";
+import { pause, within } from "../../kit/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
@@ -157,7 +157,7 @@ export class ExternalStrategy implements Strategy {
     // retries, since the controller may be closing too.
     while (this.hasQuorum && !this.stalled && clock.now() < untilMs) {
       if (await this.#session.depart(returns)) break;
-      await new Promise<void>((resolve) => void clock.setTimer(leaseMs / 100, resolve));
+      await pause(clock, leaseMs / 100);
     }
     this.#session.close();
     this.#cancelTick();

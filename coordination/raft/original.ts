@@ -7,6 +7,7 @@
 import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
+import { pause } from "../../kit/pause.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
@@ -62,7 +63,7 @@ export async function awaitOriginalDown(options: OriginalOptions): Promise<void>
         `waiting for the member at ${liveAt} to stop, as this directory is a copy of its`,
       );
     }
-    await new Promise<void>((resolve) => void clock.setTimer(Math.min(leaseMs / 10, 250), resolve));
+    await pause(clock, Math.min(leaseMs / 10, 250));
   }
 }
 

@@ -16,6 +16,7 @@ import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
 import { awaitOriginalDown, dialingAfter, type Whereabouts } from "./original.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
+import { within } from "../../kit/pause.ts";
 import { RaftIdentity } from "./identity.ts";
 import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
@@ -262,9 +263,7 @@ export class RaftStrategy implements Strategy {
 
   /** Has a timeout, since no quorum may remain when all members shut down together. */
   async #depart(returns: boolean): Promise<void> {
-    const late = Promise.withResolvers<void>();
-    const cancel = this.#options.clock.setTimer(DEPART_TIMEOUT_MS, late.resolve);
-    await Promise.race([this.#session.depart(returns), late.promise]).finally(cancel);
+    await within(this.#options.clock, DEPART_TIMEOUT_MS, this.#session.depart(returns));
   }
 
   /** The local part of a hello. */

@@ -7,6 +7,7 @@ import { SocketQuery } from "./socket_query.ts";
 import { type ConnectionOwner, GatewayConnection } from "./gateway_connection.ts";
 import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
+import { pause } from "../../kit/pause.ts";
 
 /** The part of a member that runs the objects of the partitions that it leads. */
 export class Owner implements ConnectionOwner {
@@ -78,7 +79,7 @@ export class Owner implements ConnectionOwner {
       await owned.run();
       if (this.ownedPartitions.get(partition) === owned) this.ownedPartitions.delete(partition);
       if (isLeading()) {
-        await new Promise<void>((resolve) => void this.#context.clock.setTimer(50, resolve));
+        await pause(this.#context.clock, 50);
       }
     }
   }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
+import { pause } from "../../kit/pause.ts";
 import type { NodeId } from "../core/entry.ts";
 import type { SnapshotSink, SnapshotSource } from "../log_store.ts";
 import type { SnapshotMessage } from "../core/message.ts";
@@ -278,6 +279,6 @@ class Pace {
       }
       return;
     }
-    await new Promise<void>((resolve) => void this.#clock.setTimer(aheadMs, resolve));
+    await pause(this.#clock, aheadMs);
   }
 }

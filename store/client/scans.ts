@@ -9,6 +9,7 @@ import type { Replica } from "../core/replica.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { TIMEOUT_MS } from "./client.ts";
 import type { StoreHost } from "./member.ts";
+import { pause } from "../../kit/pause.ts";
 
 const CONCURRENT_PARTITIONS = 16;
 const LOCAL_PAGE_BYTES = 128 * 1024;
@@ -104,7 +105,7 @@ export async function* localEntries(
           `Read from partition ${partition} timed out after 30 s: its replica on this member waits for a commit. See cluster.health.`,
         );
       }
-      await host.waiting(new Promise<void>((resolve) => void clock.setTimer(POLL_MS, resolve)));
+      await host.waiting(pause(clock, POLL_MS));
     }
     return find();
   };

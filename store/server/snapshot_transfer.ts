@@ -1,4 +1,5 @@
 import type { Clock } from "../../kit/clock.ts";
+import { pause } from "../../kit/pause.ts";
 import type { SnapshotChunk, SnapshotStart } from "../core/messages.ts";
 import type { Replica } from "../core/replica.ts";
 import { chunksOf } from "../core/snapshot.ts";
@@ -41,6 +42,6 @@ export async function transferSnapshot(
     });
     if (chunk.isLast || !shouldThrottle()) continue;
     const pauseMs = Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * (clock.now() - sentMs));
-    await new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve));
+    await pause(clock, pauseMs);
   }
 }

@@ -1,0 +1,33 @@
+/**
+ * Waiting on a clock. No function leaves a timer behind.
+ *
+ * @module
+ */
+import type { Clock } from "./clock.ts";
+
+/** Waits for `ms`. @throws The reason of `signal`. */
+export function pause(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+  if (signal === undefined) return new Promise((resolve) => void clock.setTimer(ms, resolve));
+  return pauseAtMost(clock, ms, signal).then(() => signal.throwIfAborted());
+}
+
+/** Waits for `ms`, or until `signal` aborts. Never rejects. */
+export function pauseAtMost(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const end = () => {
+      cancel();
+      signal.removeEventListener("abort", end);
+      resolve();
+    };
+    const cancel = clock.setTimer(ms, end);
+    signal.addEventListener("abort", end);
+  });
+}
+
+/** Settles as `promise` does, or with `undefined` if that takes longer than `ms`. */
+export function within<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | undefined> {
+  const late = Promise.withResolvers<undefined>();
+  const cancel = clock.setTimer(ms, () => late.resolve(undefined));
+  return Promise.race([promise, late.promise]).finally(cancel);
+}
