@@ -8,6 +8,18 @@ const KEY = "s\0key";
 const PAIR = { inSync: ["a", "b"] };
 
 describe("a partition's leader", () => {
+  it("appends without a read at a negative index, which takes V8's slow path", () => {
+    const [leader, follower] = [new TestLeader(newReplica(), PAIR), newReplica()];
+    const read = [];
+    const get = (changes, key) => (read.push(String(key)), changes[key]);
+    leader.request(operation("increment", KEY, null, 1), ["client", 1, 1]);
+    leader.exchange("b", {
+      step: (append) => follower.step({ ...append, changes: new Proxy(append.changes, { get }) }),
+    });
+    assert(read.includes("0"));
+    assertEquals(read.filter((key) => key.startsWith("-")), []);
+  });
+
   it("keeps what is committed and runs each request once, whoever leads next and whatever is lost", () => {
     const fate = fc.constantFrom(
       "answered",

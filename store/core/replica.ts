@@ -139,9 +139,8 @@ export class Replica {
   #append({ epoch, previous, changes, commitIndex }: Append): ReplicaResponse {
     const { log } = this;
     this.fence(epoch);
-    const lastCommitted =
-      changes[Math.min(changes.length, log.commitIndex - previous.position) - 1];
-    if (this.#contradicts(lastCommitted ?? previous)) {
+    const committedCount = Math.min(changes.length, log.commitIndex - previous.position);
+    if (this.#contradicts(committedCount > 0 ? changes[committedCount - 1]! : previous)) {
       return { type: "diverged", committed: log.markAt(log.commitIndex) };
     }
     if (previous.position > log.commitIndex && log.epochAt(previous.position) !== previous.epoch) {
