@@ -1,0 +1,228 @@
+// deno-lint-ignore-file no-node-globals -- functions that run in a member cannot import
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { after, before, describe, it } from "node:test";
+import { Server } from "socket.io";
+import { io as connect, type Socket } from "socket.io-client";
+import { Cluster, memory } from "../cluster/mod.ts";
+import { clusterOf } from "../store/_harness.ts";
+import { Remote, thisRuntime } from "../store/processes/_harness_remote.ts";
+import { needs } from "../tests/_needs.ts";
+import type { functions } from "./_harness_socket.io.ts";
+import { createAdapter } from "./socket.io.ts";
+
+const SLOW = { timeout: 120_000 };
+const NAMES = [..."abcde"];
+
+describe("Socket.IO on five member processes", needs("net", "read", "env", "sys", "run"), () => {
+  const members: Remote<typeof functions>[] = [];
+  const urls: string[] = [];
+  const opened: Socket[] = [];
+  /** One for each member. Those of `b` and `d` are in the room `odd`. */
+  let clients: Socket[];
+
+  const on = (i: number, code: (io: Server) => unknown) => members[i].call("run", String(code));
+  const next = (client: Socket, event: string) =>
+    new Promise<unknown[]>((resolve) => client.once(event, (...args) => resolve(args)));
+  async function open(i: number, namespace = "/") {
+    const auth = { rooms: i % 2 === 1 ? ["odd"] : [] };
+    const options = { transports: ["websocket"], forceNew: true, reconnection: false, auth };
+    const client = connect(urls[i] + namespace, options);
+    opened.push(client);
+    client.on("who", (respond) => respond(NAMES[i]));
+    await next(client, "connect");
+    return client;
+  }
+  /** What each client receives before the event `end`. */
+  const record = (some: Socket[]) =>
+    Promise.all(some.map(async (client) => {
+      const events: unknown[][] = [];
+      client.onAny((...event) => events.push(event));
+      await next(client, "end");
+      client.offAny();
+      return events.slice(0, -1);
+    }));
+  const roll = (i: number) =>
+    on(i, async (io) => ({
+      sockets: (await io.fetchSockets()).map(({ data }) => data.member).sort().join(""),
+      clients: (await io.timeout(4_000).emitWithAck("who")).sort().join(""),
+      servers: (await io.serverSideEmitWithAck("ask", {})).sort().join(""),
+    }));
+
+  before(async () => {
+    const program = new URL("./_harness_socket.io.ts", import.meta.url);
+    members.push(...NAMES.map(() => new Remote(thisRuntime(), program)));
+    const seeds = [];
+    for (const [i, name] of NAMES.entries()) {
+      const { addr, url } = await members[i].call("start", name, seeds.slice(0, 1));
+      seeds.push(addr);
+      urls.push(url);
+    }
+    clients = await Promise.all(NAMES.map((_, i) => open(i)));
+  }, SLOW);
+
+  after(async () => {
+    for (const client of opened) client.close();
+    await Promise.all(members.map((member) => member.kill()));
+  });
+
+  it("broadcasts to rooms once, and in order with direct emits", SLOW, async () => {
+    const events = record(clients);
+    await on(0, (io) => {
+      io.emit("all");
+      io.sockets.sockets.forEach((socket) => socket.emit("direct"));
+      io.to("odd").emit("odd");
+      io.except("odd").emit("even");
+      io.local.emit("local");
+      io.emit("end");
+    });
+    assertEquals((await events).map((one) => one.join(" ")), [
+      "all direct even local",
+      "all odd",
+      "all even",
+      "all odd",
+      "all even",
+    ]);
+  });
+
+  it("gives remote clients the payloads that local clients get", SLOW, async () => {
+    const events = record(clients);
+    await on(0, (io) => {
+      const user = new (class {
+        name = "ada";
+        unset = undefined;
+        greet = () => {};
+      })();
+      const secret = { hidden: 1, toJSON: () => ({ shown: 1 }) };
+      io.emit("json", user, secret, undefined, [undefined, NaN], new Date(0), new Map([[1, 2]]));
+      io.emit("keys", { $bytes: "AQ==" }, JSON.parse('{"__proto__":{"a":1}}'));
+      const bytes = Uint8Array.of(1, 2, 3, 4);
+      io.emit("binary", Buffer.of(1), bytes.buffer, { part: bytes.subarray(1, 3) });
+      io.emit("end");
+    });
+    const [local, ...remote] = await events;
+    assertEquals(local[0], [
+      "json",
+      { name: "ada" },
+      { shown: 1 },
+      null,
+      [null, null],
+      "1970-01-01T00:00:00.000Z",
+      {},
+    ]);
+    assertEquals(local[2], ["binary", Buffer.of(1), Buffer.of(1, 2, 3, 4), {
+      part: Buffer.of(2, 3),
+    }]);
+    for (const one of remote) assertEquals(one, local);
+  });
+
+  it("collects acknowledgements, sockets and servers' responses", SLOW, async () => {
+    assertEquals(await roll(2), { sockets: "abcde", clients: "abcde", servers: "abde" });
+    clients[1].once("bytes", (respond) => respond(Buffer.of(7)));
+    const acknowledged = await on(0, async (io) => {
+      const socket = (await io.in("odd").fetchSockets()).find(({ data }) => data.member === "b");
+      const bytes = await socket.timeout(4_000).emitWithAck("bytes");
+      return [Buffer.isBuffer(bytes), ...bytes, socket.rooms.has("odd"), socket.handshake.auth];
+    });
+    assertEquals(acknowledged, [true, 7, true, { rooms: ["odd"] }]);
+  });
+
+  it("emits to the other servers", SLOW, async () => {
+    const relayed = next(clients[4], "relayed");
+    await on(0, (io) => io.serverSideEmit("relay", Buffer.of(1), { at: new Date(0) }));
+    assertEquals(await relayed, [Buffer.of(1), { at: "1970-01-01T00:00:00.000Z" }]);
+  });
+
+  it("joins, leaves and disconnects remote sockets", SLOW, async () => {
+    const events = record(clients);
+    await on(0, async (io) => {
+      io.in("odd").socketsJoin("guests");
+      io.to("guests").emit("welcome");
+      io.socketsLeave("guests");
+      await io.fetchSockets();
+      io.to("guests").emit("still here");
+      io.emit("end");
+    });
+    assertEquals((await events).map(String), ["", "welcome", "", "welcome", ""]);
+    const disconnected = next(await open(3, "/admin"), "disconnect");
+    await on(0, (io) => io.of("/admin").disconnectSockets());
+    assertEquals((await disconnected)[0], "io server disconnect");
+  });
+
+  it("separates namespaces, and asks only the servers that have one", SLOW, async () => {
+    const long = `/dynamic${"x".repeat(300)}`;
+    const events = record([clients[1], await open(1, "/admin"), await open(1, long)]);
+    await on(1, (io) => io.of(`/dynamic${"x".repeat(300)}`).adapter.serverCount());
+    const acknowledged = await on(0, async (io) => {
+      const dynamic = io.of(`/dynamic${"x".repeat(300)}`);
+      const responses = await dynamic.timeout(4_000).emitWithAck("who");
+      io.of("/admin").emit("admin");
+      for (const namespace of [io, io.of("/admin"), dynamic]) namespace.emit("end");
+      return responses;
+    });
+    assertEquals(acknowledged, ["b"]);
+    assertEquals((await events).map((one) => one.map(([name]) => name)), [[], ["admin"], ["who"]]);
+  });
+
+  it("logs a packet that is too large, and still emits it locally", SLOW, async () => {
+    for (const member of members) assertEquals(await member.call("errors"), []);
+    const events = record(clients.slice(0, 2));
+    await on(0, (io) => io.emit("large", "x".repeat(5 * 2 ** 20)) && io.emit("end"));
+    assertEquals((await events).map(({ length }) => length), [1, 0]);
+    assert(/could not reach.*at most 4194304/.test(String(await members[0].call("errors"))));
+  });
+
+  // A request that waited for the missing member would fail with a timeout.
+  it("goes on at once after a member closes, and after one is killed", SLOW, async () => {
+    await members[4].call("close");
+    assertEquals(await roll(1), { sockets: "abcd", clients: "abcd", servers: "acd" });
+    const events = record([clients[4]]);
+    await on(4, (io) => io.emit("after close") && io.emit("end"));
+    assertEquals(await events, [[["after close"]]]);
+    await members[0].kill();
+    const noticedMs = await on(1, async (io) => {
+      const sinceMs = performance.now();
+      while (await io.sockets.adapter.serverCount() > 3) await new Promise(setImmediate);
+      return performance.now() - sinceMs;
+    });
+    assert(noticedMs < 2_000, `${noticedMs} ms is as long as a lease`);
+    assertEquals(await roll(1), { sockets: "bcd", clients: "bcd", servers: "cd" });
+  });
+});
+
+describe("createAdapter", () => {
+  const serverOf = (cluster, options?) => new Server({ adapter: createAdapter(cluster, options) });
+  const countOf = (io) => io.sockets.adapter.serverCount();
+
+  it("may precede the member's start, and counts each server of one key", async () => {
+    const coordination = memory();
+    await using a = await Cluster.join({ coordination });
+    await using b = new Cluster({ coordination, advertiseAddr: "b:1" });
+    const [first, early] = [serverOf(a), serverOf(b)];
+    early.emit("before the start");
+    assertEquals(await countOf(early), 1);
+    await b.start();
+    const [second, other] = [serverOf(b), serverOf(b, { key: "other" })];
+    await coordination.advance(100);
+    assertEquals(await Promise.all([first, early, other].map(countOf)), [3, 3, 1]);
+    second.sockets.adapter.close();
+    await coordination.advance(100);
+    assertEquals(await countOf(first), 2);
+  });
+
+  it("logs a response that cannot be encoded", async () => {
+    const { world, members: [a, b], warnings } = await clusterOf("ab");
+    const [asking, asked] = [serverOf(a), serverOf(b)];
+    asked.on("ask", (respond) => respond({ toJSON: () => assert(false) }));
+    await world.advance(100);
+    asking.sockets.adapter.publish({ type: 9, data: { requestId: "1", packet: ["ask"] } });
+    await world.advance(100);
+    assert(warnings.includes("Socket.IO could not reach the other members"));
+  });
+
+  it("rejects bad arguments", async () => {
+    await using cluster = await Cluster.join({ coordination: memory() });
+    assertThrows(() => createAdapter({}), TypeError, "must be a Cluster");
+    assertThrows(() => createAdapter(cluster, { key: 1 }), TypeError, "'key' must be a string");
+    assertThrows(() => createAdapter(cluster, { prefix: "a" }), TypeError, "no option 'prefix'");
+  });
+});
