@@ -127,9 +127,11 @@ describe("Socket.IO on five member processes", needs("net", "read", "env", "sys"
   });
 
   it("emits to the other servers", SLOW, async () => {
-    const relayed = next(clients[4], "relayed");
+    const relayed = Promise.all(clients.slice(1).map((client) => next(client, "relayed")));
     await on(0, (io) => io.serverSideEmit("relay", Buffer.of(1), { at: new Date(0) }));
-    assertEquals(await relayed, [Buffer.of(1), { at: "1970-01-01T00:00:00.000Z" }]);
+    for (const args of await relayed) {
+      assertEquals(args, [Buffer.of(1), { at: "1970-01-01T00:00:00.000Z" }]);
+    }
   });
 
   it("joins, leaves and disconnects remote sockets", SLOW, async () => {
