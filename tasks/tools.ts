@@ -1,11 +1,13 @@
 /**
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
- * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2` and `next`; the default is all.
+ * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
+ * `adapters`, `keyv` and `fastify`; the default is all.
  * It downloads about 500 packages and takes minutes, so CI does not run it.
  *
  * @module
  */
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
+import { adapters, fastify, keyvSuite } from "./tools/adapters.ts";
 import {
   bundles,
   logs,
@@ -45,6 +47,30 @@ const CHECKS: Readonly<
     "typescript@5",
     "@types/node@24",
     "@types/react@19",
+  ],
+  adapters: [
+    adapters,
+    "typescript@5",
+    "@types/node@24",
+    "keyv@6",
+    "keyv5@npm:keyv@5",
+    "unstorage@1",
+    "express@5",
+    "@types/express@5",
+    "express-session@1",
+    "@types/express-session@1",
+    "express-rate-limit@8",
+    "hono-rate-limiter@0.5",
+  ],
+  keyv: [keyvSuite, "--ignore-scripts", "@keyv/test-suite@2", "keyv@5", "vitest@4"],
+  fastify: [
+    fastify,
+    "typescript@5",
+    "@types/node@24",
+    "fastify@5",
+    "@fastify/cookie@11",
+    "@fastify/session@11",
+    "express-session@1",
   ],
 };
 

@@ -1,0 +1,120 @@
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import express from "express";
+import { rateLimit } from "express-rate-limit";
+import { Hono } from "hono";
+import { rateLimiter } from "hono-rate-limiter";
+import { describe, it } from "node:test";
+import { range } from "../store/_harness.ts";
+import { needs } from "../tests/_needs.ts";
+import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
+import { rateLimitStore } from "./rate-limit.ts";
+
+const windowMs = 60_000;
+
+/** Sends requests at once, and counts the responses by status. */
+async function statuses(count, send) {
+  const counts = {};
+  await Promise.all(
+    range(count).map(async (i) => {
+      const response = await send(i);
+      await response.text();
+      counts[response.status] = (counts[response.status] ?? 0) + 1;
+    }),
+  );
+  return counts;
+}
+
+function initialized(member, options, limit = 1) {
+  const store = rateLimitStore(member, options);
+  store.init({ windowMs, limit });
+  return store;
+}
+
+describe("rateLimitStore with the libraries", needs("net", "env", "read"), () => {
+  it("lets exactly the limit pass each of two stacked Express limiters", async () => {
+    const { world, members } = await fiveMembers();
+    const errors = [];
+    const logger = { warn: (error) => errors.push(error), error: (error) => errors.push(error) };
+    const app = express();
+    for (const [i, member] of members.entries()) {
+      const limiter = () =>
+        rateLimit({ windowMs, limit: 30, logger, store: rateLimitStore(member) });
+      app.get(`/${i}`, limiter(), limiter(), (_req, res) => res.send("ok"));
+    }
+    await using server = await serve(app);
+    const burst = () => statuses(100, (i) => fetch(`${server.url}/${i % 5}`));
+    assertEquals(await burst(), { 200: 30, 429: 70 });
+    await world.advance(windowMs);
+    assertEquals(await burst(), { 200: 30, 429: 70 });
+    assertEquals(errors, []);
+  });
+
+  it("lets exactly the limit pass Hono while the key's leader crashes", async () => {
+    const { world, members } = await fiveMembers();
+    const { name } = members[0].leader("ada");
+    const apps = members.filter(({ self }) => self.name !== name).map((member) =>
+      new Hono()
+        .use(rateLimiter({
+          windowMs,
+          limit: 150,
+          keyGenerator: () => "ada",
+          store: rateLimitStore(member),
+        }))
+        .get("/", (c) => c.text("ok"))
+    );
+    const send = (i) => apps[i % 4].request("/");
+    assertEquals(await statuses(100, send), { 200: 100 });
+    const interrupted = statuses(100, async (i) => {
+      const response = await send(i);
+      if (i === 0) world.crash(name);
+      return response;
+    });
+    assertEquals(await interrupted, { 200: 50, 429: 50 });
+  });
+});
+
+describe("rateLimitStore", () => {
+  it("keeps the window's end, takes hits back down to 0, and frees the counter", async () => {
+    const { world, members } = await fiveMembers();
+    const [a, b] = members.map((member) => initialized(member, { name: "api" }));
+    const { resetTime } = await a.increment("ada");
+    await world.advance(windowMs / 2);
+    assertEquals(await b.increment("ada"), { totalHits: 2, resetTime });
+    await Promise.all([a, b, a].map((store) => store.decrement("ada")));
+    assertEquals(await b.get("ada"), { totalHits: 0, resetTime });
+    await world.advance(windowMs / 2 + 2_000);
+    await a.decrement("ada");
+    assertEquals(heldBytes(members, "api"), 0);
+    assertEquals((await a.increment("ada")).totalHits, 1);
+  });
+
+  it("shares counters by name, or else by settings and order", async () => {
+    const [a, b] = (await fiveMembers()).members;
+    const specs = [[{}, 5], [{}, 9], [{ name: "x" }, 5], [{ name: "y" }, 5]];
+    const onA = [...specs, [{}, 5]].map((spec) => initialized(a, ...spec));
+    const onB = specs.toReversed().map((spec) => initialized(b, ...spec)).toReversed();
+    for (const store of onA) assertEquals((await store.increment("ada")).totalHits, 1);
+    for (const store of onB) assertEquals((await store.increment("ada")).totalHits, 2);
+    await onB[0].resetAll();
+    await onB[2].resetKey("ada");
+    const hits = await Promise.all(onA.map(async (store) => (await store.get("ada"))?.totalHits));
+    assertEquals(hits, [undefined, 2, undefined, 2, 1]);
+  });
+
+  it("counts long, odd and non-string keys separately", async () => {
+    const [a, b] = (await fiveMembers()).members.map((member) => initialized(member));
+    for (const key of [...ODD_KEYS, "", 42, undefined]) {
+      assertEquals([(await a.increment(key)).totalHits, (await b.increment(key)).totalHits], [
+        1,
+        2,
+      ]);
+    }
+  });
+
+  it("refuses uses that would limit nothing", async () => {
+    const [member] = (await fiveMembers()).members;
+    await assertRejects(() => rateLimitStore(member).increment("ada"), Error, "initialized");
+    assertThrows(() => rateLimitStore(member).init({ windowMs: 0 }), RangeError, "above 0");
+    assertThrows(() => range(33).map(() => initialized(member)), Error, "once at startup");
+  });
+});
