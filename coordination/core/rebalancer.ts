@@ -4,6 +4,7 @@
  * @module
  */
 import type { Assign, Lead, PartitionChange } from "./commands.ts";
+import { HandoffBackoff } from "./handoff_backoff.ts";
 import { type Move as Transfer, nextMoves, type Plan } from "../placement/mod.ts";
 import {
   canHostReplicas,
@@ -26,6 +27,7 @@ export class Rebalancer {
   readonly #leasesExpiredMs: number;
   readonly #delayMs: number;
   readonly #window = new TransferWindow();
+  readonly #backoff = new HandoffBackoff();
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
@@ -76,9 +78,15 @@ export class Rebalancer {
     if (state.members !== this.#members) {
       const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
-      if (grew) this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
+      if (grew) {
+        this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
+        this.#backoff.clear();
+      }
     }
-    if (isRequested) this.#changedMs = -Infinity;
+    if (isRequested) {
+      this.#changedMs = -Infinity;
+      this.#backoff.clear();
+    }
     const mayBalance = nowMs >= this.deadline && !(wallMs < (state.pausedUntilMs ?? 0));
     if (this.#idle?.mayBalance === mayBalance && samePlacement(this.#idle.state, state)) {
       this.#idle = { state, mayBalance };
@@ -99,7 +107,7 @@ export class Rebalancer {
       );
     }
     const moved = this.#moved(state, mayBalance, nowMs, wallMs) ?? this.#placed(state, wallMs);
-    if (moved === undefined) this.#idle = { state, mayBalance };
+    if (moved === undefined && nowMs >= this.#backoff.untilMs) this.#idle = { state, mayBalance };
     return moved;
   }
 
@@ -196,7 +204,12 @@ export class Rebalancer {
         behind: without(record.behind, ids.get(member)!),
       });
     }
-    requestHandoffs(state, { replicas, ids, mayBalance }, change);
+    requestHandoffs(state, { replicas, ids, mayBalance }, (partition, { next }) => {
+      const { member: from, token } = state.partitions[partition]!.leader!;
+      if (this.#backoff.admit(partition, { from, to: next, token }, nowMs)) {
+        change(partition, { next });
+      }
+    });
     // Replanning picks other, equivalent moves, so later plans record only those that start.
     const waits = new Set(isMoving(state) ? withData : []);
     for (const transfer of started) waits.delete(transfer);

@@ -55,6 +55,30 @@ describe("Rebalancer", () => {
     assertEquals(log.state.rebalance!.moves.length, 6); // repairs were not delayed
   });
 
+  it("backs off before it takes a partition again from a replica that its leader yielded to", () => {
+    const log = new Log().bootstrap(2);
+    const control = new Rebalancer();
+    for (const id of ["a~1", "b~1"]) log.join(id);
+    let nowMs = 0;
+    for (; nowMs <= BALANCE_DELAY_MS; nowMs += BALANCE_DELAY_MS) settle(log, control, nowMs);
+    const partition = log.state.partitions.findIndex(({ leader }) => leader.member === "b~1");
+    const record = () => log.state.partitions[partition];
+    const yieldForMs = () => {
+      const changes = [{ partition, on: record().number, next: "a~1" }];
+      log.do({ type: "assign", changes, atMs: 0 });
+      log.do({ type: "release", member: "b~1", tokens: [[partition, record().leader.token]] });
+      const sinceMs = nowMs;
+      for (; nowMs < sinceMs + 60_000; nowMs += 100) {
+        settle(log, control, nowMs);
+        if (record().leader.member === "b~1") break;
+      }
+      return nowMs - sinceMs;
+    };
+    assertEquals(Array.from({ length: 7 }, yieldForMs), [0, 1e3, 2e3, 4e3, 8e3, 16e3, 16e3]);
+    log.do({ type: "pause", forMs: 0, atMs: 1 }); // rebalance()
+    assertEquals(yieldForMs(), 0);
+  });
+
   it("names new leaders for a session that ends, evenly, in the same command", () => {
     const log = new Log().bootstrap(12);
     const control = new Rebalancer();
