@@ -39,6 +39,7 @@ import { StoreClient } from "../store/client/client.ts";
 import type { Transfer } from "../store/transfer.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import { JOBS } from "../jobs/method.ts";
+import { serveQueues } from "../jobs/queue/method.ts";
 import { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
@@ -96,6 +97,7 @@ export class MemberRuntime implements DataContext {
   readonly rpc: MemberRpc;
   readonly watchers: Watchers = new Watchers();
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
+  readonly shutdownListeners: Set<(drainTimeoutMs: number) => void> = new Set();
   isShutdownPending: boolean = false;
   /** The state that is visible to the application. */
   #localView: LocalView;
@@ -190,6 +192,7 @@ export class MemberRuntime implements DataContext {
       const { jobServiceOf } = await import("../jobs/job_service.ts");
       return await jobServiceOf(this).handle(request);
     });
+    serveQueues(this);
     this.#health = this.health;
   }
 

@@ -46,6 +46,8 @@ export interface MemberContext extends Environment {
   readonly calls: Calls;
   /** Whether the application is draining after a signal: the member takes no new work, but still serves its calls. */
   readonly isShutdownPending: boolean;
+  /** Called before handoff, on `close()` and after a signal, with the time that is left for draining. */
+  readonly shutdownListeners: Set<(drainTimeoutMs: number) => void>;
   /** Work that `close()` awaits after handoff. `signal` aborts after `drainTimeoutMs`. */
   readonly drains: Set<(signal: AbortSignal) => unknown>;
   /** Commits a command. When this resolves, {@link state} includes it. */

@@ -1,3 +1,4 @@
+import { hasSessionEnded } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import type { JobsRequest, SendRequest } from "./messages.ts";
 import { JOBS } from "./method.ts";
@@ -19,7 +20,7 @@ export class SessionRpc {
 
   /** Whether a session has ended for certain. One that is newer than the state here has not. */
   hasEnded(session: number): boolean {
-    return session <= this.#context.state.version && this.#addrOf(session) === undefined;
+    return hasSessionEnded(this.#context.state, session);
   }
 
   readonly send: SendRequest = <T>(session: number, message: JobsRequest) =>

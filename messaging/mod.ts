@@ -5,3 +5,12 @@
  */
 export { channel } from "./channel/channel.ts";
 export type { Channel, SubscribeOptions, Subscription } from "./channel/types.ts";
+export { queue } from "./queue/queue.ts";
+export type { Queue, QueueWorker, Task, TaskHandler, WorkOptions } from "./queue/types.ts";
+export type {
+  AddOptions,
+  FailedTask,
+  QueueClient,
+  QueueStats,
+  TaskOptions,
+} from "../jobs/queue/types.ts";

@@ -28,9 +28,8 @@ import { storeNamespace } from "./core/keys.ts";
 import { ABSENT, type Done, type Operation, operation, type Value } from "./core/operation.ts";
 import type { StoreCounters } from "./stats.ts";
 import type { ReadOptions, Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
-import { decodeValue, encodeValue } from "./values.ts";
+import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "./values.ts";
 
-const MAX_VALUE_LENGTH = 1024 * 1024;
 /** How long an update's turn lasts. It doubles whenever that was too short. */
 const RESERVATION_MS = 200;
 const NO_OPTIONS = Object.freeze({});

@@ -10,6 +10,8 @@ import type { State } from "../coordination/core/state.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { levelOf, upgradePending } from "../coordination/protocol.ts";
 
+/** Of a store's value or a task's data, as JSON. */
+export const MAX_VALUE_LENGTH: number = 1024 * 1024;
 const TAG = "$bytes";
 const MAX_DEPTH = 500;
 

@@ -10,7 +10,7 @@ const PUBLISHED = new RegExp(
   `(^|/)(kit|shard|gossip|coordination|store|jobs|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|etcd|client|migrate|objects|dashboard)/${TEST}`,
 );
 const EDGES =
-  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store|jobs|client|migrate|cli|dashboard|objects|driver)\/|(^|\/)kit\/(?!pure\/)/;
+  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
   "Date",
   "performance",

@@ -28,6 +28,7 @@ if ("Deno" in globalThis) {
       "a module of Node, later": 'export const fs = () => import("node:fs");',
       "a computed module": "export const load = (name: string) => import(name);",
       "an edge": 'import { listen } from "../../transport/mod.ts"; void listen;',
+      "the store's driver": 'export * from "../../store/server/data_plane.ts";',
       "an edge passed on": 'export * from "../../membership/mod.ts";',
       "the runtime": "export const runtime = Deno.version;",
     };

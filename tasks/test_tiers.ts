@@ -23,6 +23,7 @@ const SLOW: readonly RegExp[] = [
   /^cluster\/inventory\//,
   /^kit\/lock\//,
   /^(adapters\/socket\.io|messaging\/channel\/(channel|sockets))_test/,
+  /^messaging\/queue\/failures_test/,
   /^membership\/node_interleavings_test/,
   /^objects\/(tests\/servers|\w+\/guarantees)_test/,
   /^raft\/node\/raft_node_(chaos|disk|http2|tls)_test/,

@@ -4,12 +4,13 @@
  *
  * @module
  */
-import { groupOf, isGrouped } from "../../store/core/keys.ts";
+import { LAST_TOKEN, parseKey, placementOf, withoutClaim } from "../../jobs/queue/core/records.ts";
+import { groupOf, isGrouped, TASK_STATES, TASKS } from "../../store/core/keys.ts";
 import type { BackupEntry } from "./format.ts";
 
 const JOBS = groupOf("jobs");
 const JOB_RECORDS = `${JOBS}job `;
-const TOKEN_COUNTERS: readonly string[] = [`${JOBS}locks`, `${JOBS}duties`];
+const TOKEN_COUNTERS: readonly string[] = [`${JOBS}locks`, `${JOBS}duties`, LAST_TOKEN];
 
 /** The user's key that decides the entry's partition; `undefined` for what ends with its cluster, such as locks. */
 export function placementKeyOf(key: string): string | undefined {
@@ -17,6 +18,7 @@ export function placementKeyOf(key: string): string | undefined {
   if (end < 0) return undefined;
   if (!isGrouped(key)) return key.slice(end + 1);
   if (key.startsWith(JOB_RECORDS)) return key.slice(JOB_RECORDS.length);
+  if (key.startsWith(TASKS) || key.startsWith(TASK_STATES)) return placementOf(parseKey(key).name);
   const [module, , objectKey] = JSON.parse(key.slice(1, end));
   if (module === "object") return objectKey;
   return module === "alarms" ? JSON.parse(key.slice(end + 1))[1] : undefined;
@@ -24,7 +26,7 @@ export function placementKeyOf(key: string): string | undefined {
 
 /** Whether a namespace's entries are the application's data, which a restore must not mix with its own. */
 export function isUserData(namespace: string): boolean {
-  return !isGrouped(namespace) || /^\0\["(object|alarms)"$/.test(namespace);
+  return !isGrouped(namespace) || /^\0\["(object|alarms|tasks|task states)"$/.test(namespace);
 }
 
 /** The largest fencing token that an entry has issued, or 0. */
@@ -52,8 +54,9 @@ export function mergedJob(restored: string, own: string): string {
   });
 }
 
-/** Detaches a job from this cluster's sessions. A run in progress then counts as lost, or is retried. */
+/** Detaches a job or task from this cluster's sessions. A run in progress then counts as lost, or is retried. */
 export function portable(entry: BackupEntry): BackupEntry {
+  if (entry[0].startsWith(TASK_STATES)) return [entry[0], withoutClaim(entry[1])];
   if (!entry[0].startsWith(JOB_RECORDS)) return entry;
   const { turn, disposal, ...record } = JSON.parse(entry[1]);
   return [

@@ -13,6 +13,7 @@ import type { StoreContext } from "../../store/client/member.ts";
 import type { Write } from "../../store/core/change.ts";
 import type { PointInTime } from "../../store/core/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
+import type { Table } from "../../store/table/table.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
 import { type BackupEntry, encodeFrame } from "./format.ts";
 import { isJob, isUserData, mergedJob, placementKeyOf, portable, tokenOf } from "./keys.ts";
@@ -141,7 +142,7 @@ export class LeaderService {
       case "read":
         return this.#read(leader, request.after);
       case "hasData":
-        return leader.replica.entries.tables.keys().some(isUserData);
+        return leader.replica.entries.tables.values().some(hasUserData);
       case "load":
         return await append(
           leader,
@@ -208,8 +209,12 @@ async function append(
   return outcome === true ? "done" : outcome === "full" ? outcome : null;
 }
 
+function hasUserData({ prefix, size }: Table): boolean {
+  return size > 0 && isUserData(prefix);
+}
+
 /** A page of what a restore has loaded. */
 function deletionsOf({ replica: { entries } }: PartitionLeader): readonly Write[] {
-  const table = entries.tables.values().find(({ prefix }) => isUserData(prefix));
+  const table = entries.tables.values().find(hasUserData);
   return table?.scan(0, PAGE_BYTES).slots.map((slot) => [table.keyAt(slot), null]) ?? [];
 }

@@ -152,7 +152,7 @@ export class Restore {
       if (!await this.#leaders.call("hasData", partition, { restore }, signal)) return;
       throw new ClusterError(
         "notEmpty",
-        "Cannot restore as the cluster has data of stores or objects: restore into a new cluster",
+        "Cannot restore as the cluster has data of stores, objects or queues: restore into a new cluster",
       );
     });
   }

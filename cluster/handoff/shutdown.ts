@@ -32,6 +32,7 @@ export async function handOff(runtime: MemberRuntime, options: HandoffOptions): 
   signal?.addEventListener("abort", stop, { once: true });
   if (signal?.aborted) stop();
   const cancel = clock.setTimer(drainTimeoutMs, stop);
+  for (const listener of runtime.shutdownListeners) listener(drainTimeoutMs);
   const wait: Wait = async (condition) => {
     while (condition() && strategy.hasQuorum && !limit.signal.aborted) {
       await pause(clock, POLL_MS);

@@ -222,6 +222,11 @@ export function memberOf(state: State, id: MemberId): MemberRecord | undefined {
   return state.members.find((member) => member.id === id);
 }
 
+/** Whether a session has ended for certain. One that is newer than the state has not. */
+export function hasSessionEnded({ version, members }: State, number: number): boolean {
+  return number <= version && !members.some(({ session }) => session?.number === number);
+}
+
 /**
  * Whether a member's disk has data that no other live member has. Such a member is never evicted
  * automatically.

@@ -16,6 +16,8 @@ export interface CallSettings {
   readonly signal?: AbortSignal | undefined;
   /** Made from the user's `id`. Other writes get a sequence number. */
   readonly request?: RequestId | undefined;
+  /** Whether it waits for the earlier such calls with the same key. */
+  readonly isOrdered?: boolean | undefined;
   /** Where its latency and failure are counted. */
   readonly stats?: CallStats | undefined;
 }

@@ -10,6 +10,7 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Callback } from "../../transport/rpc/method.ts";
 import {
+  isRead,
   type Operation,
   operation,
   REFUSED,
@@ -51,7 +52,7 @@ export class StoreClient {
     call.request ??= [this.#id, call.sequence, this.#writes.oldest(call.partition)];
     this.#attempt(call);
   });
-  /** The updates of each key. Only the first is sent, so that members take turns. */
+  /** The updates and ordered calls of each key. Only the first is sent, so that members take turns. */
   readonly #updates = new Map<string, Queue<Call>>();
   /** When to retry each refused call. */
   readonly #retries = new Map<Call, number>();
@@ -116,7 +117,8 @@ export class StoreClient {
     const call = new Call(partition, first, settings, handle, clock.now(), wallMs());
     this.#calls.add(call);
     this.#cancelTick ??= clock.setTimer(TICK_MS, this.#tick);
-    if (first.type !== "reserve" || this.#queueUpdate(call)) this.#windowOf(first).add(call);
+    const isOrdered = first.type === "reserve" || settings.isOrdered === true;
+    if (!isOrdered || this.#queueUpdate(call)) this.#windowOf(first).add(call);
     return call.outcome.promise as Promise<T>;
   }
 
@@ -154,7 +156,7 @@ export class StoreClient {
   }
 
   #windowOf({ type }: Operation): SendWindow {
-    if (type === "get" || type === "scan") return this.#reads;
+    if (isRead(type)) return this.#reads;
     return type === "claim" || type === "unclaim" ? this.#claims : this.#writes;
   }
 
@@ -203,7 +205,8 @@ export class StoreClient {
       if (!operation.leaderOnly) this.ownWrites.add(partition, result);
       if (this.#timeout?.partition === partition) this.#timeout = undefined;
       const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
-      if (length > LARGE_RESULT_LENGTH && this.#data.level >= 2) {
+      // A call's response is mostly data that its stored result lacks.
+      if (length > LARGE_RESULT_LENGTH && this.#data.level >= 2 && operation.type !== "call") {
         this.#unacknowledged.set(partition, call.sequence);
       }
     }
@@ -298,7 +301,7 @@ export class StoreClient {
 }
 
 function writes({ type }: Operation): boolean {
-  return type !== "get" && type !== "reserve" && type !== "scan" && type !== "claim";
+  return !isRead(type) && type !== "reserve" && type !== "claim";
 }
 
 class Attempt implements Callback<Result> {

@@ -2,6 +2,7 @@ import { remedyFor, tooFewReplicas } from "../../coordination/core/min_replicas.
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { isRead } from "../core/operation.ts";
 import type { Call } from "./call.ts";
 
 /** The error of a call that starts during a restore. */
@@ -15,9 +16,7 @@ export function restoring(action: string): ClusterError {
 /** Explains why a call was refused or has timed out. */
 export function failureOf(call: Call, context: MemberContext): ClusterError {
   const { partition, refusal, operation: { type } } = call;
-  const subject = `${
-    type === "get" || type === "scan" ? "Read from" : "Write to"
-  } partition ${partition}`;
+  const subject = `${isRead(type) ? "Read from" : "Write to"} partition ${partition}`;
   const outcome = call.openWrites > 0 ? "unknown" : "not-done";
   const fail = (reason: string, text: string) =>
     new ClusterError(reason, `${subject} ${text}`, { outcome });

@@ -20,7 +20,7 @@ type Signal = AbortSignal | undefined;
 type Entry = readonly [key: string, text: string];
 
 /** Yields the pages of all partitions. No request is in flight while the consumer has one. */
-async function* pages<T extends { readonly cursor: number }>(
+export async function* pages<T extends { readonly cursor: number }>(
   host: ScanHost,
   fetch: (partition: number, cursor: number) => Promise<T>,
 ): AsyncGenerator<T> {

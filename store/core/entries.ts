@@ -1,15 +1,21 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import { isGrouped, namespaceOf } from "./keys.ts";
+import { isGrouped, namespaceOf, TASK_STATES, TASKS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
 import type { Usage } from "./usage.ts";
+
+export { END_CURSOR } from "../table/table.ts";
 
 /** The objects and the first buffers of a table. */
 export const TABLE_OVERHEAD_BYTES = 2_048;
 const GROUP_OVERHEAD_BYTES = 256;
 const GROUP_KEY_OVERHEAD_BYTES = 64;
+/** A task in its leader's index. Every replica counts it, as any may come to lead. */
+const TASK_INDEX_BYTES = 192;
+const TASKS_NAMESPACE = namespaceOf(TASKS);
+const STATES_NAMESPACE = namespaceOf(TASK_STATES);
 
 /** The committed entries of one partition: a table for each namespace. */
 export class Entries {
@@ -115,6 +121,11 @@ export class Entries {
       table.deleteAt(slot);
     }
     this.#usage.add(table.prefix, table.bytes - bytes);
+    // Queues have their own index. Their tables stay, as an idle queue empties them after each task.
+    if (table.prefix === STATES_NAMESPACE) return;
+    if (table.prefix === TASKS_NAMESPACE) {
+      return this.#addIndexBytes((table.size - size) * TASK_INDEX_BYTES);
+    }
     if (table.size !== size && isGrouped(key)) this.#index(key, table.size - size);
     if (table.size > 0) return;
     this.tables.delete(table.prefix);

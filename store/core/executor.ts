@@ -11,6 +11,7 @@ import {
   type Result,
   type Value,
 } from "./operation.ts";
+import { GROWTH, type Procedure } from "./procedure.ts";
 
 /** A client's operation. `caller` is opaque: it comes back with the response. */
 export interface ClientRequest<Caller> {
@@ -26,6 +27,8 @@ export interface Limits {
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
   /** Why the data of this key's namespace must not grow. */
   refuseGrowth(key: string): Refused | undefined;
+  /** Whether a full member has room for what leads to freeing memory. */
+  readonly hasReserve: boolean;
   readonly hasDiskFailed: boolean;
   /** False at protocol level 1, whose changes have no `result`. */
   readonly storesResults: boolean;
@@ -45,11 +48,15 @@ export interface ExecutorOptions<Caller> {
 /** Executes clients' operations on a leader that holds its lease: once each, and fairly. */
 export class Executor<Caller> {
   readonly queues: KeyQueues<ClientRequest<Caller>> = new KeyQueues();
+  /** Until it is set, `call` and `query` are refused as busy. */
+  procedure: Procedure | undefined;
   readonly #options: ExecutorOptions<Caller>;
   readonly #tail: LogTail;
   readonly #respond: ExecutorOptions<Caller>["respond"];
   /** Until this position is committed, earlier leaders may have committed more than is known. */
   readonly #readyIndex: number;
+  /** The procedure's last change, which its queries may reveal. */
+  #lastCallIndex = 0;
 
   constructor(options: ExecutorOptions<Caller>) {
     this.#options = options;
@@ -67,8 +74,16 @@ export class Executor<Caller> {
     if (type === "get") return this.#get(key, caller, now);
     if (type === "scan") return this.#scan(input, now);
     if (type === "claim" || type === "unclaim") return this.#claim(input, now);
+    if (type === "call" || type === "query") {
+      if (this.procedure === undefined) return this.#refuseUntilReady(caller);
+      if (type === "query") {
+        const result = done(this.procedure.query(input.operation, now));
+        return this.#respondToRead(caller, result, this.#uncommitted(this.#lastCallIndex));
+      }
+    }
     if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);
-    if (!this.#tail.isFirstSeen(request) && this.#respondToRetry(request, caller)) return;
+    if (!this.#tail.isFirstSeen(request) && this.#respondToRetry(request, input)) return;
+    if (type === "call") return this.#call(input, now);
     if (this.queues.blocks(key, request)) return this.#enqueue(key, input);
     if (type === "reserve") {
       if (argument > 0) this.queues.reserve(key, request, argument, now.monotonicMs);
@@ -186,16 +201,44 @@ export class Executor<Caller> {
     else this.#respond(caller, done(null), change.position);
   }
 
-  #respondToRetry(request: RequestId, caller: Caller): boolean {
+  #uncommitted(index: number): number {
+    return index > this.#tail.replica.log.commitIndex ? index : 0;
+  }
+
+  /** Checks the limits first, since a procedure cannot undo its evaluation. */
+  #call({ operation, caller }: ClientRequest<Caller>, now: Now): void {
+    const { limits } = this.#options;
+    const { key, text, argument, request } = operation;
+    const full = limits.refuseGrowth(key);
+    const fits = argument === GROWTH.none || (argument === GROWTH.reserve && limits.hasReserve);
+    const refusal = limits.hasDiskFailed
+      ? REFUSED.diskFailed
+      : (fits ? undefined : full) ?? limits.refuseChange(text?.length ?? 0, request);
+    if (refusal !== undefined) return this.#respond(caller, refusal, 0);
+    const { writes, result = null } = this.procedure!.call(operation, now, full !== undefined);
+    const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
+    this.#lastCallIndex = position;
+    this.#respond(caller, done(this.#responseTo(operation, result), position, epoch), position);
+  }
+
+  #responseTo(operation: Operation, result: string | null): string | null {
+    return operation.type === "call" && result !== null
+      ? this.procedure!.respond(operation, result)
+      : result;
+  }
+
+  #respondToRetry(request: RequestId, { operation, caller }: ClientRequest<Caller>): boolean {
     const { deduplication, log, timeMs } = this.#tail.replica;
     const known = deduplication.lookup(request, timeMs);
     if (known === "abandoned") this.#respond(caller, REFUSED.notLeader, 0);
     else if (known !== undefined) {
-      this.#respond(caller, done(known.result, log.commitIndex, log.epochAt(log.commitIndex)), 0);
+      const result = this.#responseTo(operation, known.result);
+      this.#respond(caller, done(result, log.commitIndex, log.epochAt(log.commitIndex)), 0);
     } else {
       const change = this.#tail.changeOf(request);
       if (change === undefined) return false;
-      this.#respond(caller, done(resultOf(change), change.position, change.epoch), change.position);
+      const result = this.#responseTo(operation, resultOf(change));
+      this.#respond(caller, done(result, change.position, change.epoch), change.position);
     }
     return true;
   }

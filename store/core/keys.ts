@@ -10,6 +10,11 @@ export function groupOf(...parts: readonly string[]): string {
   return `\0${JSON.stringify(parts)}\0`;
 }
 
+/** The group of all queues' tasks. */
+export const TASKS: string = groupOf("tasks");
+/** The group of the states of those tasks that were claimed before. */
+export const TASK_STATES: string = groupOf("task states");
+
 /** Whether a key belongs to a group, not to a store. */
 export function isGrouped(key: string): boolean {
   return key.charCodeAt(0) === 0;

@@ -83,11 +83,11 @@ const NO_EFFECTS: readonly never[] = [];
 export class Leader<Caller> {
   readonly replicator: Replicator;
   readonly tail: LogTail;
+  readonly executor: Executor<Caller>;
   isClosed: boolean = false;
   /** The monotonic time of the next `tick`. */
   deadline: number = Infinity;
   readonly #replica: Replica;
-  readonly #executor: Executor<Caller>;
   readonly #firstIndex: number;
   /** Sorted by `afterIndex`. */
   readonly #waiting = new Queue<Respond<Caller>>();
@@ -105,13 +105,13 @@ export class Leader<Caller> {
     const tail = this.tail = new LogTail(replica, assignment.epoch, nowMs);
     // Committing a change of this epoch commits all that earlier leaders left.
     const firstIndex = this.#firstIndex = tail.append([], nowMs).position;
-    this.#executor = new Executor({ tail, limits, leaseMs, firstIndex, respond: this.#respond });
+    this.executor = new Executor({ tail, limits, leaseMs, firstIndex, respond: this.#respond });
     this.#commit();
   }
 
   /** Whether the entries include everything that earlier leaders committed. */
   get isReady(): boolean {
-    return !this.isClosed && this.#executor.isReady;
+    return !this.isClosed && this.executor.isReady;
   }
 
   get needsFlush(): boolean {
@@ -130,7 +130,7 @@ export class Leader<Caller> {
       this.#serve(input, now);
     } else if (!this.isClosed) this.#handle(input, now);
     const hasTimers = this.#tickedIndex < this.#replica.log.commitIndex ||
-      this.#executor.queues.size > 0;
+      this.executor.queues.size > 0;
     if (this.deadline === Infinity && hasTimers && !this.isClosed) {
       this.deadline = now.monotonicMs + TICK_MS;
     }
@@ -142,11 +142,11 @@ export class Leader<Caller> {
   #serve(input: Extract<LeaderInput<Caller>, { caller: Caller }>, now: LeaderTime): void {
     const { caller } = input;
     if (this.isClosed || !now.holdsLease) return this.#respond(caller, REFUSED.notLeader, 0);
-    if (input.type === "request") return this.#executor.execute(input, now);
+    if (input.type === "request") return this.executor.execute(input, now);
     if (input.type === "barrier") {
       return this.#respond(caller, done(null), this.#replica.log.lastIndex);
     }
-    const change = this.#executor.append(
+    const change = this.executor.append(
       { writes: input.writes, result: undefined },
       undefined,
       now,
@@ -216,7 +216,7 @@ export class Leader<Caller> {
 
   #tick(now: LeaderTime): void {
     const { commitIndex } = this.#replica.log;
-    const { queues } = this.#executor;
+    const { queues } = this.executor;
     // A busy partition announces its commits with the next append.
     if (commitIndex === this.#tickedIndex) {
       this.#announceIndex = Math.max(this.#announceIndex, commitIndex);
@@ -224,7 +224,7 @@ export class Leader<Caller> {
     this.deadline = commitIndex === this.#tickedIndex ? Infinity : now.monotonicMs + TICK_MS;
     this.#tickedIndex = commitIndex;
     if (queues.size === 0 || !now.holdsLease) return;
-    this.#executor.resume(
+    this.executor.resume(
       queues.expire(now.monotonicMs, (key) => this.tail.pendingIndex(key) > 0),
       now,
     );
@@ -249,7 +249,7 @@ export class Leader<Caller> {
     while (this.#waiting.size > 0) {
       this.#respond(this.#waiting.shift().caller, REFUSED.interrupted, 0);
     }
-    for (const { caller } of this.#executor.queues.expire(Infinity, () => false)) {
+    for (const { caller } of this.executor.queues.expire(Infinity, () => false)) {
       this.#respond(caller, REFUSED.notLeader, 0);
     }
   }

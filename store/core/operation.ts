@@ -33,6 +33,10 @@ export const OPERATIONS = [
   "unclaim",
   /** Changes nothing but the client's `oldest`, which frees its stored results. */
   "acknowledge",
+  /** A change that the leader's `Procedure` evaluates. `argument` is its `GROWTH`. */
+  "call",
+  /** A read that the leader's `Procedure` evaluates. */
+  "query",
 ] as const;
 
 /** One shape serves all operations, which keeps the hot path monomorphic. */
@@ -47,6 +51,11 @@ export interface Operation {
   readonly leaderOnly: boolean;
   /** The client sets it before the first attempt of a write. */
   request: RequestId | undefined;
+}
+
+/** Whether an operation only reads. */
+export function isRead(type: Operation["type"]): boolean {
+  return type === "get" || type === "scan" || type === "query";
 }
 
 /** Creates an operation. */

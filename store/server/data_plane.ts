@@ -41,6 +41,7 @@ export interface DataPlaneOptions
 /** What a partition without data responds. Other operations first commit that it has data. */
 const EMPTY_RESULTS: Partial<Record<Operation["type"], Result>> = {
   get: ABSENT,
+  query: done(null),
   scan: { type: "page", entries: [], cursor: END_CURSOR },
   clear: done(JSON.stringify([0, END_CURSOR])),
 };
@@ -60,6 +61,8 @@ export class DataPlane implements LeaderHost {
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
   level: number = 1;
   isBusy: boolean = false;
+  /** Called when {@link leaderOf} has changed, or a request needs a procedure that the leader lacks. */
+  onLeader: (partition: number, isCalled: boolean) => void = () => {};
   readonly #leaders = new Map<number, PartitionLeader>();
   readonly #follower: Follower;
   readonly #sweeper: Sweeper;
@@ -133,6 +136,11 @@ export class DataPlane implements LeaderHost {
   replica(partition: number): Replica | undefined {
     const local = this.replicas.get(partition);
     return local?.isInSync === true ? local.replica : undefined;
+  }
+
+  /** This member's leader of a partition, which may not be ready. */
+  leaderOf(partition: number): PartitionLeader | undefined {
+    return this.#leaders.get(partition);
   }
 
   /** This member's leader of a partition, if it can serve. */
@@ -253,7 +261,11 @@ export class DataPlane implements LeaderHost {
   #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
     if (this.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
     const leader = this.#leaders.get(partition);
-    if (leader !== undefined) return leader.execute(operation, reply);
+    if (leader !== undefined) {
+      const isCall = operation.type === "call" || operation.type === "query";
+      if (isCall && leader.core.executor.procedure === undefined) this.onLeader(partition, true);
+      return leader.execute(operation, reply);
+    }
     const epoch = this.epochOf(partition);
     if (epoch === undefined || this.hasData(partition)) return reply.resolve(REFUSED.notLeader);
     const result = EMPTY_RESULTS[operation.type];
@@ -291,10 +303,12 @@ export class DataPlane implements LeaderHost {
     }
     this.#leaders.delete(partition);
     current?.step({ type: "close" });
-    if (!mayLead) return;
-    const leader = new PartitionLeader(this, partition, local);
-    this.#leaders.set(partition, leader);
-    leader.reassign();
+    if (mayLead) {
+      const leader = new PartitionLeader(this, partition, local);
+      this.#leaders.set(partition, leader);
+      leader.reassign();
+    }
+    if (mayLead || current !== undefined) this.onLeader(partition, false);
   }
 
   readonly #measure = (): void => {

@@ -53,12 +53,12 @@ export class Table {
       this.#read(slot, keyBytes < 0 ? "utf16le" : "latin1", 0, Math.abs(keyBytes));
   }
 
-  textAt(slot: number): string {
+  textAt(slot: number, maxBytes: number = Infinity): string {
     return this.#read(
       slot,
       "utf8",
       Math.abs(this.#ints[slot * INTS + KEY_BYTES]!),
-      this.valueBytesAt(slot),
+      Math.min(this.valueBytesAt(slot), maxBytes),
     );
   }
 

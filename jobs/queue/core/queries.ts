@@ -1,0 +1,62 @@
+/**
+ * The reads of a partition's queues.
+ *
+ * @module
+ */
+import { END_CURSOR } from "../../../store/core/entries.ts";
+import { TASK_STATES } from "../../../store/core/keys.ts";
+import type { LogTail } from "../../../store/core/log_tail.ts";
+import type { Claimed, FailedPage, Query } from "./commands.ts";
+import { dataOf, parseKey, stateKey, taskKey, type TaskState } from "./records.ts";
+import type { TaskIndex } from "./task_index.ts";
+
+const PAGE_BYTES = 128 * 1024;
+const MAX_FOUND = 1_000;
+
+/** The result of a query about a queue that has tasks here. */
+export function evaluateQuery(tail: LogTail, index: TaskIndex, query: Query): unknown {
+  switch (query.type) {
+    case "stats":
+      return index.counts;
+    case "find":
+      return index.withId(query.id).take(MAX_FOUND).map(({ name }) => name).toArray();
+    case "failed":
+      return failedPage(tail, index, query.cursor);
+  }
+}
+
+/** Appends the tasks' data to the result of a claim. */
+export function withData(tail: LogTail, queue: string, result: string): string {
+  let response = result;
+  for (const [name] of (JSON.parse(result) as Claimed)[0]) {
+    response += `\n${dataOf(tail.get(taskKey(queue, name)).text ?? "")}`;
+  }
+  return response;
+}
+
+/** Scans the states, of which waiting tasks have none. The cursor is valid on every replica. */
+function failedPage(tail: LogTail, index: TaskIndex, cursor: number): FailedPage {
+  const table = tail.replica.entries.tableOf(TASK_STATES);
+  const tasks: FailedPage["tasks"][number][] = [];
+  if (table === undefined || index.counts.failed === 0) return { tasks, cursor: END_CURSOR };
+  for (let bytes = 0; bytes < PAGE_BYTES && cursor < END_CURSOR;) {
+    const page = table.scan(cursor, 1);
+    cursor = page.cursor;
+    for (const slot of page.slots) {
+      const { queue, name } = parseKey(table.keyAt(slot));
+      bytes += table.bytesAt(slot);
+      if (queue !== index.queue || index.tasks.get(name)?.status !== "failed") continue;
+      const state: TaskState = JSON.parse(tail.get(stateKey(queue, name)).text!);
+      const data = dataOf(tail.get(taskKey(queue, name)).text!);
+      bytes += data.length;
+      tasks.push({
+        name,
+        data,
+        error: state.error!,
+        attempts: state.attempt,
+        failedMs: state.timeMs,
+      });
+    }
+  }
+  return { tasks, cursor };
+}

@@ -1,0 +1,207 @@
+/**
+ * Drives the queues of the partitions that this member leads: it loads their indexes, lets delayed
+ * tasks come due, wakes workers, and recovers the tasks of members that have stopped.
+ *
+ * @module
+ */
+import { setMaxListeners } from "node:events";
+import { hasSessionEnded, type State } from "../../coordination/core/state.ts";
+import { detached } from "../../kit/context.ts";
+import { pauseAtMost } from "../../kit/pause.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import type { Procedure } from "../../store/core/procedure.ts";
+import type { PartitionLeader } from "../../store/server/partition_leader.ts";
+import { type Command, decodeCommand, type Query } from "./core/commands.ts";
+import { loadTasks } from "./core/load.ts";
+import { PartitionQueues } from "./core/partition_queues.ts";
+import { evaluateQuery, withData } from "./core/queries.ts";
+import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
+import { sendCommand } from "./send.ts";
+import { Watches } from "./watches.ts";
+
+/** Timers do not follow the wall clock, so due times are checked at least this often. */
+const MAX_TIMER_MS = 1_000;
+/** Per queue, partition and turn of the event loop. */
+const MAX_PROMOTED = 1_024;
+const RETRY_MS = 50;
+
+interface Led {
+  readonly partition: number;
+  readonly leader: PartitionLeader;
+  /** Set once the tasks are loaded. */
+  queues: PartitionQueues | undefined;
+  /** `session queue` of each recovery in flight. */
+  readonly recovering: Set<string>;
+}
+
+/** For `queueLeaderOf`. */
+export function createQueueLeader(context: StoreContext): QueueLeader {
+  return detached(() => new Leader(context));
+}
+
+class Leader implements QueueLeader {
+  readonly #context: StoreContext;
+  readonly #led = new Map<number, Led>();
+  readonly #watches: Watches;
+  readonly #closed = new AbortController();
+  #members: State["members"] | undefined;
+  #timerDueMs = Infinity;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    this.#watches = new Watches(context.clock, context.local.leaseMs);
+    setMaxListeners(0, this.#closed.signal);
+    context.watchers.subscribe(() => this.#checkMembers(), () => this.#close());
+    for (const partition of context.state.partitions.keys()) this.update(partition);
+  }
+
+  get queues(): readonly LedQueue[] {
+    const indexes = [...this.#led.values()].flatMap(({ queues }) => [
+      ...queues?.indexes.values() ?? [],
+    ]);
+    return [...Map.groupBy(indexes, ({ queue }) => queue)].map(([name, parts]) => {
+      const sum = { name, bytes: 0, waiting: 0, delayed: 0, active: 0, failed: 0 };
+      let sinceMs = Infinity;
+      for (const { counts, bytes, oldestReady } of parts) {
+        sum.bytes += bytes;
+        sum.waiting += counts.waiting;
+        sum.delayed += counts.delayed;
+        sum.active += counts.active;
+        sum.failed += counts.failed;
+        sinceMs = Math.min(sinceMs, oldestReady?.timeMs ?? Infinity);
+      }
+      return { ...sum, readySinceMs: sinceMs < Infinity ? sinceMs : undefined };
+    });
+  }
+
+  watch(request: Watch): Promise<Ready | null> {
+    const isServed = request.session === this.#context.local.session &&
+      !this.#closed.signal.aborted;
+    return isServed ? this.#watches.watch(request) : Promise.resolve(null);
+  }
+
+  update(partition: number): void {
+    const leader = this.#context.data.leaderOf(partition);
+    const before = this.#led.get(partition);
+    if (before?.leader === leader) return;
+    this.#led.delete(partition);
+    for (const queue of before?.queues?.indexes.keys() ?? []) {
+      this.#watches.update(queue, partition, undefined);
+    }
+    if (leader === undefined) return;
+    const led = { partition, leader, queues: undefined, recovering: new Set<string>() };
+    this.#led.set(partition, led);
+    detached(() => this.#load(led)).catch((error) =>
+      this.#context.logger.error("a partition's tasks could not be loaded", { partition, error })
+    );
+  }
+
+  #isCurrent({ leader }: Led): boolean {
+    return !leader.core.isClosed && !this.#closed.signal.aborted;
+  }
+
+  /** Until this ends the partition refuses commands, so its committed entries show the end of its log. */
+  async #load(led: Led): Promise<void> {
+    const { partition, leader } = led;
+    const context = this.#context;
+    while (await context.data.lead(partition, leader.token) !== leader) {
+      if (!this.#isCurrent(led)) return;
+      await pauseAtMost(context.clock, RETRY_MS, this.#closed.signal);
+    }
+    const queues = new PartitionQueues(leader.token, (key) => leader.core.tail.get(key).text);
+    for (const _ of loadTasks(leader.replica.entries, queues)) {
+      await new Promise<void>((resolve) => context.defer(resolve));
+      if (!this.#isCurrent(led)) return;
+    }
+    if (this.#led.get(partition) !== led) return;
+    led.queues = queues;
+    leader.core.executor.procedure = this.#procedureOf(led, queues);
+    for (const queue of queues.indexes.keys()) {
+      this.#publish(led, queue);
+      this.#recover(led, queue);
+    }
+  }
+
+  #procedureOf(led: Led, queues: PartitionQueues): Procedure {
+    const { tail } = led.leader.core;
+    return {
+      call: ({ text }, { wallMs }, isFull) => {
+        const command = decodeCommand(text ?? "");
+        if (command === undefined || isQuery(command)) return { writes: [], result: null };
+        const outcome = queues.step(command, { wallMs: Math.floor(wallMs), isFull });
+        this.#publish(led, command.queue);
+        if (command.type === "claim" && hasSessionEnded(this.#context.state, command.session)) {
+          this.#context.defer(() => this.#recover(led, command.queue));
+        }
+        return outcome;
+      },
+      respond({ text }, result) {
+        const command = result.startsWith("[") ? decodeCommand(text ?? "") : undefined;
+        return command?.type === "claim" ? withData(tail, command.queue, result) : result;
+      },
+      query({ text }) {
+        const query = decodeCommand(text ?? "");
+        const index = query && queues.indexes.get(query.queue);
+        return index && isQuery(query) ? JSON.stringify(evaluateQuery(tail, index, query)) : null;
+      },
+    };
+  }
+
+  #publish({ partition, queues }: Led, queue: string): void {
+    const index = queues!.indexes.get(queue);
+    this.#watches.update(queue, partition, index);
+    const dueMs = index?.nextDueMs ?? Infinity;
+    if (dueMs >= this.#timerDueMs || this.#closed.signal.aborted) return;
+    const { clock, wallMs } = this.#context;
+    const waitMs = Math.max(0, Math.min(dueMs - wallMs(), MAX_TIMER_MS));
+    this.#timerDueMs = Math.min(dueMs, wallMs() + waitMs);
+    this.#cancelTimer?.();
+    this.#cancelTimer = clock.setTimer(Math.ceil(waitMs), this.#promote);
+  }
+
+  readonly #promote = (): void => {
+    const wallMs = this.#context.wallMs();
+    this.#timerDueMs = Infinity;
+    for (const led of this.#led.values()) {
+      for (const index of led.queues?.indexes.values() ?? []) {
+        index.promote(wallMs, MAX_PROMOTED);
+        this.#publish(led, index.queue);
+      }
+    }
+  };
+
+  #checkMembers(): void {
+    if (this.#members === (this.#members = this.#context.state.members)) return;
+    for (const led of this.#led.values()) {
+      for (const queue of led.queues?.indexes.keys() ?? []) this.#recover(led, queue);
+    }
+  }
+
+  #recover(led: Led, queue: string): void {
+    const context = this.#context;
+    const activeOf = () => led.queues!.indexes.get(queue)?.active;
+    for (const session of activeOf()?.keys() ?? []) {
+      const id = `${session} ${queue}`;
+      if (!hasSessionEnded(context.state, session) || led.recovering.has(id)) continue;
+      led.recovering.add(id);
+      void (async () => {
+        while (this.#isCurrent(led) && activeOf()?.has(session)) {
+          await sendCommand(context, led.partition, { type: "recover", queue, session })
+            .catch(() => pauseAtMost(context.clock, RETRY_MS, this.#closed.signal));
+        }
+        led.recovering.delete(id);
+      })();
+    }
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#cancelTimer?.();
+    this.#watches.close();
+  }
+}
+
+function isQuery(command: Command | Query): command is Query {
+  return command.type === "stats" || command.type === "failed" || command.type === "find";
+}

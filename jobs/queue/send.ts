@@ -1,0 +1,44 @@
+/**
+ * Sends commands and queries as operations of the store, which retries them across leader changes
+ * and executes each once.
+ *
+ * @module
+ */
+import type { CallSettings, Served } from "../../store/client/call.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import { TASKS } from "../../store/core/keys.ts";
+import { type Done, operation } from "../../store/core/operation.ts";
+import { GROWTH } from "../../store/core/procedure.ts";
+import { type Command, encodeCommand, type Query } from "./core/commands.ts";
+import { placementOf, taskKey } from "./core/records.ts";
+
+const NO_SETTINGS: CallSettings = {};
+const resultOf = (served: Served): string | null => (served as Done).result ?? null;
+
+/** Resolves once the command is committed. Rejects as a write to a store does. */
+export async function sendCommand(
+  { requests }: StoreContext,
+  partition: number,
+  command: Command,
+  settings: CallSettings = NO_SETTINGS,
+): Promise<string | null> {
+  const { type } = command;
+  const growth = type === "add" ? GROWTH.budget : type === "claim" ? GROWTH.reserve : GROWTH.none;
+  const key = settings.isOrdered && type === "add"
+    ? taskKey(command.queue, placementOf(command.name))
+    : TASKS;
+  const call = operation("call", key, encodeCommand(command), growth);
+  return await requests.run(partition, call, settings, resultOf);
+}
+
+/** Resolves to `undefined` if the queue has no task in the partition. Rejects as a read from a store does. */
+export async function sendQuery<T>(
+  { requests }: StoreContext,
+  partition: number,
+  query: Query,
+  signal: AbortSignal | undefined,
+): Promise<T | undefined> {
+  const read = operation("query", TASKS, encodeCommand(query));
+  const result = await requests.run(partition, read, { signal }, resultOf);
+  return result === null ? undefined : JSON.parse(result);
+}

@@ -1,0 +1,97 @@
+import { hasSessionEnded, memberOf, type State } from "../../coordination/core/state.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Backlog } from "../../jobs/queue/core/commands.ts";
+import { type Ready, WATCH } from "../../jobs/queue/method.ts";
+import { pauseAtMost } from "../../kit/pause.ts";
+
+const RETRY_MS = 100;
+
+interface Watched {
+  readonly session: number;
+  readonly addr: string;
+  version: number;
+  isWatching: boolean;
+}
+
+/**
+ * A worker's hints of where tasks wait. Leaders only ever add hints, and the worker deletes one
+ * before it claims, so no order of responses loses a wake-up. A stale hint costs an empty claim.
+ */
+export class Backlogs {
+  readonly #context: MemberContext;
+  readonly #queue: string;
+  readonly #signal: AbortSignal;
+  readonly #changed: () => void;
+  readonly #hints = new Map<number, Backlog>();
+  /** The members that lead partitions, by session. */
+  readonly #leaders = new Map<number, Watched>();
+  #state: State | undefined;
+
+  /** @param changed Called when a watch has ended, with or without hints. */
+  constructor(context: MemberContext, queue: string, signal: AbortSignal, changed: () => void) {
+    this.#context = context;
+    this.#queue = queue;
+    this.#signal = signal;
+    this.#changed = changed;
+  }
+
+  get size(): number {
+    return this.#hints.size;
+  }
+
+  add(partition: number, backlog: Backlog): void {
+    if (backlog[0] > 0) this.#hints.set(partition, backlog);
+  }
+
+  /** Deletes and returns the hint with the oldest task. */
+  take(
+    except: { has(partition: number): boolean },
+  ): [partition: number, count: number] | undefined {
+    let partition = -1;
+    let oldest: Backlog | undefined;
+    this.#hints.forEach((backlog, candidate) => {
+      if ((oldest !== undefined && backlog[1] >= oldest[1]) || except.has(candidate)) return;
+      partition = candidate;
+      oldest = backlog;
+    });
+    this.#hints.delete(partition);
+    return oldest && [partition, oldest[0]];
+  }
+
+  /** Makes sure that a watch waits at each leader. */
+  watch(): void {
+    if (this.#state !== this.#context.state) this.#findLeaders(this.#state = this.#context.state);
+    for (const leader of this.#leaders.values()) if (!leader.isWatching) void this.#watch(leader);
+  }
+
+  #findLeaders(state: State): void {
+    const leaders = this.#leaders;
+    for (const session of leaders.keys()) {
+      if (hasSessionEnded(state, session)) leaders.delete(session);
+    }
+    for (const { leader } of state.partitions) {
+      if (leader === undefined || leaders.has(leader.session)) continue;
+      const { session } = leader;
+      const addr = memberOf(state, leader.member)?.addr;
+      if (addr !== undefined) {
+        leaders.set(session, { session, addr, version: 0, isWatching: false });
+      }
+    }
+  }
+
+  async #watch(leader: Watched): Promise<void> {
+    const { rpc, local, clock } = this.#context;
+    const { session, version } = leader;
+    const request = { queue: this.#queue, session, version };
+    leader.isWatching = true;
+    const ready =
+      await (session === local.session
+        ? rpc.handle(WATCH.name, request) as Promise<Ready | null>
+        : rpc.request(leader.addr, WATCH, request)).catch(() => null);
+    if (ready === null) await pauseAtMost(clock, RETRY_MS, this.#signal);
+    leader.isWatching = false;
+    leader.version = ready?.version ?? version;
+    for (const [partition, backlog] of ready?.partitions ?? []) this.add(partition, backlog);
+    this.#changed();
+  }
+}

@@ -1,0 +1,121 @@
+import { abortable } from "@std/async";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { type Internals, internalsOf } from "../../cluster/internals.ts";
+import { assertOptions, checkedDurationMs } from "../../jobs/queue/arguments.ts";
+import { queueClientOf } from "../../jobs/queue/client.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { detached } from "../../kit/context.ts";
+import { assertInteger, misuse } from "../../kit/pure/options.ts";
+import { shown } from "../../kit/pure/words.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import type { Queue, QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
+import type { Worker, WorkerSettings } from "./worker.ts";
+import { Workers } from "./workers.ts";
+
+const WORK = "start a worker";
+const MAX_CONCURRENCY = 10_000;
+const MAX_WORKERS = 1_000;
+
+/** The state that all queues on a member share. */
+interface QueuesPart {
+  /** Set when the member starts. */
+  workers?: Workers;
+  openWorkers: number;
+}
+
+/**
+ * A durable queue of tasks, spread over all partitions. A name refers to the same queue on every
+ * member. Each task runs at least once, so make handlers safe to repeat.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { queue } from "@ck/cluster/messaging";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const coordination = memory();
+ * await using cluster = await Cluster.join({ coordination });
+ * const mail = queue<{ to: string }>(cluster, "mail");
+ * const sent: string[] = [];
+ * await using _worker = mail.work(({ data }) => void sent.push(data.to), { concurrency: 10 });
+ *
+ * await mail.add({ to: "ada@example.com" }, { delayMs: 60_000 });
+ * assertEquals(await mail.stats(), { waiting: 0, delayed: 1, active: 0, failed: 0 });
+ * await coordination.advance(61_000);
+ * assertEquals(sent, ["ada@example.com"]);
+ * ```
+ *
+ * @param name 1 to 200 characters.
+ * @throws {TypeError} When an argument is wrong.
+ * @throws {ClusterError} `noAgreement` with `gossip()`.
+ */
+export function queue<T = unknown>(cluster: Cluster, name: string): Queue<T> {
+  const internals = internalsOf(cluster, "use a queue");
+  internals.assertConsensus("use a queue");
+  const { running, waiting } = internals;
+  const partition = (key: string) => cluster.partition(key);
+  const client = queueClientOf<T>(name, { running, waiting, partition });
+  const part = internals.part("queues", queuesPart);
+  return Object.freeze({
+    ...client,
+    work: (handler: TaskHandler<T>, options: WorkOptions = {}) =>
+      startWorker(internals, part, settingsOf(name, handler as TaskHandler<unknown>, options)),
+  });
+}
+
+function queuesPart({ onStart }: Internals): QueuesPart {
+  const part: QueuesPart = { openWorkers: 0 };
+  onStart((context) => part.workers = detached(() => new Workers(context)));
+  return part;
+}
+
+function settingsOf(
+  queue: string,
+  handler: TaskHandler<unknown>,
+  options: WorkOptions,
+): WorkerSettings {
+  if (typeof handler !== "function") {
+    throw new TypeError(misuse(WORK, "'handler' must be a function", shown(handler)));
+  }
+  assertOptions(WORK, options, ["concurrency", "timeoutMs"]);
+  const { concurrency = 1, timeoutMs = Infinity } = options;
+  assertInteger(WORK, "concurrency", concurrency, MAX_CONCURRENCY);
+  if (timeoutMs !== Infinity && checkedDurationMs(WORK, "timeoutMs", timeoutMs) === 0) {
+    throw new RangeError(misuse(WORK, "'timeoutMs' must be above 0, or Infinity for none", 0));
+  }
+  return { queue, handler, concurrency, timeoutMs };
+}
+
+function startWorker(
+  internals: Internals,
+  part: QueuesPart,
+  settings: WorkerSettings,
+): QueueWorker {
+  try {
+    internals.running(WORK);
+  } catch (error) {
+    // By name, as the member may come from another copy of the package.
+    if ((error as Error).name === "StoppedError") throw error;
+  }
+  if (part.openWorkers >= MAX_WORKERS) {
+    throw new RangeError(
+      `Cannot ${WORK} as this member has ${MAX_WORKERS}: start one for each queue, with a higher 'concurrency'`,
+    );
+  }
+  part.openWorkers++;
+  let isClosed = false;
+  let worker: Worker | undefined;
+  internals.onStart(() => {
+    if (!isClosed) worker = detached(() => part.workers!.start(settings));
+  });
+  const close = async ({ signal }: CallOptions = {}) => {
+    if (!isClosed) part.openWorkers--;
+    isClosed = true;
+    if (worker === undefined) return;
+    const closed = part.workers!.close(worker);
+    await internals.waiting(signal ? abortable(closed, signal) : closed).catch(() => {
+      worker!.release(new StoppedError("finish a task"));
+    });
+  };
+  return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
+}

@@ -1,0 +1,69 @@
+import { setMaxListeners } from "node:events";
+import { createQueueLeader } from "../../jobs/queue/leader.ts";
+import { queueLeaderOf } from "../../jobs/queue/method.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import { Worker, type WorkerSettings } from "./worker.ts";
+
+/** The workers of one member, and their part in its shutdown. */
+export class Workers {
+  readonly #context: StoreContext;
+  readonly #workers = new Set<Worker>();
+  readonly #stopped = new AbortController();
+  #lastClaimId = 0;
+  #drained: Promise<unknown> | undefined;
+  #cancelRelease: (() => void) | undefined;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    setMaxListeners(0, this.#stopped.signal);
+    queueLeaderOf(context, createQueueLeader);
+    context.watchers.subscribe(() => this.#workers.forEach(({ update }) => update()), () => {});
+    context.shutdownListeners.add((drainTimeoutMs) => this.#drain(drainTimeoutMs));
+    context.drains.add(() => this.#drained);
+    // The last member keeps its leaderships until its workers' reports are committed.
+    context.leaderships.add(async (_, { signal }) => {
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      if (context.leaderships.isEnding) await this.#drained;
+    });
+    // Calls are aborted before the session is released; watchers are notified only afterwards.
+    context.calls.run("work", {}, (scope) => {
+      scope.addEventListener("abort", () => this.#stop());
+      return new Promise(() => {});
+    }).catch(() => this.#stop());
+  }
+
+  /** `undefined`: the member is shutting down. */
+  start(settings: WorkerSettings): Worker | undefined {
+    const context = this.#context;
+    if (this.#drained || this.#stopped.signal.aborted || context.isShutdownPending) {
+      return undefined;
+    }
+    const worker = new Worker(context, settings, this.#stopped.signal, () => ++this.#lastClaimId);
+    this.#workers.add(worker);
+    return worker;
+  }
+
+  async close(worker: Worker): Promise<void> {
+    await worker.close();
+    this.#workers.delete(worker);
+  }
+
+  /** Tasks that outlast the drain are released early enough for that to commit. */
+  #drain(drainTimeoutMs: number): void {
+    if (this.#drained !== undefined) return;
+    const { clock, local } = this.#context;
+    this.#drained = Promise.all([...this.#workers].map((worker) => worker.close()));
+    this.#cancelRelease = clock.setTimer(
+      drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2),
+      () => this.#workers.forEach((worker) => worker.release(new StoppedError("finish a task"))),
+    );
+  }
+
+  #stop(): void {
+    if (this.#stopped.signal.aborted) return;
+    this.#stopped.abort();
+    this.#cancelRelease?.();
+    for (const worker of this.#workers) worker.stop(new StoppedError("finish a task"));
+  }
+}

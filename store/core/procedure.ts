@@ -1,0 +1,20 @@
+/**
+ * Operations whose meaning a higher module defines. They share the deduplication, limits and
+ * replication of all other operations.
+ *
+ * @module
+ */
+import type { Now, Outcome } from "./evaluate.ts";
+import type { Operation } from "./operation.ts";
+
+/** The `argument` of a `call`: how much memory it may need. */
+export const GROWTH = { none: 0, reserve: 1, budget: 2 } as const;
+
+/** Evaluates `call` and `query` on one leader, against the end of its log. */
+export interface Procedure {
+  /** The outcome is always appended, so the procedure may update its own indexes. */
+  call(operation: Operation, now: Now, isFull: boolean): Outcome;
+  /** The response to a call or to its retry. It may add what the log need not hold twice. */
+  respond(operation: Operation, result: string): string;
+  query(operation: Operation, now: Now): string | null;
+}
