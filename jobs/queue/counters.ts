@@ -1,6 +1,5 @@
 /**
- * What a member's calls and workers have done with each queue. It imports no other code of this
- * folder, which a member loads only on first use.
+ * What a member's calls and workers have done with each queue.
  *
  * @module
  */
@@ -8,6 +7,7 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { Durations } from "../../kit/pure/durations.ts";
 import { NamedCounters } from "../../kit/pure/named_counters.ts";
 import { CallStats } from "../../store/stats.ts";
+import { COUNTERS_SERVICE } from "./method.ts";
 
 const BOUNDS_MS = [1, 5, 25, 100, 500, 1_000, 5_000, 30_000, 60_000, 300_000];
 
@@ -28,5 +28,5 @@ export class QueueCounters {
 
 /** The member's one instance. */
 export function queueCountersOf(context: MemberContext): NamedCounters<QueueCounters> {
-  return context.service("queue counters", () => new NamedCounters(() => new QueueCounters()));
+  return context.service(COUNTERS_SERVICE, () => new NamedCounters(() => new QueueCounters()));
 }

@@ -10,6 +10,8 @@ import type { Backlog, TaskCounts } from "./core/commands.ts";
 
 /** The name of the member's {@link QueueLeader}. */
 export const QUEUE_SERVICE = "queues";
+/** The name of the member's `queueCountersOf`, for readers that must not load it. */
+export const COUNTERS_SERVICE = "queue counters";
 
 /** Asks which partitions have had tasks to claim since the response with this `version`. */
 export interface Watch {

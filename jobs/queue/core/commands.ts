@@ -72,6 +72,8 @@ export interface FailedPage {
     readonly error: string;
     readonly attempts: number;
     readonly failedMs: number;
+    /** Its former place in the line of its key. */
+    readonly sequence: number;
   }[];
   readonly cursor: number;
 }

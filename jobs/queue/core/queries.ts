@@ -55,6 +55,7 @@ function failedPage(tail: LogTail, index: TaskIndex, cursor: number): FailedPage
         error: state.error!,
         attempts: state.attempt,
         failedMs: state.timeMs,
+        sequence: state.sequence,
       });
     }
   }
