@@ -1,5 +1,6 @@
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
 import { until } from "../../kit/until.ts";
 import { Watchers } from "../../kit/watch.ts";
 import { MAX_DELAY_MS, MAX_TURN_BYTES } from "./limits.ts";
@@ -28,6 +29,7 @@ export class Broker {
   /** The calls that wait for links. */
   readonly #watchers = new Watchers();
   #turn: Turn | undefined;
+  #isLeaving = false;
 
   /** @param waiting See `Internals.waiting`. */
   constructor(context: MemberContext, waiting: <T>(promise: Promise<T>) => Promise<T>) {
@@ -72,6 +74,7 @@ export class Broker {
       await this.#waiting(
         until(this.#watchers, isKnown, "subscribe", signal).then(() => subscriber.isActive = true),
       );
+      if (this.#isLeaving) throw new StoppedError("subscribe");
     } catch (error) {
       close();
       throw error;
@@ -116,9 +119,10 @@ export class Broker {
 
   async #leave(): Promise<void> {
     this.#flush();
+    this.#isLeaving = true;
+    this.subscribers.close();
     this.#mesh.leave();
     await this.#waitBriefly(() => this.#mesh.peers.some(({ outbound }) => outbound));
-    this.subscribers.close();
   }
 
   /** Waits while a condition holds, but not beyond {@link MAX_DELAY_MS} or the member's end. */

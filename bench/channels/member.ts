@@ -1,0 +1,17 @@
+/** A member that publishes and subscribes. */
+import { type Channel, channel } from "../../messaging/mod.ts";
+import { cluster, member } from "../../store/processes/_harness_member.ts";
+import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { type Event, loadOn } from "./load.ts";
+
+let events: Channel<Event>;
+
+export const functions = {
+  ...member,
+  ...loadOn({
+    subscribe: (listener) => (events = channel(cluster, "events")).subscribe(listener),
+    publish: (event) => events.publish(event),
+  }),
+};
+
+serveCalls(functions);
