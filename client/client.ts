@@ -2,7 +2,7 @@ import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
-import type { ClientObjects, ClientStore, ClientStoreOptions } from "./data/types.ts";
+import type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { Quorum, QuorumOptions } from "./quorum.ts";
 import type { MemberCall, TimedOptions } from "./scope.ts";
@@ -67,6 +67,28 @@ export interface ClusterClient extends AsyncDisposable {
   store<V>(name: string, options?: ClientStoreOptions): ClientStore<V>;
   /** The objects of a kind that the members declare. `T` has their methods. A call that may have run is never repeated. @throws {TypeError} Without `secret`. */
   objects<T extends object>(kind: string): ClientObjects<T>;
+  /**
+   * A queue of the cluster, to add tasks to. If its member is lost, `add` is repeated at another with
+   * the same id, which adds no second task while the first exists.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { createClient } from "@ck/cluster/client";
+   * import { queue } from "@ck/cluster/messaging";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   * await using client = await createClient({ endpoints: [cluster.self.addr], secret });
+   *
+   * await client.queue("mail").add({ to: "ada@example.com" }, { delayMs: 60_000 });
+   * assertEquals((await queue(cluster, "mail").stats()).delayed, 1);
+   * ```
+   *
+   * @throws {TypeError} Without `secret`, or when the name is invalid.
+   */
+  queue<T = unknown>(name: string): ClientQueue<T>;
   /** Ends the stream of changes, which keeps a process alive, and all calls under way. Idempotent. */
   close(): Promise<void>;
 }

@@ -1,12 +1,13 @@
 /**
- * Key routing, stores and objects for programs that are not members: see {@link createClient}.
+ * Key routing, stores, objects and queues for programs that are not members: see {@link createClient}.
  *
  * @module
  */
 export { createClient } from "./create.ts";
 export type { ClusterClient } from "./client.ts";
 export type { ClientOptions } from "./options.ts";
-export type { ClientObjects, ClientStore, ClientStoreOptions } from "./data/types.ts";
+export type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
+export type { AddOptions } from "../jobs/queue/types.ts";
 export type { RouteOptions } from "./call.ts";
 export type { FetchOptions } from "./fetch.ts";
 export type { Attempt, MemberCall, TimedOptions } from "./scope.ts";

@@ -27,7 +27,7 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
   /** Sent to the API, for middleware of yours. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The cluster's secret, for `store()` and `objects()`; not in a browser. It is proven, and never sent. */
+  /** The cluster's secret, for `store()`, `objects()` and `queue()`; not in a browser. It is proven, and never sent. */
   readonly secret?: string | undefined;
   /** For members with `tls`; not in a browser. */
   readonly tls?: ClientTlsOptions;

@@ -4,6 +4,7 @@ import { connect, createServer } from "node:net";
 import { after, before, describe, it } from "node:test";
 import { CLIENT_PROTOCOL, REQUEST } from "../../cluster/clients/protocol.ts";
 import { systemClock } from "../../kit/clock.ts";
+import { queue } from "../../messaging/mod.ts";
 import { Cluster } from "../../mod.ts";
 import { objects } from "../../objects/mod.ts";
 import { range } from "../../store/_harness.ts";
@@ -170,6 +171,41 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     assert(bytes.includes("repeats") && !bytes.includes(secret));
   });
 
+  it("adds tasks with a member's options, and rejects bad ones as a member does", async () => {
+    const mail = client.queue("mail");
+    const options = { key: "k", attempts: 2, backoffMs: 0 };
+    const ids = await Promise.all(range(20).map((i) => mail.add(new Date(i), options)));
+    for (const _ of range(2)) assertEquals(await mail.add(1, { id: "x", delayMs: 600_000 }), "x");
+    await assertRejects(() => mail.add(1, { delay: 1 }), TypeError, "delay");
+    await assertRejects(() => mail.add(1, { id: "" }), TypeError, "'id'");
+    for (const delayMs of [-1, NaN, Infinity]) await assertRejects(() => mail.add(1, { delayMs }));
+    await assertRejects(() => mail.add(undefined), TypeError);
+    await assertRejects(() => mail.add(1, { signal: AbortSignal.abort(new URIError()) }), URIError);
+    await assertFails(mail.add("x".repeat(2 ** 20)), "tooLarge", "not-done");
+    assertThrows(() => client.queue("a\0b"), TypeError, "NUL");
+    assertEquals(await queue(b, "mail").stats(), { waiting: 20, delayed: 1, active: 0, failed: 0 });
+    const seen = [];
+    const { promise, resolve } = Promise.withResolvers();
+    await using _worker = queue(b, "mail").work(({ id, data }) => {
+      if (seen.push([id, +data]) === 40) resolve();
+      throw new Error("no");
+    });
+    await promise;
+    assertEquals(seen, ids.flatMap((id, i) => [[id, i], [id, i]]));
+  });
+
+  it("adds one task when it repeats the call", async () => {
+    using proxy = await proxyTo(a.self.addr);
+    await using far = await clientAt(proxy.addr, { discover: false });
+    const tasks = queue(a, "repeats");
+    proxy.mute();
+    const added = far.queue("repeats").add(1);
+    while ((await tasks.stats()).waiting === 0) await new Promise((next) => setImmediate(next));
+    proxy.reset();
+    const id = await added;
+    assertEquals([(await tasks.stats()).waiting, await tasks.remove(id)], [1, true]);
+  });
+
   it("keeps its stream for longer than the connect timeout", async () => {
     await using patient = await clientAt(a.self.addr, { connectTimeoutMs: 1_000 });
     assertEquals(await patient.objects("counter").get("slow").hang(1_500), undefined);
@@ -211,6 +247,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     await assertFails(clientAt(a.self.addr, { secret: "other" }), "otherSecret", "not-done");
     await using plain = await clientAt(a.self.addr, { secret: undefined });
     assertThrows(() => plain.store("things"), TypeError, "secret");
+    assertThrows(() => plain.queue("mail"), TypeError, "secret");
     assertThrows(() => plain.objects("counter"), TypeError, "secret");
   });
 

@@ -10,12 +10,13 @@ import { labelOf } from "../../objects/failures.ts";
 import { assertName } from "../../objects/values.ts";
 import type { ClusterClient } from "../client.ts";
 import type { ClientContext } from "../scope.ts";
+import { clientQueue } from "./queue.ts";
 import { Session } from "./session.ts";
 import { clientStore } from "./store.ts";
 import type { ClientObjects } from "./types.ts";
 
 /** What the secret adds to a client. */
-export type ClientData = Pick<ClusterClient, "store" | "objects" | "close">;
+export type ClientData = Pick<ClusterClient, "store" | "objects" | "queue" | "close">;
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
 export async function openData(context: ClientContext): Promise<ClientData> {
@@ -30,6 +31,7 @@ export async function openData(context: ClientContext): Promise<ClientData> {
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
+    queue: (name) => clientQueue(session, name),
     close: () => session.close(),
   };
 }

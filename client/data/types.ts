@@ -1,8 +1,9 @@
 /**
- * The stores and objects of a client that has the secret.
+ * The stores, objects and queues of a client that has the secret.
  *
  * @module
  */
+import type { QueueClient } from "../../jobs/queue/types.ts";
 import type { Remote } from "../../objects/types.ts";
 import type { Store } from "../../store/types.ts";
 
@@ -17,6 +18,9 @@ export interface ClientStoreOptions {
   /** The time to live of this handle's writes, in ms. @default {Infinity} */
   readonly ttlMs?: number;
 }
+
+/** A queue, for a program that only adds tasks. */
+export type ClientQueue<T> = Pick<QueueClient<T>, "name" | "add">;
 
 /** The objects of one kind, whose methods are those of `T`. */
 export interface ClientObjects<T> {

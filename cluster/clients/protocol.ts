@@ -59,6 +59,8 @@ export type ClientRequest =
     readonly partition: number;
     readonly cursor: number;
   }
+  /** `args` are those of a queue's `add`. */
+  | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] }
   | ObjectRequest;
 
 /** The result of `scan` and `clear`. */

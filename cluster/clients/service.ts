@@ -1,6 +1,7 @@
 import { assertConsensus } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
+import type { AddOptions } from "../../jobs/queue/types.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
@@ -35,7 +36,7 @@ export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
 
 type RequestOf<Type> = ClientRequest & { readonly type: Type };
 
-/** Serves the stores and objects of a member to clients that have proven the secret. */
+/** Serves the stores, objects and queues of a member to clients that have proven the secret. */
 export class ClientService {
   /** Set by the objects module, if this member uses it. */
   callObject: ((request: ObjectRequest, partition: number) => Promise<ClientResponse>) | undefined;
@@ -43,6 +44,8 @@ export class ClientService {
   readonly #options: ClientServiceOptions;
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
+  /** One promise for all requests, so that they go on in the order of their arrival. */
+  #queues: Promise<typeof import("../../jobs/queue/client.ts")> | undefined;
 
   constructor(context: StoreContext, options: ClientServiceOptions) {
     const { clock, defer, logger, protocols } = this.#context = context;
@@ -73,7 +76,7 @@ export class ClientService {
     const { hasSecret, isClosing } = this.#options;
     // Without a secret the handshake admits everyone.
     if (!hasSecret) return { type: "refused", why: "noSecret" };
-    assertConsensus(this.#context.coordination, "use stores or objects");
+    assertConsensus(this.#context.coordination, "use stores, objects or queues");
     if (isClosing()) return { type: "refused", why: "closing" };
     const { local, state } = this.#context;
     if (!local.hasQuorum || state.partitions.length === 0) {
@@ -89,6 +92,9 @@ export class ClientService {
       case "scan":
       case "clear":
         return { type: "result", value: JSON.stringify(await this.#page(request)) };
+      case "addTask":
+        await this.#addTask(request);
+        return { type: "result", value: "" };
       case "object":
         return await this.callObject?.(request, this.#host.partition(request.key)) ??
           { type: "refused", why: "noObjects" };
@@ -101,6 +107,12 @@ export class ClientService {
     if (!STORE_METHODS.includes(method)) invalid("the method must be one that it has", method);
     const handle = storeOf(store, undefined, this.#host);
     return (handle[method] as (...args: unknown[]) => Promise<unknown>)(...args.map(unpack));
+  }
+
+  async #addTask({ queue, args }: RequestOf<"addTask">): Promise<void> {
+    const { queueClientOf } = await (this.#queues ??= import("../../jobs/queue/client.ts"));
+    const [data, options] = args.map(unpack);
+    await queueClientOf(queue, this.#host).add(data, options as AddOptions);
   }
 
   /** Comparing values is enough, as the client's `change` sees nothing else. */

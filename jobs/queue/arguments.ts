@@ -10,6 +10,16 @@ const MAX_NAME_LENGTH = 200;
 /** A hundred years. */
 const MAX_DURATION_MS = 100 * 365 * 86_400_000;
 
+/** The names of `AddOptions`. */
+export const ADD_OPTIONS: readonly string[] = [
+  "id",
+  "key",
+  "delayMs",
+  "attempts",
+  "backoffMs",
+  "signal",
+];
+
 /** For a queue's name, an id and a key. */
 export function assertName(action: string, what: string, name: unknown): void {
   if (

@@ -12,7 +12,7 @@ import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
 import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../../store/values.ts";
-import { assertName, assertOptions, checkedDurationMs } from "./arguments.ts";
+import { ADD_OPTIONS, assertName, assertOptions, checkedDurationMs } from "./arguments.ts";
 import { type FailedPage, MAX_QUEUES, type Query, type TaskCounts } from "./core/commands.ts";
 import { parseTaskName, placementOf, taskName } from "./core/records.ts";
 import { queueCountersOf } from "./counters.ts";
@@ -23,7 +23,6 @@ const DEFAULT_ATTEMPTS = 5;
 const MAX_ATTEMPTS = 1_000_000;
 const DEFAULT_BACKOFF_MS = 1_000;
 const ADD = "add a task";
-const ADD_OPTIONS = ["id", "key", "delayMs", "attempts", "backoffMs", "signal"];
 const CALL_OPTIONS = ["signal"];
 const NO_OPTIONS = Object.freeze({});
 

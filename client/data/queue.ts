@@ -1,0 +1,25 @@
+import { pack } from "../../cluster/clients/protocol.ts";
+import { ADD_OPTIONS, assertName, assertOptions } from "../../jobs/queue/arguments.ts";
+import type { Session } from "./session.ts";
+import type { ClientQueue } from "./types.ts";
+
+const ADD = "add a task";
+
+/** See `client.queue()`. */
+export function clientQueue<T>(session: Session, queue: string): ClientQueue<T> {
+  assertName("use a queue", "its name", queue);
+  return Object.freeze<ClientQueue<T>>({
+    name: queue,
+    async add(data, options = {}) {
+      assertOptions(ADD, options, ADD_OPTIONS);
+      // With an id of the client's, a repetition at another member finds the first task.
+      const { id = crypto.randomUUID(), key, delayMs, attempts, backoffMs, signal } = options;
+      const args = [data, { id, key, delayMs, attempts, backoffMs }].map(pack);
+      await session.request({ type: "addTask", queue, args }, {
+        ...(signal && { signal }),
+        repeat: "deduplicated",
+      });
+      return id;
+    },
+  });
+}
