@@ -35,6 +35,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   add: { value: "NAME[@ZONE]", help: "as if this member joined; may be repeated" },
   prefix: { value: "TEXT", help: "only names or keys that begin with this" },
   limit: { value: "N", help: "at most this many" },
+  all: { help: "every failed task of the queue" },
   yes: { help: "do not ask" },
   help: { help: "show this" },
 };
@@ -76,6 +77,11 @@ const DEFINITIONS = {
     rest: "[show|run NAME]",
     options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
   },
+  queues: {
+    help: "list queues; the verbs failed, retry and remove act on tasks",
+    rest: "[VERB QUEUE [ID [KEY]]]",
+    options: ["prefix", "limit", "all", "secret-file", ...REMOTE_OPTIONS],
+  },
   locks: {
     help: "show who holds and awaits locks and singleton tasks",
     options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
@@ -114,7 +120,7 @@ const DEFINITIONS = {
     options: ["secret-file", ...REMOTE_OPTIONS],
   },
   backup: {
-    help: "save stores, settings, objects and jobs, while the cluster serves",
+    help: "save stores, settings, objects, jobs and queues, while the cluster serves",
     argument: "FILE",
     options: ["secret-file", ...REMOTE_OPTIONS],
   },

@@ -24,6 +24,14 @@ import { secretOf } from "./state_dir.ts";
 import { note, printable } from "./terminal.ts";
 
 const DIAL_TIMEOUT_MS = 10_000;
+/** The requests that a member may carry out after their stream is lost. */
+const CHANGES: readonly OperatorRequest["type"][] = [
+  "admin",
+  "runJob",
+  "retryTask",
+  "removeTask",
+  "retryFailed",
+];
 
 /** The address serves no such protocol, or no handshake at all. Nothing was sent. */
 export class NoHandshake extends Failure {}
@@ -111,7 +119,7 @@ export class Operator {
     const chunks: Uint8Array[] = [];
     while (true) {
       const message = await connection.receive().catch((error) => {
-        if (request.type !== "admin" && request.type !== "runJob") throw error;
+        if (!CHANGES.includes(request.type)) throw error;
         throw new Failure("failed", `${error.message}. It may still be carried out`);
       });
       if (ArrayBuffer.isView(message)) chunks.push(message);

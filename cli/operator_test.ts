@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { after, before, describe, it } from "node:test";
 import { Cluster } from "../cluster/mod.ts";
+import { queue } from "../messaging/mod.ts";
 import { exclusive, objects, once } from "../objects/mod.ts";
 import { needs } from "../tests/_needs.ts";
 import { http2 } from "../transport/http2.ts";
@@ -60,6 +61,49 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       1_000_000,
       2,
     ]);
+  });
+
+  it("list queues and failed tasks, and retry and remove those", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    const mail = queue(cluster, "<i>mail");
+    const worker = mail.work(() => Promise.reject(new Error(ODD)));
+    for (const id of "abcd") {
+      await mail.add({ to: "private".repeat(20) }, { id, key: "k", attempts: 1 });
+    }
+    while ((await mail.stats()).failed < 4) await new Promise((next) => setImmediate(next));
+    await worker.close();
+    const queues = (code, verb, args, secret) =>
+      run(code, cluster, ["queues", verb, mail.name, ...args], secret);
+    const [open, failed, first, completed] = await Promise.all([
+      run(0, cluster, ["queues"], ""),
+      queues(0, "failed", []),
+      queues(0, "failed", ["--limit", "1", "--json"]),
+      run(0, cluster, ["__complete", "--", "--url", cluster.self.addr, "queues", "retry", ""]),
+      queues(6, "failed", [], ""),
+      queues(6, "retry", ["--all"], "wrong"),
+      queues(2, "retry", []),
+      queues(2, "remove", ["a", "--all"]),
+      queues(1, "remove", ["a", "other key"]),
+    ]);
+    assertMatch(open.out, /\n<i>mail +0 +0 +0 +4 +\d+ B +0 +4 +0 +4\n$/);
+    assertMatch(failed.out, /\na +k +\d+ s ago +1 +\{"to":"(private)+pri… +Error: /);
+    assertStringIncludes(failed.out, ESCAPED);
+    const { data, error, attempts } = JSON.parse(first.out);
+    assertEquals([data, error, attempts], [{ to: "private".repeat(20) }, `Error: ${ODD}`, 1]);
+    assertEquals([failed.err, first.err.includes("More than"), completed.out], [
+      "",
+      true,
+      "<i>mail\n",
+    ]);
+    const response = await cluster.api({ details: true }).request("/", {
+      headers: { accept: "text/html" },
+    });
+    const page = await response.text();
+    assert(page.includes("<b>&lt;i&gt;mail</b>") && !page.includes("private"));
+    await Promise.all([queues(0, "retry", ["a"]), queues(0, "remove", ["b", "k"])]);
+    assertEquals(await mail.stats(), { waiting: 1, delayed: 0, active: 0, failed: 2 });
+    assertEquals(JSON.parse((await queues(0, "retry", ["--all", "--json"])).out).count, 2);
+    assertEquals(await mail.stats(), { waiting: 3, delayed: 0, active: 0, failed: 0 });
   });
 
   it("prove the secret, also for drain and remove", SLOW, async () => {

@@ -15,6 +15,7 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
   top: async () => (await import("./commands/top.ts")).top,
   where: async () => (await import("./commands/where.ts")).where,
   jobs: async () => (await import("./commands/inventory.ts")).jobs,
+  queues: async () => (await import("./commands/queues.ts")).queues,
   locks: async () => (await import("./commands/inventory.ts")).locks,
   stores: async () => (await import("./commands/inventory.ts")).stores,
   get: async () => (await import("./commands/data.ts")).get,

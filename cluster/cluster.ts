@@ -221,7 +221,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /**
-   * Streams a backup of stores, settings, objects and jobs while the cluster runs. It has everything that was
+   * Streams a backup of stores, settings, objects, jobs and queues while the cluster runs. It has everything that was
    * acknowledged before the call, and each partition as it was at one moment. Not with `gossip()`.
    *
    * @throws {ClusterError} `upgradePending`. The stream fails with `noLeader`, `noMajority` or `restoring`.

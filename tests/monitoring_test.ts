@@ -6,6 +6,7 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { Cluster, memory } from "../mod.ts";
+import { queue } from "../messaging/mod.ts";
 import { once } from "../objects/mod.ts";
 import { needs } from "./_needs.ts";
 
@@ -33,6 +34,9 @@ async function scraped() {
   const store = a.store("carts", { maxBytes: 1_000_000 });
   await store.set("key", 1);
   const jobs = [a, b].map((member) => once(member, "report", "* * * * *", () => {}));
+  const mail = queue(a, "mail");
+  mail.work(() => {});
+  await mail.add(1);
   await coordination.advance(70_000);
   const { done } = await jobs[0]!.stats();
   assertEquals(done, 1);
@@ -67,6 +71,8 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ClusterJobOverdue: ['job_overdue_seconds{name="report"}', "0+60x20"],
   ClusterJobUndeclared: ['job_overdue_seconds{name="report"}', "0+0x10 stale"],
   ClusterLockWaitLong: ["lock_longest_wait_seconds", "0+60x20"],
+  ClusterQueueTasksFailed: ['queue_tasks{queue="mail",state="failed"}', "0+0x20", "1+0x20"],
+  ClusterQueueWithoutWorkers: ['queue_oldest_ready_age_seconds{queue="typo"}', "0+60x20"],
 };
 
 describe("alert rules and dashboards", { skip }, () => {
@@ -103,6 +109,9 @@ describe("alert rules and dashboards", { skip }, () => {
       interval: "1m",
       input_series: ["a", "b"].flatMap((member, i) => {
         const shown = new Map<string, string>(healthy);
+        // A backlog is no fault while any member works on it.
+        shown.set('queue_oldest_ready_age_seconds{queue="mail"}', "0+60x20");
+        if (member === "b") shown.set('queue_workers{queue="mail"}', "0+0x20");
         if (alert) shown.set(faults[alert]![0], faults[alert]![1 + i] ?? faults[alert]![1]);
         if (shown.get("has_majority") === "0+0x20") {
           // A member without a majority counts all others as down.

@@ -41,6 +41,9 @@ complete -c ${PROGRAM} -F -n 'contains -- (commandline -opc)[-1] up --${PATHS.jo
 
 const SCRIPTS = new Map([["bash", BASH], ["zsh", ZSH], ["fish", FISH]]);
 
+/** The arguments of the commands whose grammar names none. */
+const SIGNATURES = new Map([["help", "COMMAND"], ["jobs", "VERB JOB"], ["queues", "VERB QUEUE"]]);
+
 /** `completion SHELL`. */
 export function completion({ argument }: Invocation): Outcome {
   const script = SCRIPTS.get(argument);
@@ -68,14 +71,16 @@ async function candidates(
   const command = COMMANDS.get(name);
   if (isOption) return [...command?.options ?? ["version"], "help"].map((option) => `--${option}`);
   const previous = /^--(.+)/.exec(before.at(-1) ?? "")?.[1] ?? "";
-  const signature = name === "help" ? "COMMAND" : name === "jobs" ? "VERB JOB" : command?.argument;
-  const names = async (list: "jobs" | "stores" | "kinds") =>
+  const signature = SIGNATURES.get(name) ?? command?.argument;
+  const names = async (list: "jobs" | "stores" | "kinds" | "queues") =>
     (await new Remote(invocation).status()).inventory?.[list].map((one) => one.name) ?? [];
   switch (OPTIONS[previous]?.value ?? signature?.split(" ")[rest.length]) {
     case "VERB":
-      return ["run", "show"];
+      return name === "jobs" ? ["run", "show"] : ["failed", "retry", "remove"];
     case "JOB":
       return await names("jobs");
+    case "QUEUE":
+      return await names("queues");
     case "STORE":
       return await names("stores");
     case "KIND":

@@ -29,7 +29,7 @@ import { Remote } from "../remote.ts";
 import { hasSecret } from "../state_dir.ts";
 import { type Cell, note, print, printable, printJson, table } from "../terminal.ts";
 
-type List = "jobs" | "locks" | "singletons" | "stores" | "kinds";
+type List = "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues";
 
 /** `jobs`, `jobs show NAME` and `jobs run NAME`. */
 export async function jobs(invocation: Invocation): Promise<Outcome> {
@@ -168,7 +168,7 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
       inventory.kinds.map(({ name, live, events, members }) => [name, live, events, members]),
     ),
     table(
-      ["MEMBER", "DATA", "BUDGET", "USED", "EVICTABLE", "OBJECTS"],
+      ["MEMBER", "DATA", "BUDGET", "USED", "EVICTABLE", "OBJECTS", "TASKS"],
       inventory.memory.map((memory) => [
         memory.member,
         size(memory.dataBytes),
@@ -178,6 +178,7 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
           : "",
         size(memory.evictableBytes),
         size(memory.objectBytes),
+        size(memory.taskBytes),
       ]),
     ),
   ];
@@ -196,7 +197,7 @@ async function detailedInventory(
 }
 
 /** Without a secret or a handshake, what the open dashboard shows. */
-async function inventoryOf(
+export async function inventoryOf(
   invocation: Invocation,
   prefix = invocation.text("prefix") ?? "",
 ): Promise<Inventory> {
@@ -209,16 +210,23 @@ async function inventoryOf(
   if (inventory === undefined) {
     throw new Failure(
       "failed",
-      `${self} reports no jobs or stores: it uses gossip(), has not joined yet, or the cluster is not fully upgraded`,
+      `${self} reports no jobs, queues or stores: it uses gossip(), has not joined yet, or the cluster is not fully upgraded`,
     );
   }
   const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
     rows.filter(({ name }) => name.startsWith(prefix));
-  const { jobs, stores, kinds } = inventory;
-  return { ...inventory, jobs: selected(jobs), stores: selected(stores), kinds: selected(kinds) };
+  const { jobs, stores, kinds, queues } = inventory;
+  return {
+    ...inventory,
+    jobs: selected(jobs),
+    stores: selected(stores),
+    kinds: selected(kinds),
+    queues: selected(queues),
+  };
 }
 
-function report(
+/** Prints lists of an inventory as tables or JSON, and says what they leave out. */
+export function report(
   invocation: Invocation,
   inventory: Inventory,
   lists: readonly (List | "memory")[],

@@ -19,6 +19,7 @@ import { countedView, perMember, wantedReplicas } from "./documents.ts";
 import type { HttpContext } from "./http_context.ts";
 import { jobMetrics } from "./job_metrics.ts";
 import type { Labelled, Table } from "./metric_tables.ts";
+import { queueMetrics } from "./queue_metrics.ts";
 import { storeMetrics } from "./store_metrics.ts";
 
 /** Makes the metrics, in a registry of their own. */
@@ -29,6 +30,7 @@ export function clusterMetrics(context: HttpContext): OwnRegistry {
     { gauges: gauges(context), counters: counters(context), histograms: histograms(context) },
     storeMetrics(context),
     jobMetrics(context),
+    queueMetrics(context),
   ];
   for (const kind of ["gauge", "counter"] as const) {
     for (const [name, [help, read]] of areas.flatMap((area) => Object.entries(area[`${kind}s`]))) {

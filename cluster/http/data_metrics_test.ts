@@ -1,5 +1,7 @@
 import { assert, assertAlmostEquals, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { queue } from "../../messaging/mod.ts";
+import { elapse } from "../../messaging/queue/_harness.ts";
 import { exclusive, once } from "../../objects/mod.ts";
 import { clusterOf, range } from "../../store/_harness.ts";
 import { CallStats } from "../../store/stats.ts";
@@ -127,5 +129,60 @@ describe("metrics of jobs and locks", () => {
     assertEquals(await valuesOf(members, "lock_longest_wait_seconds"), [0, 0]);
     assertEquals(await valuesOf(members, 'lock_wait_duration_seconds_bucket{le="5"}'), [1, 0]);
     assertEquals(await valuesOf(members, "lock_wait_duration_seconds_count"), [1, 1]);
+  });
+});
+
+describe("metrics of queues", () => {
+  it("count each task once, also after a failover, and name none", async () => {
+    const { world, members, members: [a, b, c] } = await clusterOf("abc");
+    const mail = queue(a, "mail");
+    const worker = queue(b, "mail").work(async ({ data }) => {
+      await elapse(b, 200);
+      if (data === "bad") throw new Error("private");
+    });
+    await mail.add("good");
+    await mail.add("bad", { id: "private", key: "private", attempts: 2, backoffMs: 0 });
+    await world.advance(1_000);
+    assertEquals(await sumOf(members, 'queue_workers{queue="mail"}'), 1);
+    await worker.close();
+    for (const i of range(20)) await mail.add(i, { delayMs: i < 3 ? 600_000 : 0 });
+    await world.advance(30_000);
+    for (
+      const [series, value] of Object.entries({
+        'workers{queue="mail"}': 0,
+        'adds_total{queue="mail"}': 22,
+        'attempts_total{queue="mail",outcome="done"}': 1,
+        'attempts_total{queue="mail",outcome="failed"}': 2,
+        'attempt_duration_seconds_sum{queue="mail"}': 0.6,
+      })
+    ) assertAlmostEquals(await sumOf(members, `queue_${series}`), value, 0.01, series);
+    const ages = await valuesOf(members, 'queue_oldest_ready_age_seconds{queue="mail"}');
+    assertAlmostEquals(Math.max(...ages), 30, 1);
+    assert(!(await scrape(members)).includes("private"));
+    const tasks = (members) =>
+      Promise.all(
+        ["waiting", "delayed", "active", "failed"].map((state) =>
+          sumOf(members, `queue_tasks{queue="mail",state="${state}"}`)
+        ),
+      );
+    assertEquals(await tasks(members), [17, 3, 0, 1]);
+    world.crash("a");
+    await world.advance(15_000);
+    assertEquals(await tasks([b, c]), [17, 3, 0, 1]);
+  });
+
+  it("count adds that fail", async () => {
+    const { members: [a] } = await clusterOf("a", { maxDataBytes: 2 ** 20 });
+    let refused = 0;
+    for (const _ of range(20)) await queue(a, "q").add("x".repeat(100_000)).catch(() => refused++);
+    assert(refused > 0);
+    assertEquals(await sumOf([a], 'queue_add_failures_total{queue="q",reason="full"}'), refused);
+  });
+
+  it("have a bounded number of labels", async () => {
+    const { members: [a] } = await clusterOf("a");
+    await Promise.all(range(150).map((i) => queue(a, `tenant "${i}"\n`).add(i)));
+    assertEquals(new Set((await scrape([a])).match(/queue="(\\.|[^"])*"/g)).size, 101);
+    assertEquals(await sumOf([a], 'queue_tasks{queue="(other)",state="waiting"}'), 50);
   });
 });

@@ -37,7 +37,7 @@ export function storeMetrics({ runtime }: HttpContext): MetricTables {
       ],
       store_limit_bytes: ["The maxBytes of a store that does not evict", ofData(limits)],
       data_bytes: [
-        "Memory of all stores, objects and jobs on this member",
+        "Memory of all stores, objects, jobs and queues on this member",
         ofData(({ replicas }) => replicas.usage.dataBytes),
       ],
       data_pinned_bytes: [

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { isInventory } from "../../dashboard/core/inventory_merge.ts";
+import { queue } from "../../messaging/mod.ts";
 import { elapse, Members, SLOW } from "../../objects/jobs/_harness.ts";
 import { elect, exclusive, objects, once } from "../../objects/mod.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
@@ -162,6 +163,58 @@ describe("the inventory", () => {
     },
   );
 
+  it("counts each task once, and lists the queues that need attention first", SLOW, async () => {
+    const { members, world, inventory } = await clusterOf();
+    const [a, b, c] = members.all;
+    for (const one of [a, b]) {
+      queue(one, "mail").work(({ data }) =>
+        data === "bad" ? Promise.reject(new Error("private")) : data === "long" && forever()
+      );
+    }
+    queue(c, "idle").work(() => {});
+    const mail = queue(c, "mail");
+    await members.finish(Promise.all([
+      ...["good", "good", "good", "long"].map((data) => mail.add(data)),
+      mail.add("bad", { id: "private", attempts: 2 }),
+      mail.add("later", { delayMs: 600_000 }),
+      queue(a, "unread").add("x".repeat(1_000)),
+    ]));
+    await world.advance(20_000);
+    await members.finish(
+      Promise.all(range(49).map(() => queue(b, "unread").add("x".repeat(1_000)))),
+    );
+    await world.advance(2_000);
+    const found = await inventory();
+    const [unread, { bytes: _, ...worked }, idle] = found.queues;
+    assertEquals(worked, {
+      name: "mail",
+      waiting: 0,
+      delayed: 1,
+      active: 1,
+      failed: 1,
+      oldestReadyAgeMs: undefined,
+      workers: 2,
+      added: 6,
+      done: 3,
+      failedAttempts: 2,
+    });
+    assertEquals([
+      unread.waiting,
+      unread.workers,
+      Math.round(unread.oldestReadyAgeMs / 1_000),
+      idle.name,
+    ], [50, 0, 22, "idle"]);
+    assert(unread.bytes > 50_000 && unread.bytes < 60_000);
+    assert(
+      found.memory.every(({ taskBytes, dataBytes }) =>
+        taskBytes > 50_000 && taskBytes <= dataBytes
+      ),
+    );
+    assert(!JSON.stringify(found).includes("private"));
+    assertEquals((await inventory({ limit: 1 })).truncated, ["queues"]);
+    assertEquals((await inventory({ prefix: "i" })).queues, [idle]);
+  });
+
   it("names a member that is down while it has the only replicas", SLOW, async () => {
     const { members, world, inventory } = await clusterOf({ replicas: 1 });
     const [a, , c] = members.all;
@@ -199,6 +252,32 @@ describe("an operator", () => {
     job[Symbol.dispose]();
     await world.advance(3_000);
     await assertRejects(() => run({ type: "runJob", name: "x" }), Error, "no member declares it");
+  });
+
+  it("retries all failed tasks once, those of a key in their order", SLOW, async () => {
+    const { members, world, run } = await clusterOf();
+    const mail = queue(members.all[1], "mail");
+    const seen = [];
+    mail.work(({ data, key }) => Promise.reject(key && seen.push(data[0])), { concurrency: 10 });
+    await members.finish(
+      Promise.all(
+        range(200).map((i) =>
+          mail.add([i, "x".repeat(5_000)], { attempts: 1, key: i < 100 ? "k" : undefined })
+        ),
+      ),
+    );
+    await world.advance(5_000);
+    const list = (limit) => run({ type: "failedTasks", queue: "mail", limit });
+    const [all, some] = [await list(200), await list(199)];
+    assertEquals([new Set(all.map(({ id }) => id)).size, some.length, some.at(-1)], [
+      200,
+      200,
+      null,
+    ]);
+    const counts = await run({ type: "retryFailed", queue: "mail" });
+    await world.advance(5_000);
+    assertEquals([counts.reduce((a, b) => a + b), seen], [200, [...range(100), ...range(100)]]);
+    assertEquals((await members.finish(mail.stats())).failed, 200);
   });
 
   it("lists the first objects of one kind, live or stored", SLOW, async () => {
@@ -241,6 +320,9 @@ describe("an operator", () => {
           { type: "keys", store: "", prefix: "" },
           { type: "admin", path: "constructor" },
           { type: "inventory", prefix: "", limit: 1e9 },
+          { type: "failedTasks", queue: "q", limit: 1e9 },
+          { type: "retryFailed", queue: "a\0b" },
+          { type: "removeTask", queue: "q" },
           {},
         ]
       ) await assertRejects(() => run(request), Error, request.type === "admin" ? "unknown" : "");

@@ -15,7 +15,7 @@ import {
 import { mergeInventories } from "../../dashboard/core/inventory_merge.ts";
 import { JOB_SERVICE, type JobsInventory } from "../../jobs/method.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import { groupOf, isGrouped, namespaceOf } from "../../store/core/keys.ts";
+import { groupOf, isGrouped, namespaceOf, TASK_STATES, TASKS } from "../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import {
   type LiveObjects,
@@ -24,6 +24,7 @@ import {
   type ObjectStatus,
   ownedObjects,
 } from "./objects.ts";
+import { localQueues } from "./queues.ts";
 import { failuresOf, Traffic } from "./traffic.ts";
 
 /** From protocol level 2. */
@@ -85,6 +86,7 @@ export class LocalInventory {
       }),
       stores: selected(this.#stores()),
       kinds: selected(this.#objects?.kinds() ?? []),
+      queues: selected(localQueues(this.#context)),
       memory: [this.#memory()],
       traffic: this.traffic.samples,
       truncated: [],
@@ -149,6 +151,7 @@ export class LocalInventory {
       dataBytes: usage.dataBytes,
       evictableBytes: usage.evictableBytes,
       objectBytes: usage.bytesOf(OBJECT_DATA),
+      taskBytes: usage.bytesOf(namespaceOf(TASKS)) + usage.bytesOf(namespaceOf(TASK_STATES)),
       budgetBytes: maxBytes < Infinity ? maxBytes : undefined,
     };
   }

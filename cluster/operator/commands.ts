@@ -58,6 +58,11 @@ export async function* execute(
   if (levelOf(runtime.state) < 2) throw upgradePending(runtime.state, ACTION);
   if ("limit" in request) assertInteger(ACTION, "limit", request.limit, MAX_LISTED);
   if ("prefix" in request) checkKey(request.prefix);
+  const host = {
+    running: () => runtime,
+    waiting: <T>(promise: Promise<T>) => promise,
+    partition: (key: string) => cluster.partition(key),
+  };
   switch (request.type) {
     case "inventory":
       return yield await gatherInventory(runtime, { ...request, details: true });
@@ -67,12 +72,16 @@ export async function* execute(
       return yield await runJob(request.name, context);
     case "keys": {
       const namespace = namespaceFor(request.store);
-      const host = { running: () => runtime, waiting: <T>(promise: Promise<T>) => promise };
       for await (const entries of listEntries(host, namespace + request.prefix, signal)) {
         if (entries.length > 0) yield entries.map(([key]) => key.slice(namespace.length));
       }
       return;
     }
+    case "failedTasks":
+    case "retryTask":
+    case "removeTask":
+    case "retryFailed":
+      return yield* (await import("./queues.ts")).executeOnQueue(request, host, signal);
     default:
       throw new TypeError("The command is unknown: upgrade this member");
   }

@@ -19,8 +19,25 @@ export type OperatorRequest =
   | { readonly type: "runJob"; readonly name: string }
   | { readonly type: "get"; readonly store: string; readonly key: string }
   | { readonly type: "keys"; readonly store: string; readonly prefix: string }
+  | QueueRequest
   /** An operation of the HTTP API. */
   | { readonly type: "admin"; readonly path: string; readonly body: object };
+
+/** A command for one queue. */
+export type QueueRequest =
+  & { readonly queue: string }
+  & (
+    /** Each result is an {@link EncodedFailedTask}. A last one of `null` says that there are more. */
+    | { readonly type: "failedTasks"; readonly limit: number }
+    /** The result is whether there was such a task. */
+    | {
+      readonly type: "retryTask" | "removeTask";
+      readonly id: string;
+      readonly key?: string | undefined;
+    }
+    /** Each result is the number of tasks that one partition has retried. */
+    | { readonly type: "retryFailed" }
+  );
 
 /** The control messages. `result` says that the bytes since the last one are a result, in JSON. */
 export type OperatorMessage =
@@ -33,4 +50,15 @@ export interface EncodedEntry {
   /** See `store/values.ts`. */
   readonly text: string;
   readonly expiresAtMs?: number | undefined;
+}
+
+/** A result of `failedTasks`. */
+export interface EncodedFailedTask {
+  readonly id: string;
+  readonly key?: string | undefined;
+  /** Its data; see `store/values.ts`. */
+  readonly text: string;
+  readonly error: string;
+  readonly attempts: number;
+  readonly failedMs: number;
 }

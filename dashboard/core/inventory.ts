@@ -44,6 +44,27 @@ export interface KindStatus {
   readonly events: number;
 }
 
+/** One queue. `added`, `done` and `failedAttempts` are sums over the members' lifetimes. */
+export interface QueueStatus {
+  readonly name: string;
+  /** Ready to run, or behind an earlier task of their key. */
+  readonly waiting: number;
+  readonly delayed: number;
+  readonly active: number;
+  /** Out of attempts. */
+  readonly failed: number;
+  /** Without replicas. */
+  readonly bytes: number;
+  /** For how long the oldest task has been ready to run; `undefined` if none is. */
+  readonly oldestReadyAgeMs?: number | undefined;
+  readonly workers: number;
+  /** Calls of `add` that did not fail, including those with the id of an existing task. */
+  readonly added: number;
+  readonly done: number;
+  /** Attempts whose handler threw or timed out. */
+  readonly failedAttempts: number;
+}
+
 /** The memory of one member's replicas. */
 export interface MemoryStatus {
   readonly member: string;
@@ -53,6 +74,8 @@ export interface MemoryStatus {
   readonly evictableBytes: number;
   /** The part in the storage of objects. */
   readonly objectBytes: number;
+  /** The part in the tasks of queues. */
+  readonly taskBytes: number;
   /** `undefined` without a limit, and for the default one until the member has data. */
   readonly budgetBytes?: number | undefined;
 }
@@ -79,6 +102,8 @@ export interface Inventory {
   /** The largest first. */
   readonly stores: readonly StoreStatus[];
   readonly kinds: readonly KindStatus[];
+  /** Those that need attention first. */
+  readonly queues: readonly QueueStatus[];
   readonly memory: readonly MemoryStatus[];
   /** The oldest first. */
   readonly traffic: readonly TrafficSample[];

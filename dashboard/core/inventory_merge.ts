@@ -11,9 +11,10 @@ import {
   type Inventory,
   MAX_LISTED,
   MAX_SAMPLES,
+  type QueueStatus,
   type TrafficSample,
 } from "./inventory.ts";
-import { isFailing } from "./inventory_words.ts";
+import { isFailing, workersToneOf } from "./inventory_words.ts";
 
 const STORE_COUNTERS = [
   "entries",
@@ -25,6 +26,17 @@ const STORE_COUNTERS = [
   "evictions",
 ] as const;
 const KIND_COUNTERS = ["members", "live", "events"] as const;
+const QUEUE_COUNTERS = [
+  "waiting",
+  "delayed",
+  "active",
+  "failed",
+  "bytes",
+  "workers",
+  "added",
+  "done",
+  "failedAttempts",
+] as const;
 const COUNTS = ["locks", "lockWaiters", "singletons"] as const;
 const RATES = ["readsPerSecond", "writesPerSecond", "failuresPerSecond"] as const;
 
@@ -62,9 +74,12 @@ const INVENTORY = record({
   singletons: HOLDERS,
   stores: list(record({ name: text, ...numbers(STORE_COUNTERS), maxBytes: optional(number) })),
   kinds: list(record({ name: text, ...numbers(KIND_COUNTERS) })),
+  queues: list(
+    record({ name: text, ...numbers(QUEUE_COUNTERS), oldestReadyAgeMs: optional(number) }),
+  ),
   memory: list(record({
     member: text,
-    ...numbers(["dataBytes", "evictableBytes", "objectBytes"]),
+    ...numbers(["dataBytes", "evictableBytes", "objectBytes", "taskBytes"]),
     budgetBytes: optional(number),
   })),
   traffic: list(
@@ -92,7 +107,7 @@ export function mergeInventories(
 ): Inventory {
   const truncated = new Set(parts.flatMap((part) => part.truncated));
   function merged<T extends { readonly name: string }>(
-    field: "jobs" | "locks" | "singletons" | "stores" | "kinds",
+    field: "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues",
     combine: (rows: readonly T[]) => T,
     rankOf: (row: T) => number,
   ): readonly T[] {
@@ -116,6 +131,11 @@ export function mergeInventories(
       ({ bytes }) => -bytes,
     ),
     kinds: merged<Row<"kinds">>("kinds", (rows) => sum(rows, KIND_COUNTERS), () => 0),
+    queues: merged(
+      "queues",
+      combineQueues,
+      (queue) => workersToneOf(queue) ? 0 : queue.failed > 0 ? 1 : 2,
+    ),
     memory: parts.flatMap(({ memory }) => memory).sort((a, b) => compareNames(a.member, b.member)),
     traffic: [...Map.groupBy(parts.flatMap(({ traffic }) => traffic), ({ atMs }) => atMs).values()]
       .map(combineSamples).sort((a, b) => a.atMs - b.atMs).slice(-MAX_SAMPLES),
@@ -133,6 +153,15 @@ function sum<K extends string, T extends Readonly<Record<K, number>>>(
   return { ...rows[0]!, ...Object.fromEntries(totals) };
 }
 
+/** `undefined` if no row has the field. */
+function largest<K extends string>(
+  rows: readonly Readonly<Partial<Record<K, number | undefined>>>[],
+  field: K,
+): number | undefined {
+  const values = rows.flatMap((row): number | readonly number[] => row[field] ?? []);
+  return values.length === 0 ? undefined : Math.max(...values);
+}
+
 function urgencyOf(job: JobStatus): number {
   return isFailing(job) ? 0 : job.nextMs === undefined ? 2 : 1;
 }
@@ -148,10 +177,14 @@ function combineSingletons(rows: readonly HolderStatus[]): HolderStatus {
   return { ...row, waiters: row.waiters.filter(({ member }) => member !== row.holder) };
 }
 
+function combineQueues(rows: readonly QueueStatus[]): QueueStatus {
+  return { ...sum(rows, QUEUE_COUNTERS), oldestReadyAgeMs: largest(rows, "oldestReadyAgeMs") };
+}
+
 function combineSamples(samples: readonly TrafficSample[]): TrafficSample {
-  const slowest = (field: "p50Ms" | "p99Ms") => {
-    const values = samples.flatMap((sample) => sample[field] ?? []);
-    return values.length === 0 ? undefined : Math.max(...values);
+  return {
+    ...sum(samples, RATES),
+    p50Ms: largest(samples, "p50Ms"),
+    p99Ms: largest(samples, "p99Ms"),
   };
-  return { ...sum(samples, RATES), p50Ms: slowest("p50Ms"), p99Ms: slowest("p99Ms") };
 }

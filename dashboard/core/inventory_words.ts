@@ -5,7 +5,7 @@
  */
 import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
 import { listed } from "../../kit/pure/words.ts";
-import type { HolderStatus, MemoryStatus, StoreStatus } from "./inventory.ts";
+import type { HolderStatus, MemoryStatus, QueueStatus, StoreStatus } from "./inventory.ts";
 import type { Tone } from "./reading.ts";
 import { duration, percent, size } from "./words.ts";
 
@@ -74,6 +74,16 @@ export function hitRateOf({ reads, hits }: StoreStatus): string {
 /** `lru, 64.0 MiB per member`, or nothing. */
 export function policyOf({ evict, maxBytes }: StoreStatus): string {
   return [evict, maxBytes && `${size(maxBytes)} per member`].filter(Boolean).join(", ");
+}
+
+/** Empty if no task is ready. */
+export function oldestReadyOf({ oldestReadyAgeMs }: QueueStatus): string {
+  return oldestReadyAgeMs === undefined ? "" : duration(oldestReadyAgeMs);
+}
+
+/** Warns of tasks that are ready while the queue has no worker. */
+export function workersToneOf({ workers, oldestReadyAgeMs }: QueueStatus): Tone | undefined {
+  return workers === 0 && oldestReadyAgeMs !== undefined ? "warn" : undefined;
 }
 
 /** Only data that cannot be evicted can make writes fail. */

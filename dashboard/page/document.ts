@@ -54,6 +54,7 @@ export function documentOf(sections: Readonly<Record<string, string>>, nonce: st
 ${card("findings")}
 <div class="columns">${card("rate")}${card("latency")}${card("memory")}</div>
 ${card("jobs")}
+${card("queues")}
 <div class="columns">${card("stores")}${card("locks")}${card("kinds")}</div>
 ${card("members")}
 <div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>

@@ -11,6 +11,7 @@ import {
   lastEndedRun,
   memoryToneOf,
   nextRunOf,
+  oldestReadyOf,
   outcomesOf,
   policyOf,
   relative,
@@ -18,6 +19,7 @@ import {
   RUN_TONES,
   scheduleOf,
   waitersOf,
+  workersToneOf,
 } from "../core/inventory_words.ts";
 import { compact, counted, size } from "../core/words.ts";
 import type { Status } from "../status.ts";
@@ -43,6 +45,7 @@ export function inventorySections(
     latency: when(hasStores, ({ traffic }) => latencyPlot(traffic)),
     memory: when(hasStores || inventory?.memory.some(({ dataBytes }) => dataBytes > 0), memory),
     jobs: when(inventory?.jobs.length, jobs),
+    queues: when(inventory?.queues.length, queues),
     stores: when(hasStores, stores),
     locks: when(Object.values(inventory?.counts ?? {}).some(Boolean), locks),
     kinds: when(inventory?.kinds.length, kinds),
@@ -122,6 +125,33 @@ function job(job: JobStatus, nowMs: number): Markup {
 
 function outcomeOf({ outcome }: RunStatus): Markup {
   return markup`<span class="${RUN_TONES[outcome]}">${outcome}</span>`;
+}
+
+function queues(inventory: Inventory): Markup {
+  const rows = inventory.queues.map((queue) => [
+    markup`<b>${queue.name}</b>`,
+    ...[queue.waiting, queue.delayed, queue.active].map((count) => count.toLocaleString("en")),
+    markup`<span class="${queue.failed > 0 && "bad"}">${queue.failed.toLocaleString("en")}</span>`,
+    size(queue.bytes),
+    oldestReadyOf(queue),
+    markup`<span class="${workersToneOf(queue)}">${queue.workers}</span>`,
+    ...[queue.added, queue.done, queue.failedAttempts].map(compact),
+  ]);
+  const titles = [
+    "Queue",
+    "Waiting",
+    "Delayed",
+    "Active",
+    "Failed",
+    "Size",
+    "Oldest ready",
+    "Workers",
+    "Added",
+    "Done",
+    "Failed attempts",
+  ];
+  return markup`${head("Queues", inventory, ["queues"])}
+${scrolling("Queues", facts(titles, rows))}`;
 }
 
 function stores(inventory: Inventory): Markup {

@@ -153,14 +153,19 @@ path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round;
 .marks { display: flex; gap: 2px }
 .marks i { width: 16px; height: 16px; background: color-mix(in srgb, currentColor 16%, var(--card)) }
 .facts td { font-variant-numeric: tabular-nums }
-#stores td, #kinds td, #locks [data-label=since] { white-space: nowrap }
-#stores tr > :not(:first-child), #kinds tr > :not(:first-child) { text-align: right }
+#stores td, #kinds td, #queues td, #locks [data-label=since] { white-space: nowrap }
+:is(#stores, #kinds, #queues) tr > :not(:first-child) { text-align: right }
 #stores { flex: 4 1 31rem }
 #locks { flex: 3 1 25rem }
 #kinds { flex: 1 1 19rem }
 @media (max-width: 62rem) {
   #jobs summary { display: flex; flex-wrap: wrap }
   #jobs summary > b, .error { width: 100% }
+  #queues table, #queues tbody { display: block }
+  #queues thead, #queues td:empty { display: none }
+  #queues tbody tr { display: flex; flex-wrap: wrap; gap: 0 10px; padding: 6px 0 }
+  #queues tr > * { padding: 0 }
+  #queues th { width: 100% }
 }
 @media (max-width: 34rem) {
   .facts, .facts tbody { display: block }

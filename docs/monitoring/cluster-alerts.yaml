@@ -215,3 +215,26 @@ groups:
           summary: "A call on {{ $labels.instance }} has waited {{ $value | humanizeDuration }} for a lock."
           description: >-
             The command locks shows the holder. Look for work that hangs, or for nested locks.
+
+      - alert: ClusterQueueTasksFailed
+        expr: |
+          sum by (job, queue) (clusterkit_queue_tasks{state="failed"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} tasks of the queue {{ $labels.queue }} have used up their attempts."
+          description: >-
+            The command queues failed shows their errors. Fix the cause, then retry or remove them.
+
+      - alert: ClusterQueueWithoutWorkers
+        expr: |
+          max by (job, queue) (clusterkit_queue_oldest_ready_age_seconds) > 0
+            unless sum by (job, queue) (clusterkit_queue_workers) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Tasks of the queue {{ $labels.queue }} are ready, but no member works on it."
+          description: >-
+            Start the members that call work(), or check the queue's name where tasks are added.

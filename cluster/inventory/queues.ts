@@ -1,0 +1,44 @@
+/**
+ * Reads a member's queues for the inventory and the metrics, without loading their code.
+ *
+ * @module
+ */
+import type { QueueStatus } from "../../dashboard/core/inventory.ts";
+import type { QueueCounters } from "../../jobs/queue/counters.ts";
+import { COUNTERS_SERVICE, QUEUE_SERVICE, type QueueLeader } from "../../jobs/queue/method.ts";
+import type { NamedCounters } from "../../kit/pure/named_counters.ts";
+import { failuresOf } from "./traffic.ts";
+
+interface Services {
+  findService<T>(name: string): T | undefined;
+  readonly wallMs: () => number;
+}
+
+const NO_TASKS = { waiting: 0, delayed: 0, active: 0, failed: 0, bytes: 0 };
+
+/** The counters of the queues that this member has added to or worked on. */
+export function usedQueues(context: Services): ReadonlyMap<string, QueueCounters> {
+  return context.findService<NamedCounters<QueueCounters>>(COUNTERS_SERVICE)?.all ?? new Map();
+}
+
+/** Tasks are those of the partitions that this member leads, so that each counts once. */
+export function localQueues(context: Services): readonly QueueStatus[] {
+  const queues = context.findService<QueueLeader>(QUEUE_SERVICE)?.queues;
+  const led = new Map(queues?.map((queue) => [queue.name, queue]));
+  const used = usedQueues(context);
+  return [...new Set([...used.keys(), ...led.keys()])].map((name) => {
+    const { readySinceMs, ...tasks } = led.get(name) ?? { ...NO_TASKS, readySinceMs: undefined };
+    const counters = used.get(name);
+    return {
+      name,
+      ...tasks,
+      oldestReadyAgeMs: readySinceMs === undefined
+        ? undefined
+        : Math.max(0, Math.round(context.wallMs() - readySinceMs)),
+      workers: counters?.workers ?? 0,
+      added: counters ? counters.adds.count - failuresOf([counters.adds]) : 0,
+      done: counters?.attempts.done ?? 0,
+      failedAttempts: counters?.attempts.failed ?? 0,
+    };
+  });
+}

@@ -1,0 +1,99 @@
+/**
+ * The operator's commands for queues. The member loads them with the first.
+ *
+ * @module
+ */
+import { assertName } from "../../jobs/queue/arguments.ts";
+import { queueClientOf } from "../../jobs/queue/client.ts";
+import type { FailedPage } from "../../jobs/queue/core/commands.ts";
+import { parseTaskName, placementOf } from "../../jobs/queue/core/records.ts";
+import { sendCommand, sendQuery } from "../../jobs/queue/send.ts";
+import { restoring } from "../../store/client/failures.ts";
+import type { StoreContext, StoreHost } from "../../store/client/member.ts";
+import { pages } from "../../store/client/scans.ts";
+import { END_CURSOR } from "../../store/table/table.ts";
+import type { EncodedFailedTask, QueueRequest } from "./protocol.ts";
+
+const ACTION = "execute the command";
+const CONCURRENT_RETRIES = 128;
+
+/** Yields the results of a request. */
+export async function* executeOnQueue(
+  request: QueueRequest,
+  host: Omit<StoreHost, "onStart">,
+  signal: AbortSignal,
+): AsyncGenerator<unknown> {
+  const { queue } = request;
+  const context = host.running(ACTION);
+  assertName(ACTION, "the name of a queue", queue);
+  if (context.state.restore !== undefined) throw restoring(ACTION);
+  switch (request.type) {
+    case "retryTask":
+    case "removeTask": {
+      const method = request.type === "retryTask" ? "retry" : "remove";
+      return yield await queueClientOf(queue, host)[method](request.id, { key: request.key });
+    }
+    case "retryFailed":
+      for (const partition of context.state.partitions.keys()) {
+        yield await retryFailed(context, queue, partition, signal);
+      }
+      return;
+    case "failedTasks": {
+      let left = request.limit;
+      const fetch = (partition: number, cursor: number) =>
+        failedPage(context, queue, partition, cursor, signal);
+      for await (const { tasks } of pages(host, fetch)) {
+        for (const { name, data, error, attempts, failedMs } of tasks) {
+          if (!(left-- > 0)) return yield null;
+          const task = { ...parseTaskName(name), text: data, error, attempts, failedMs };
+          yield task satisfies EncodedFailedTask;
+        }
+      }
+    }
+  }
+}
+
+async function failedPage(
+  context: StoreContext,
+  queue: string,
+  partition: number,
+  cursor: number,
+  signal: AbortSignal,
+): Promise<FailedPage> {
+  await nextTurn(context);
+  return await sendQuery(context, partition, { type: "failed", queue, cursor }, signal) ??
+    { tasks: [], cursor: END_CURSOR };
+}
+
+/** Lists first, so that the tasks of a key return in their former order, and each only once. */
+async function retryFailed(
+  context: StoreContext,
+  queue: string,
+  partition: number,
+  signal: AbortSignal,
+): Promise<number> {
+  const failed: { readonly name: string; readonly sequence: number }[] = [];
+  for (let cursor = 0; cursor < END_CURSOR;) {
+    const page = await failedPage(context, queue, partition, cursor, signal);
+    for (const { name, sequence } of page.tasks) failed.push({ name, sequence });
+    cursor = page.cursor;
+  }
+  failed.sort((a, b) => a.sequence - b.sequence);
+  const lines = Map.groupBy(failed, ({ name }) => placementOf(name)).values();
+  let count = 0;
+  await Promise.all(Array.from({ length: CONCURRENT_RETRIES }, async () => {
+    for (const line of lines) {
+      for (const { name } of line) {
+        const command = { type: "retry", queue, name } as const;
+        if (await sendCommand(context, partition, command, { signal }) === "true") count++;
+        await nextTurn(context);
+      }
+    }
+  }));
+  return count;
+}
+
+/** Local calls need no I/O, and a long command must not keep the member from renewing its lease. */
+function nextTurn({ defer }: StoreContext): Promise<void> {
+  return new Promise((resolve) => defer(resolve));
+}
