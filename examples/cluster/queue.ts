@@ -1,6 +1,6 @@
 /**
- * Jobs that any member takes and the leader of their key works on, once each. When a leader crashes in the midst of a job, the next one does it
- * again: its result is still written once, and other systems can tell both by the `token` that `leaderElected` is given.
+ * Jobs that any member accepts into a queue, and any member works on. When a member crashes during a job, another one runs it again. Only the
+ * first result is stored, so that is safe.
  *
  *     deno run -A examples/cluster/queue.ts 8081
  *     deno run -A examples/cluster/queue.ts 8082 127.0.0.1:8081   # and so on: the port, and where others are
@@ -10,42 +10,33 @@
  * @module
  */
 import process from "node:process";
-import { setTimeout } from "node:timers/promises";
 import { Hono } from "hono";
 import { Cluster, listen } from "@ck/cluster";
+import { queue } from "@ck/cluster/messaging";
 
 interface Job {
   readonly text: string;
   readonly result?: string;
-  /** Who worked on it. */
+  /** Whose result it is. */
   readonly by: readonly string[];
 }
 
 const [port = "8081", seeds = ""] = process.argv.slice(2);
-const cluster = new Cluster({
-  advertiseAddr: `127.0.0.1:${port}`,
-  hooks: {
-    async leaderElected({ cluster, partition, signal }) {
-      while (!signal.aborted) {
-        for await (const [id, { text, result }] of jobs.entries({ led: true })) {
-          if (result !== undefined || cluster.partition(id) !== partition) continue;
-          if (signal.aborted) return; // the next leader goes on
-          const done = { text, result: text.toUpperCase() }; // the work
-          const add = (job?: Job) => ({ ...done, by: [...job?.by ?? [], cluster.self.name] });
-          await jobs.update(id, add, { signal }).catch(() => {}); // it is looked at again
-        }
-        await setTimeout(500, undefined, { signal }).catch(() => {});
-      }
-    },
-  },
-});
+const cluster = new Cluster({ advertiseAddr: `127.0.0.1:${port}` });
 const jobs = cluster.store<Job>("jobs");
+const texts = queue<string>(cluster, "texts");
+
+texts.work(async ({ id, data: text, signal }) => {
+  const done = { text, result: text.toUpperCase(), by: [cluster.self.name] }; // the work
+  await jobs.update(id, (job) => job?.result === undefined ? done : job, { signal });
+}, { concurrency: 10 });
 
 const app = new Hono();
 app.route("/", cluster.routes()); // what members say to each other
 app.put("/jobs/:id", async (c) => {
-  const text = await c.req.text();
-  await jobs.update(c.req.param("id"), (job) => job ?? { text, by: [] }); // sent twice, worked on once
+  const [id, text] = [c.req.param("id"), await c.req.text()];
+  await texts.add(text, { id }); // sent twice, queued once
+  await jobs.add(id, { text, by: [] }); // unless the result is there already
   return c.body(null, 202);
 });
 app.get("/jobs/:id", async (c) => {
