@@ -135,11 +135,11 @@ export class LastingFaults implements Workload {
     }
   }
 
-  /** Each stall is too short to end the session. */
+  /** Each stall is too short to end the session, and makes a 125 ms timer 400 ms late at any phase, even on the slowest clock. */
   async #blockRepeatedly(): Promise<void> {
     const process = this.#all[this.#world.int(this.#all.length)]!;
     for (let stalls = 0; stalls < 5; stalls++) {
-      this.#world.pause(process, 0.55 * leaseMs, false);
+      this.#world.pause(process, 0.58 * leaseMs, false);
       await this.#write(this.#all.filter((one) => one !== process), 3 * leaseMs, "during stalls");
     }
     this.#assertSaid(this.#all, new RegExp(`event loop of ${process.name} keeps blocking`));

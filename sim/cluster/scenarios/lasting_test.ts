@@ -13,6 +13,15 @@ describe("lasting partial failures", () => {
     assert(counts["progress"]! > 0);
   });
 
+  it(
+    "include stalls that a member with a slow clock can detect",
+    { timeout: 300_000 },
+    async () => {
+      const { violation } = await playCluster(100146, { scenario });
+      assertEquals(violation, undefined, "deno task sim:cluster --scenario lasting --seed 100146");
+    },
+  );
+
   it("have planted bugs that fit the sources", needs("read"), async () => {
     for (const patch of scenario.bugs!.flatMap(({ patches }) => patches)) {
       const source = await readFile(new URL(`../../../${patch.file}`, import.meta.url), "utf8");
