@@ -1,4 +1,5 @@
 import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
+import { replicaId } from "../../store/server/assignments.ts";
 import { type Process, replicaOf } from "./process.ts";
 
 /** Ten times what a busy seed has. */
@@ -15,7 +16,7 @@ export class StateChecker {
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
 
-  /** Whether disks may lack replicas that the state lists. */
+  /** Whether disks may lack replicas that the state lists, or hold earlier ones in their place. */
   hasRestoredDisks: boolean = false;
 
   constructor(living: () => readonly Process[]) {
@@ -123,10 +124,11 @@ export class StateChecker {
         session !== undefined && session.number === memberOf(next, id)?.session?.number ? id : []
       ),
     );
-    const whole = before.synced.filter(({ member }) =>
-      live.has(member) &&
+    const whole = before.synced.filter((place) =>
+      live.has(place.member) &&
       !(this.hasRestoredDisks && this.#living().some((process) =>
-        process.strategy?.member === member && replicaOf(process, partition) === undefined
+        process.strategy?.member === place.member &&
+        replicaOf(process, partition)?.id !== replicaId(place)
       ))
     );
     if (before.data !== true || whole.length === 0) return undefined;

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { playCluster } from "../play.ts";
 import { scenario as budget } from "../scenarios/budget.ts";
 import { scenario as operations } from "../scenarios/operations.ts";
+import { scenario as rollback } from "../scenarios/rollback.ts";
 import { scenario } from "../scenarios/store.ts";
 
 describe("simulated stores", () => {
@@ -17,6 +18,15 @@ describe("simulated stores", () => {
     assertEquals(violation, undefined, "deno task sim:cluster --scenario operations --seed 2");
     assert(counts["checked"]! > 0);
   });
+
+  it(
+    "may drop a listed replica whose restored disk holds an earlier one",
+    { timeout: 300_000 },
+    async () => {
+      const { violation } = await playCluster(100196, { scenario: rollback });
+      assertEquals(violation, undefined, "deno task sim:cluster --scenario rollback --seed 100196");
+    },
+  );
 
   it("stay within the memory budget", { timeout: 300_000 }, async () => {
     const { violation, counts } = await playCluster(2, { scenario: budget });
