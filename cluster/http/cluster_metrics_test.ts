@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { Registry } from "prom-client";
 import type { Status } from "../../dashboard/status.ts";
+import { channel } from "../../messaging/mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import type { Cluster } from "../cluster.ts";
 import { settled } from "./_harness.ts";
@@ -136,6 +137,7 @@ describe("cluster.metricsRoutes()", () => {
     async () => {
       const registry = new Registry();
       const { a } = await settled(["a"], { registry });
+      channel(a, "news");
       const page = readFileSync(
         new URL("../../docs/reference/metrics.md", import.meta.url),
         "utf8",
