@@ -4,7 +4,7 @@
  * @module
  */
 import { internalsOf } from "../cluster/internals.ts";
-import type { Cluster, ReadOptions, Store, StoreOptions } from "../cluster/mod.ts";
+import type { Cluster, ReadOptions, Store, StoreEntry, StoreOptions } from "../cluster/mod.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
 import { assertKnown, misuse } from "../kit/pure/options.ts";
 
@@ -12,6 +12,7 @@ import { assertKnown, misuse } from "../kit/pure/options.ts";
 const HASHED_LENGTH = 1_024;
 /** What a hashed key keeps of the original, before the SHA-256 digest. */
 const KEPT_LENGTH = HASHED_LENGTH - 64;
+const NEAREST = Object.freeze({ from: "nearest" });
 
 /** Options of every adapter on the store. */
 export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes"> {
@@ -59,20 +60,26 @@ export function storeKey(key: string): string {
 /** A store with keys of any length. A hashed key is stored with its value, so that it can be listed. */
 export class Entries<V> {
   readonly #store: Store<unknown>;
-  readonly #read: ReadOptions;
+  readonly #readsLocally: boolean;
 
   constructor(cluster: Cluster, defaultName: string, options: CacheOptions) {
     this.#store = openStore(cluster, defaultName, options);
-    this.#read = { from: options.from ?? "leader" };
+    this.#readsLocally = options.from === "nearest";
   }
 
   async get(key: string): Promise<V | undefined> {
-    return valueOf(key, await this.#store.get(storeKey(key), this.#read));
+    return (await this.entry(key))?.value;
   }
 
-  async entry(key: string): Promise<{ value: V; expiresAt: Date | undefined } | undefined> {
-    const entry = await this.#store.entry(storeKey(key), this.#read);
-    return entry && { value: valueOf<V>(key, entry.value)!, expiresAt: entry.expiresAt };
+  /** The leader confirms a local miss, so that a cache does not recompute what was just stored. */
+  async entry(key: string): Promise<StoreEntry<V> | undefined> {
+    const stored = storeKey(key);
+    const entry = (this.#readsLocally ? await this.#store.entry(stored, NEAREST) : undefined) ??
+      await this.#store.entry(stored);
+    if (entry === undefined || key.length < HASHED_LENGTH) {
+      return entry as StoreEntry<V> | undefined;
+    }
+    return { ...entry, value: (entry.value as [string, V])[1] };
   }
 
   /** A TTL that has run out deletes the key. */
@@ -82,8 +89,8 @@ export class Entries<V> {
     return this.#store.set(storeKey(key), stored, { ttlMs });
   }
 
-  touch(key: string, ttlMs: number): Promise<unknown> {
-    return ttlMs <= 0 ? this.delete(key) : this.#store.touch(storeKey(key), { ttlMs });
+  async touch(key: string, ttlMs: number): Promise<void> {
+    await (ttlMs <= 0 ? this.delete(key) : this.#store.touch(storeKey(key), { ttlMs }));
   }
 
   delete(key: string): Promise<void> {
@@ -106,8 +113,4 @@ export class Entries<V> {
     if (prefix.length <= KEPT_LENGTH) await this.#store.clear({ prefix });
     else for await (const [key] of this.list(prefix)) await this.delete(key);
   }
-}
-
-function valueOf<V>(key: string, stored: unknown): V | undefined {
-  return key.length < HASHED_LENGTH ? stored as V : (stored as [string, V] | undefined)?.[1];
 }

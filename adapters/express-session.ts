@@ -8,12 +8,16 @@ import type { EventEmitter } from "node:events";
 import process from "node:process";
 // @ts-types="@types/express-session"
 import session from "express-session";
+import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster } from "../cluster/mod.ts";
 import { callGuarded } from "../kit/guard.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { type AdapterOptions, checkArguments, Entries } from "./_entries.ts";
 
 export type { AdapterOptions } from "./_entries.ts";
+
+/** A session is stored this much longer than needed, so that requests within that time need no write. */
+const MAX_SLACK_MS = 1_000;
 
 /** Options of {@link sessionStore}. */
 export interface SessionStoreOptions extends AdapterOptions {
@@ -49,7 +53,7 @@ type Callback<T> = (error: unknown, result?: T) => void;
 
 /**
  * Creates a session store. Its sessions are in the store `express-session`, unless `name` says
- * otherwise. A session expires when it has been idle for its cookie's `maxAge`.
+ * otherwise. A session expires when it has been idle for its cookie's `maxAge`, at most 1 s late.
  *
  * @example Usage
  * ```ts
@@ -76,30 +80,57 @@ export function sessionStore(cluster: Cluster, options: SessionStoreOptions = {}
   if (typeof ttlMs !== "number" || !(ttlMs > 0)) {
     throw new RangeError(misuse(action, "'ttlMs' must be a number above 0", ttlMs));
   }
-  return new ClusterSessionStore(new Entries(cluster, "express-session", options), ttlMs);
+  const { running } = internalsOf(cluster, action);
+  const nowMs = () => running("renew a session").wallMs(); // virtual with memory()
+  return new ClusterSessionStore(new Entries(cluster, "express-session", options), ttlMs, nowMs);
 }
 
 /** Sessions are stored as JSON, since the library passes class instances and changes what it reads. */
 class ClusterSessionStore extends session.Store {
   readonly #entries: Entries<string>;
   readonly #defaultTtlMs: number;
+  readonly #nowMs: () => number;
+  /** The expiry time that each session had when it was read. */
+  readonly #expiries = new WeakMap<object, Date | undefined>();
 
-  constructor(entries: Entries<string>, defaultTtlMs: number) {
+  constructor(entries: Entries<string>, defaultTtlMs: number, nowMs: () => number) {
     super();
     this.#entries = entries;
     this.#defaultTtlMs = defaultTtlMs;
+    this.#nowMs = nowMs;
   }
 
   get(id: string, callback: Callback<session.SessionData | null>): void {
-    settle(callback, async () => JSON.parse(await this.#entries.get(id) ?? "null"));
+    settle(callback, async () => {
+      const entry = await this.#entries.entry(id);
+      if (entry === undefined) return null;
+      const data = JSON.parse(entry.value);
+      this.#expiries.set(data, entry.expiresAt);
+      return data;
+    });
+  }
+
+  override createSession(request: any, data: session.SessionData): any {
+    const created = super.createSession(request, data);
+    this.#expiries.set(created, this.#expiries.get(data));
+    return created;
   }
 
   set(id: string, data: session.SessionData, callback?: Callback<void>): void {
-    settle(callback, () => this.#entries.set(id, JSON.stringify(data), this.#ttlMs(data)));
+    settle(
+      callback,
+      () => this.#entries.set(id, JSON.stringify(data), withSlack(this.#ttlMs(data))),
+    );
   }
 
   override touch(id: string, data: session.SessionData, callback?: Callback<void>): void {
-    settle(callback, async () => void await this.#entries.touch(id, this.#ttlMs(data)));
+    settle(callback, () => {
+      const ttlMs = this.#ttlMs(data);
+      const leftMs = Number(this.#expiries.get(data)) - this.#nowMs();
+      // Calling back synchronously also spares express-session from splitting the response.
+      if (leftMs >= ttlMs && leftMs <= withSlack(ttlMs)) return undefined;
+      return this.#entries.touch(id, withSlack(ttlMs));
+    });
   }
 
   destroy(id: string, callback?: Callback<void>): void {
@@ -133,12 +164,17 @@ class ClusterSessionStore extends session.Store {
   }
 }
 
+function withSlack(ttlMs: number): number {
+  return ttlMs + Math.min(MAX_SLACK_MS, ttlMs / 10);
+}
+
+function warn(error: unknown): void {
+  process.emitWarning(error instanceof Error ? error : String(error));
+}
+
 /** Calls back once. An error that no callback takes, or that one throws, becomes a process warning. */
-function settle<T>(callback: Callback<T> | undefined, work: () => Promise<T>): void {
-  const warn = (error: unknown) => process.emitWarning(error instanceof Error ? error : `${error}`);
+function settle<T>(callback: Callback<T> | undefined, work: () => Promise<T> | undefined): void {
+  const succeed = (result?: T) => callGuarded(() => callback?.(null, result), warn);
   const fail = (error: unknown) => callGuarded(() => (callback ?? warn)(error), warn);
-  callGuarded(
-    () => work().then((result) => callGuarded(() => callback?.(null, result), warn)),
-    fail,
-  );
+  callGuarded(() => work()?.then(succeed) ?? succeed(), fail);
 }

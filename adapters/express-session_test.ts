@@ -1,10 +1,12 @@
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import express from "express";
 import session from "express-session";
 import { once } from "node:events";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { promisify } from "node:util";
+import { range } from "../store/_harness.ts";
+import { runtimeOf } from "../store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
 import { sessionStore } from "./express-session.ts";
@@ -66,11 +68,32 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
         await world.advance(MINUTE - 500);
         assertEquals(await browser.get(`/${i}/me`), "ada");
       }
-      await world.advance(MINUTE + 2_000);
+      await world.advance(MINUTE + 3_000);
       assertEquals(heldBytes(members, "express-session"), 0);
       assertEquals(await browser.get("/4/me"), "nobody");
     });
   }
+});
+
+describe("sessionStore's renewals", needs("net", "env", "read"), () => {
+  it("write once a second, and keep the expiry between maxAge and a second more", async () => {
+    const { world, members } = await fiveMembers();
+    await using browser = await site(members, { maxAge: MINUTE });
+    await browser.get("/0/login");
+    const [id] = Object.keys(await call(sessionStore(members[0]), "all"));
+    const expiries = new Set();
+    const { wallMs } = runtimeOf(members[0]);
+    const startMs = wallMs();
+    for (const i of range(20)) {
+      await world.advance(200);
+      const sentMs = wallMs();
+      await browser.get(`/${i % 5}/me`);
+      const expiresMs = +(await members[0].store("express-session").entry(id)).expiresAt;
+      assert(expiresMs >= sentMs + MINUTE && expiresMs <= wallMs() + MINUTE + 1_000);
+      expiries.add(expiresMs);
+    }
+    assert(expiries.size <= (wallMs() - startMs) / 1_000 + 2, `${expiries.size} writes`);
+  });
 });
 
 describe("sessionStore", () => {

@@ -5,6 +5,7 @@ import Keyv5 from "keyv5";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { range } from "../store/_harness.ts";
+import { runtimeOf } from "../store/wal/_harness.ts";
 import { fiveMembers, heldBytes, ODD_KEYS } from "./_harness.ts";
 import { keyvStore } from "./keyv.ts";
 
@@ -109,6 +110,24 @@ describe("keyvStore", () => {
     for (const i of range(300)) assert(await keyv.set(`${i}`, "x".repeat(2_000)));
     await world.advance(1_000);
     assert(heldBytes(members, "keyv") <= 5 * 100_000);
+  });
+
+  it("never misses another member's write with nearest, and serves hits without the leader", async () => {
+    const { world, members } = await fiveMembers();
+    const all = members.map((member) => keyvStore(member, { from: "nearest" }));
+    for (const i of range(20)) {
+      await all[0].set(`${i}`, "value");
+      assertEquals(await Promise.all(all.map((one) => one.get(`${i}`))), all.map(() => "value"));
+    }
+    await world.advance(2_000);
+    const { clock } = runtimeOf(members[0]);
+    let local = 0;
+    for (const one of all) {
+      const startMs = clock.now();
+      await one.get("0");
+      if (clock.now() === startMs) local++;
+    }
+    assertEquals(local, 3);
   });
 
   it("rejects invalid arguments", async () => {
