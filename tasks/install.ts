@@ -20,6 +20,12 @@ const deno = [Deno.execPath(), "run", "-A"];
 /** A `bin` runs on the first `node` in the path, which may be too old. */
 const withNode = node === "node" ? [] : ["env", `PATH=${dirname(node)}:${Deno.env.get("PATH")}`];
 const hono = "hono@4";
+/** The exports that import an optional peer. All others must load without it. */
+const PEERS: Readonly<Record<string, string>> = {
+  "./adapters/express-session": "express-session@1",
+  "./adapters/socket.io": "socket.io-adapter@2",
+};
+const withoutPeers = Object.keys(exports).filter((name) => !(name in PEERS));
 
 /** Nothing of these installs stays in the caches of whoever runs this. */
 const env = {
@@ -68,8 +74,8 @@ async function firstProgram(): Promise<string> {
 }
 
 /** Imports every export. A class that exists twice would break `instanceof` for whoever imports two of them. */
-function everyExport(): string {
-  const names = Object.keys(exports).map((name) => `@ck/cluster${name.slice(1)}`);
+function everyExport(paths: readonly string[]): string {
+  const names = paths.map((name) => `@ck/cluster${name.slice(1)}`);
   return names.map((name, i) => `import * as m${i} from "${name}";\n`).join("") +
     `const modules: object[] = [${names.map((_, i) => `m${i}`).join(", ")}];\n` +
     `if (m${
@@ -100,7 +106,7 @@ const strict = {
 const files = {
   "package.json": JSON.stringify({ name: "user", type: "module" }),
   "first.ts": await firstProgram(),
-  "all.ts": everyExport(),
+  "all.ts": everyExport(withoutPeers),
   "nodenext.json": JSON.stringify({ compilerOptions: { ...strict, module: "nodenext" } }),
   "bundler.json": JSON.stringify({
     compilerOptions: { ...strict, module: "esnext", moduleResolution: "bundler" },
@@ -117,7 +123,7 @@ async function project(name: string, more: Readonly<Record<string, string>> = {}
   return folder;
 }
 
-const count = Object.keys(exports).length;
+const count = withoutPeers.length;
 
 /** Both programs on one runtime. */
 async function programs(name: string, command: readonly string[], folder: string): Promise<void> {
@@ -199,6 +205,24 @@ async function withNpm({ file, url }: Packages): Promise<void> {
       runs: deno,
     }, fromFile);
     await types("npm, file", fromFile);
+  }
+  const all = Object.keys(exports);
+  const peers = await project("npm peers", { "all.ts": everyExport(all) });
+  if (
+    await step(
+      "npm, optional peers",
+      ["npm", "install", file, hono, ...Object.values(PEERS)],
+      peers,
+    )
+  ) {
+    for (const [name, command] of Object.entries({ Node: [node], Bun: [bun], Deno: deno })) {
+      await step(
+        `${name}, optional peers: all ${all.length} exports`,
+        [...command, "all.ts"],
+        peers,
+      );
+    }
+    await types("npm, optional peers", peers);
   }
   const fromGit = await project("npm git");
   if (await step("npm, git URL", ["npm", "install", url, hono], fromGit)) {
