@@ -1,0 +1,92 @@
+/**
+ * `deno task bench:app [deno|bun|node] [--users N] [--seconds N] [--soak MINUTES]`: requests a second of `examples/without-redis` and of
+ * its Redis version, with three copies each. It prints the median of three rounds of 8 s, with 1,000 users. Redis is one `redis-server`
+ * without replicas or persistence. A round ends when all its tasks are done and all its broadcasts have arrived.
+ *
+ * `--soak` runs the cluster version under a steady load instead, prints each copy's heap after GC and its RSS, and fails if they grow by
+ * 5 % and 10 % from the middle third to the last. Give it at least 5 minutes, since entries accumulate for the first one.
+ *
+ * @module
+ */
+import process from "node:process";
+import { parseArgs } from "node:util";
+import { runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
+import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { startCopies } from "./app/copies.ts";
+import { median, soak } from "./app/soak.ts";
+import { CALLERS, Visitors } from "./app/visitors.ts";
+import { closedLoop } from "./objects/load.ts";
+import { installPeers } from "./objects/peers/packages.ts";
+import { endProgramsAtExit, type Usage } from "./objects/program.ts";
+import { type Redis, startRedis } from "./objects/redis.ts";
+import { head, MIB, row, sum, timed } from "./objects/table.ts";
+
+help(import.meta.url);
+const ACTION = "measure the example";
+const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
+const { values, positionals } = understood(ACTION, () =>
+  parseArgs({
+    allowPositionals: true,
+    options: {
+      users: { type: "string", default: "1000" },
+      seconds: { type: "string", default: "8" },
+      soak: { type: "string" },
+    },
+  }));
+const [name = "deno", ...rest] = positionals;
+if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
+  usage(
+    `Cannot ${ACTION} as the runtime must be deno, bun or node: current value is ${positionals}`,
+  );
+}
+const users = whole(ACTION, "users", values.users, 1);
+const forMs = whole(ACTION, "seconds", values.seconds, 1) * 1_000;
+const soakMs = values.soak === undefined ? 0 : whole(ACTION, "soak", values.soak, 1) * 60_000;
+const runtime = await pathOf(name as RuntimeName);
+endProgramsAtExit();
+
+/** Prints one version's row, and returns its requests a second. */
+async function measure(title: string, redis?: Redis): Promise<number> {
+  const settings = { ...NO_LIMITS, ...redis && { REDIS_URL: `redis://127.0.0.1:${redis.port}` } };
+  await using copies = await startCopies(runtime, settings);
+  using visitors = new Visitors(copies.ports);
+  await visitors.logIn(users);
+  const used = async (field: keyof Usage) => {
+    const usages = await Promise.all(copies.programs.map((one) => one.call<Usage>("usage")));
+    return sum(usages.map((one) => one[field])) + (redis?.usage()[field] ?? 0);
+  };
+  async function round(forMs: number) {
+    const cpuMs = await used("cpuMs");
+    const { count, p50Ms, p99Ms } = await closedLoop(CALLERS, forMs, (i) => visitors.request(i));
+    const tookMs = forMs + await timed(() => visitors.delivered());
+    return [count / tookMs * 1_000, p50Ms, p99Ms, (await used("cpuMs") - cpuMs) / count * 1_000];
+  }
+  await round(2 * forMs); // for the compilers
+  const rounds = [await round(forMs), await round(forMs), await round(forMs)];
+  const medians = rounds[0]!.map((_, column) => median(rounds.map((one) => one[column]!)));
+  row(name, title, ...medians, await used("rssBytes") / MIB);
+  return medians[0]!;
+}
+
+if (soakMs > 0) {
+  await using copies = await startCopies(runtime, NO_LIMITS);
+  using visitors = new Visitors(copies.ports);
+  await visitors.logIn(users);
+  if (!await soak(copies, visitors, soakMs)) process.exitCode = 1;
+} else {
+  installPeers();
+  await using redis = await startRedis(false);
+  head(
+    "runtime",
+    "version",
+    "requests a second",
+    "median, ms",
+    "p99, ms",
+    "CPU a request, µs",
+    "resident, MiB",
+  );
+  const ratio = await measure("cluster") / await measure("Redis", redis);
+  console.log(
+    `\nThe cluster version serves ${ratio.toFixed(2)} times the requests of the Redis version.`,
+  );
+}

@@ -1,0 +1,150 @@
+import { assertEquals } from "@std/assert";
+import process from "node:process";
+import { describe, it } from "node:test";
+import { Connection } from "../../bench/app/connection.ts";
+import { startCopies } from "../../bench/app/copies.ts";
+import { openSocket } from "../../bench/app/visitors.ts";
+import { eventually } from "../../bench/objects/program.ts";
+import { needsBrowser, openBrowser } from "../../tests/_harness_browser.ts";
+import { needs } from "../../tests/_needs.ts";
+
+const MESSAGE_LIMIT = 10;
+/** Enough that the killed copy leads some of their sessions and counters. */
+const USERS = Array.from({ length: 24 }, (_, i) => `user-${i}`);
+
+async function send(port, path, cookie, body) {
+  using connection = new Connection(port);
+  const { status, body: text } = await connection.send(path, cookie, body);
+  return { status, ...status < 300 && JSON.parse(text) };
+}
+
+/** Adds tasks and reads the cache at one copy until it is stopped, or a connection breaks. */
+function startLoad(port, cookies) {
+  const load = { accepted: [], failures: [], isStopped: false };
+  load.ended = Promise.allSettled(
+    cookies.slice(0, 6).map(async (cookie, i) => {
+      using connection = new Connection(port);
+      while (!load.isStopped) {
+        const added = await connection.send("/api/reports", cookie, { text: "one two three" });
+        if (added.status === 202) load.accepted.push({ cookie, ...JSON.parse(added.body) });
+        const read = await connection.send(`/api/forecasts/city-${i}`, cookie);
+        load.failures.push(...[added, read].filter(({ status }) => status >= 300));
+      }
+    }),
+  );
+  return load;
+}
+
+describe(
+  "the application without Redis",
+  needs("net", "read", "write", "run", "env", "sys"),
+  () => {
+    it("keeps every feature working when one of three copies is killed under load", async (t) => {
+      await using copies = await startCopies(process.execPath, { API_LIMIT: "1e9" });
+      const [a, b, c] = copies.ports;
+      const cookies = await Promise.all(USERS.map(async (user) => {
+        using connection = new Connection(a);
+        return await connection.logIn(user);
+      }));
+      const [cookie] = cookies;
+      const received = [[], []];
+      for (const [at, port] of [b, c].entries()) {
+        const socket = await openSocket(port, cookie);
+        t.after(() => socket.close());
+        socket.on("message", ({ text }) => received[at].push(text));
+      }
+      const broadcast = [];
+      /** Each user sends so many messages at once. Returns how many of each passed. */
+      const burst = (count, ports) =>
+        Promise.all(cookies.map(async (cookie) => {
+          const statuses = await Promise.all(Array.from({ length: count }, async (_, i) => {
+            const text = crypto.randomUUID();
+            const { status } = await send(ports[i % ports.length], "/api/messages", cookie, {
+              text,
+            });
+            if (status === 200) broadcast.push(text);
+            else assertEquals(status, 429);
+            return status;
+          }));
+          return statuses.filter((status) => status === 200).length;
+        }));
+      const allArrive = async () => {
+        await eventually(
+          "broadcasts arrive",
+          () => received.every((one) => one.length >= broadcast.length),
+        );
+        for (const texts of received) assertEquals(texts.toSorted(), broadcast.toSorted());
+      };
+
+      assertEquals((await send(b, "/api/me", "")).status, 401);
+      const forecast = await send(a, "/api/forecasts/Lisbon", cookie);
+      assertEquals(await send(b, "/api/forecasts/Lisbon", cookie), forecast);
+      assertEquals(await burst(3, [a, b, c]), USERS.map(() => 3));
+      await allArrive();
+
+      const loads = copies.ports.map((port) => startLoad(port, cookies));
+      t.after(() => loads.forEach((load) => load.isStopped = true));
+      const accept = (some) => {
+        const goals = some.map(({ accepted }) => accepted.length + 50);
+        return eventually(
+          "tasks are accepted",
+          () => some.every(({ accepted }, i) => accepted.length > goals[i]),
+        );
+      };
+      await accept(loads);
+      await copies.programs[0].end("SIGKILL");
+      assertEquals(await burst(MESSAGE_LIMIT, [b, c]), USERS.map(() => MESSAGE_LIMIT - 3));
+      await allArrive();
+      await accept(loads.slice(1));
+      for (const load of loads) load.isStopped = true;
+      for (const { ended } of loads.slice(1)) {
+        assertEquals((await ended).filter(({ status }) => status === "rejected"), []);
+      }
+      assertEquals(loads.flatMap(({ failures }) => failures), []);
+
+      using connection = new Connection(c);
+      for (const { id, cookie } of loads.flatMap(({ accepted }) => accepted)) {
+        await eventually(`task ${id} is done`, async () => {
+          const { body } = await connection.send(`/api/reports/${id}`, cookie);
+          return JSON.parse(body).words === 3;
+        });
+      }
+      assertEquals(await send(c, "/api/forecasts/Lisbon", cookie), forecast);
+      for (const [i, user] of USERS.entries()) {
+        assertEquals(await send(b, "/api/me", cookies[i]), { status: 200, user });
+      }
+      await send(b, "/logout", cookie, {});
+      assertEquals((await send(c, "/api/me", cookie)).status, 401);
+    });
+
+    it("works in a browser, with a tab on each of two copies", needsBrowser(), async (t) => {
+      await using copies = await startCopies(process.execPath, { MESSAGE_LIMIT: "1" });
+      const browser = await openBrowser();
+      t.after(() => browser.close());
+      const context = await browser.newContext();
+      const errors = [];
+      context.on("weberror", (error) => errors.push(error.error()));
+      const [one, two] = [await context.newPage(), await context.newPage()];
+      await one.goto(`http://127.0.0.1:${copies.ports[0]}`);
+      await one.fill("#user", "Ada");
+      await one.click("text=Log in");
+      await one.getByText("Ada, connected").waitFor();
+      await two.goto(`http://127.0.0.1:${copies.ports[1]}`);
+      await two.getByText("Ada, connected").waitFor();
+      for (
+        const [page, button, result] of [
+          [one, "Send", `Ada on port ${copies.ports[0]}: Hello`],
+          [two, "Send", "Too many requests"],
+          [one, "Count words", "5 words"],
+          [two, "Look up", "Lisbon: "],
+        ]
+      ) {
+        await page.getByRole("button", { name: button }).click();
+        await two.getByText(result).waitFor();
+      }
+      await two.click("text=Log out");
+      await two.locator("#user").waitFor();
+      assertEquals(errors, []);
+    });
+  },
+);
