@@ -1,5 +1,5 @@
+import type { RuntimeContext } from "../../cluster/runtime_context.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { until } from "../../kit/until.ts";
 import { Watchers } from "../../kit/watch.ts";
@@ -23,7 +23,7 @@ interface Turn {
 export class Broker {
   readonly subscribers: Subscribers;
   published: number = 0;
-  readonly #context: MemberContext;
+  readonly #context: RuntimeContext;
   readonly #waiting: <T>(promise: Promise<T>) => Promise<T>;
   readonly #mesh: Mesh;
   /** The calls that wait for links. */
@@ -32,7 +32,7 @@ export class Broker {
   #isLeaving = false;
 
   /** @param waiting See `Internals.waiting`. */
-  constructor(context: MemberContext, waiting: <T>(promise: Promise<T>) => Promise<T>) {
+  constructor(context: RuntimeContext, waiting: <T>(promise: Promise<T>) => Promise<T>) {
     this.#context = context;
     this.#waiting = waiting;
     this.subscribers = new Subscribers(context);

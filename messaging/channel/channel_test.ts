@@ -204,6 +204,7 @@ describe("a channel under failures", () => {
     await machines.time.during(listen(machines.of("b").cluster));
     machines.kill("b");
     const { cluster, started } = machines.start("x", { on: "b", seeds: [], clusterName: "other" });
+    news(cluster);
     await machines.time.during(started);
     const { heard } = await machines.time.during(listen(cluster));
     await machines.advance(1_300);

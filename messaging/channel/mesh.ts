@@ -1,6 +1,6 @@
+import type { RuntimeContext } from "../../cluster/runtime_context.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { memberOf, type State } from "../../coordination/core/state.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { detached } from "../../kit/context.ts";
 import type { Connection, Reply } from "../../transport/rpc/connection.ts";
@@ -25,7 +25,7 @@ export class Mesh {
   /** By address. */
   readonly #peers = new Map<string, Peer>();
   readonly #links = new WeakMap<Connection, { readonly peer: Peer; readonly link: Link }>();
-  readonly #context: MemberContext;
+  readonly #context: RuntimeContext;
   readonly #subscribers: Subscribers;
   readonly #host: PeerHost;
   /** Counts the changes of this member's subscriptions. */
@@ -36,7 +36,7 @@ export class Mesh {
   #cancelTick: () => void = () => {};
 
   /** @param onChange Called when a link has closed or made progress. */
-  constructor(context: MemberContext, subscribers: Subscribers, onChange: () => void) {
+  constructor(context: RuntimeContext, subscribers: Subscribers, onChange: () => void) {
     this.#context = context;
     this.#subscribers = subscribers;
     this.#host = {
@@ -99,6 +99,11 @@ export class Mesh {
     this.#cancelTick();
   }
 
+  /** All `gossip()` clusters have one id, so the name counts too. */
+  get #cluster(): string {
+    return `${this.#context.options.clusterName} ${this.#context.state.cluster}`;
+  }
+
   #peerAt(addr: string): Peer {
     if (!this.#peers.has(addr)) this.#peers.set(addr, new Peer(addr, this.#host));
     return this.#peers.get(addr)!;
@@ -110,13 +115,13 @@ export class Mesh {
     if (this.#isClosing || own === undefined || levelOf(state) < 2) return undefined;
     return {
       connection: rpc.connect(addr, HELLO.lane),
-      hello: { cluster: state.cluster, addr: own.addr, hasPublished: this.#hasPublished },
+      hello: { cluster: this.#cluster, addr: own.addr, hasPublished: this.#hasPublished },
     };
   }
 
   #accept(hello: Hello, reply: Reply<Counts>): void {
     const { connection } = reply;
-    const isForeign = hello.cluster !== this.#context.state.cluster;
+    const isForeign = hello.cluster !== this.#cluster;
     if (isForeign || this.#isClosing || this.#links.has(connection)) return connection.close();
     this.#peerAt(hello.addr).accept(connection, hello, this.#version);
     reply.resolve(this.#subscribers.counts);

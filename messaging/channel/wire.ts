@@ -16,7 +16,7 @@ export interface Message {
 
 /** Opens a link. */
 export interface Hello {
-  /** The cluster id: another cluster's process may have taken a member's address. */
+  /** The cluster's name and id: another cluster's process may have taken a member's address. */
   readonly cluster: string;
   /** The publisher's address. */
   readonly addr: string;
