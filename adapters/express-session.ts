@@ -6,7 +6,6 @@
 // deno-lint-ignore-file no-explicit-any -- Each library has its own session type, and users need neither's declarations.
 import type { EventEmitter } from "node:events";
 import process from "node:process";
-// @ts-types="@types/express-session"
 import session from "express-session";
 import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster } from "../cluster/mod.ts";
@@ -51,6 +50,19 @@ export interface SessionStore extends EventEmitter {
 
 type Callback<T> = (error: unknown, result?: T) => void;
 
+interface SessionData {
+  readonly cookie?: {
+    readonly originalMaxAge?: number | null;
+    readonly expires?: Date | string | null;
+  };
+}
+
+interface Inherited extends EventEmitter, Pick<SessionStore, "regenerate" | "load"> {
+  createSession(request: unknown, data: SessionData): object;
+}
+
+const BaseStore = session.Store as unknown as new () => Inherited;
+
 /**
  * Creates a session store. Its sessions are in the store `express-session`, unless `name` says
  * otherwise. A session expires when it has been idle for its cookie's `maxAge`, at most 1 s late.
@@ -86,7 +98,7 @@ export function sessionStore(cluster: Cluster, options: SessionStoreOptions = {}
 }
 
 /** Sessions are stored as JSON, since the library passes class instances and changes what it reads. */
-class ClusterSessionStore extends session.Store {
+class ClusterSessionStore extends BaseStore {
   readonly #entries: Entries<string>;
   readonly #defaultTtlMs: number;
   readonly #nowMs: () => number;
@@ -100,7 +112,7 @@ class ClusterSessionStore extends session.Store {
     this.#nowMs = nowMs;
   }
 
-  get(id: string, callback: Callback<session.SessionData | null>): void {
+  get(id: string, callback: Callback<SessionData | null>): void {
     settle(callback, async () => {
       const entry = await this.#entries.entry(id);
       if (entry === undefined) return null;
@@ -110,20 +122,20 @@ class ClusterSessionStore extends session.Store {
     });
   }
 
-  override createSession(request: any, data: session.SessionData): any {
+  override createSession(request: unknown, data: SessionData): object {
     const created = super.createSession(request, data);
     this.#expiries.set(created, this.#expiries.get(data));
     return created;
   }
 
-  set(id: string, data: session.SessionData, callback?: Callback<void>): void {
+  set(id: string, data: SessionData, callback?: Callback<void>): void {
     settle(
       callback,
       () => this.#entries.set(id, JSON.stringify(data), withSlack(this.#ttlMs(data))),
     );
   }
 
-  override touch(id: string, data: session.SessionData, callback?: Callback<void>): void {
+  touch(id: string, data: SessionData, callback?: Callback<void>): void {
     settle(callback, () => {
       const ttlMs = this.#ttlMs(data);
       const leftMs = Number(this.#expiries.get(data)) - this.#nowMs();
@@ -137,7 +149,7 @@ class ClusterSessionStore extends session.Store {
     settle(callback, () => this.#entries.delete(id));
   }
 
-  override all(callback: Callback<Record<string, session.SessionData>>): void {
+  all(callback: Callback<Record<string, SessionData>>): void {
     settle(callback, async () => {
       const sessions = Object.create(null);
       for await (const [id, json] of this.#entries.list()) sessions[id] = JSON.parse(json);
@@ -145,7 +157,7 @@ class ClusterSessionStore extends session.Store {
     });
   }
 
-  override length(callback: Callback<number>): void {
+  length(callback: Callback<number>): void {
     settle(callback, async () => {
       let count = 0;
       for await (const _ of this.#entries.list()) count++;
@@ -153,12 +165,12 @@ class ClusterSessionStore extends session.Store {
     });
   }
 
-  override clear(callback?: Callback<void>): void {
+  clear(callback?: Callback<void>): void {
     settle(callback, () => this.#entries.clear());
   }
 
   /** `touch` does not rewrite the stored `expires`, so a live session's may be in the past. */
-  #ttlMs({ cookie }: session.SessionData): number {
+  #ttlMs({ cookie }: SessionData): number {
     if (typeof cookie?.originalMaxAge === "number") return cookie.originalMaxAge;
     return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : this.#defaultTtlMs;
   }
