@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { Inbox } from "../../transport/_inbox.ts";
 import { type Conn, ConnResetError } from "../../transport/transport.ts";
 import type { SimNetwork, SimTransport } from "./network.ts";
@@ -40,7 +41,7 @@ export class SimConn implements Conn {
 
   write(bytes: Uint8Array): Promise<void> {
     if (this.#over) return Promise.reject(new ConnResetError("The stream is closed"));
-    const copy = bytes.slice();
+    const copy = copyOf(bytes);
     this.#send((to) => to.#inbox.push(copy));
     return Promise.resolve();
   }
@@ -120,4 +121,12 @@ export class SimConn implements Conn {
     if (this.#over) this.#network.conns.delete(this);
     for (const act of sent) other.place.process.run(() => act(other));
   }
+}
+
+/** Copies into the runtime's pool, as a buffer of its own for each write is costly. */
+function copyOf(bytes: Uint8Array): Uint8Array {
+  const { buffer, byteOffset } = Buffer.allocUnsafe(bytes.length);
+  const copy = new Uint8Array(buffer, byteOffset, bytes.length);
+  copy.set(bytes);
+  return copy;
 }
