@@ -2,7 +2,7 @@
 /**
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
  * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
- * `partitions`, 64 against 1,024; `contention` on one key; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
+ * `queue`, beside BullMQ on it; `partitions`, 64 against 1,024; `contention` on one key; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause.
  *
  * @module
@@ -16,6 +16,7 @@ import type { Bench, Rows } from "./data/bench.ts";
 import { besideRedis, reads } from "./data/beside_redis.ts";
 import { capacity } from "./data/capacity.ts";
 import { plainRoute } from "./data/http.ts";
+import { besideBullmq } from "./data/queue.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
 import { contention, lru, partitions, scale } from "./data/workloads.ts";
@@ -27,6 +28,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["reads", reads],
   ["capacity", capacity],
   ["backup", backup],
+  ["queue", besideBullmq],
   ["partitions", partitions],
   ["contention", contention],
   ["lru", lru],

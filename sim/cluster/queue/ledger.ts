@@ -56,8 +56,8 @@ export class Ledger {
     const [own, previous] = [runs.at(-1), this.#latest.get(key ?? id)];
     runs.push(run);
     this.#latest.set(key ?? id, run);
-    if (entry.isLost) return undefined;
     if (entry.add === "refused") return `${id} runs, although its add was refused`;
+    if (entry.isLost) return undefined;
     if (entry.removal === "done" && own === undefined) return `${id} runs after it was removed`;
     if (previous !== undefined && this.#isActive(previous)) {
       return `${run.process.name} runs ${id} while ${previous.process.name} has its claim or key`;

@@ -52,7 +52,9 @@ export class QueueWorkload implements Workload {
   async run(process: Process, random: Prng): Promise<void> {
     const tasks = this.#queues.get(process);
     while (tasks !== undefined && !process.closing && !this.#isCalm) {
-      const call = random() < 0.85 ? this.#burst(tasks, random) : this.#operate(tasks, random);
+      const call = random() < 0.85
+        ? this.#burst(process, tasks, random)
+        : this.#operate(tasks, random);
       this.#world.call(process, "a queue's call", () => call);
       await sleep(process, random() * 1_000);
     }
@@ -77,8 +79,8 @@ export class QueueWorkload implements Workload {
     for (const { id, add, removal, isDoomed, isLost, runs } of this.#ledger.entries.values()) {
       const isDone = runs.some(({ outcome }) => outcome === "done");
       world.count("operations");
-      // A task that was done before its partition was lost has passed all checks.
-      if (isDone || !isLost) world.count("checked");
+      // A task that ended before its partition was lost has passed all checks.
+      if (!isLost || isDone || add === "refused" || removal === "done") world.count("checked");
       if (isLost) continue;
       if (failed.has(id)) {
         if (isDoomed && removal !== "done" && failed.get(id)!.attempts === DOOMED_ATTEMPTS) {
@@ -130,13 +132,14 @@ export class QueueWorkload implements Workload {
   }
 
   /** Adds tasks of one key, or of none, without awaiting each. */
-  #burst(tasks: Queue<string>, random: Prng): Promise<unknown> {
+  #burst(process: Process, tasks: Queue<string>, random: Prng): Promise<unknown> {
     const { entries } = this.#ledger;
     const key = random() < 0.6 ? this.#keys[Math.floor(random() * KEYS)] : undefined;
     const line = [...entries.values()].filter((one) =>
       one.key === key && one.add === "acknowledged"
     );
-    return Promise.all(Array.from({ length: 1 + Math.floor(random() * 3) }, async () => {
+    return Promise.all(Array.from({ length: 1 + Math.floor(random() * 3) }, async (_, i) => {
+      if (i > 0) await sleep(process, random() * 40);
       const [id, isDoomed] = [`task${entries.size}`, random() < 0.1];
       const entry: Entry = {
         id,
@@ -149,7 +152,7 @@ export class QueueWorkload implements Workload {
         removal: "none",
         isRetried: false,
         overtakenBy: undefined,
-        isLost: false,
+        isLost: key !== undefined && !this.#keys.includes(key),
       };
       entries.set(id, entry);
       line.push(entry);

@@ -1,0 +1,95 @@
+/** `queue` on three members, beside BullMQ in three processes on one Redis without replicas or persistence. */
+import { setTimeout } from "node:timers/promises";
+import { Remote } from "../../store/processes/_harness_remote.ts";
+import { freePorts } from "../../tasks/free_ports.ts";
+import { installPeers } from "../objects/peers/packages.ts";
+import { startRedis } from "../objects/redis.ts";
+import type { Bench, Rows } from "./bench.ts";
+import type { functions as bullmq } from "./queue/bullmq.ts";
+import type { loadOf } from "./queue/load.ts";
+import type { functions as member } from "./queue/member.ts";
+
+/** For each process. */
+const TASKS = 10_000;
+const WAITING = 334_000;
+const SLOW_TASKS = 1_000;
+
+type Processes = readonly Remote<ReturnType<typeof loadOf>>[];
+
+/** Callers, tasks in each call, and concurrency of each process. */
+type Shape = readonly [callers: number, bulk: number, concurrency: number];
+const SHAPES: Readonly<Record<string, Shape>> = {
+  "concurrency 10": [10, 1, 10],
+  "concurrency 200": [200, 1, 200],
+  "concurrency 200, 500 in a call": [2, 500, 200],
+};
+
+const each = <T>(all: Processes, call: (one: Processes[number]) => Promise<T>) =>
+  Promise.all(all.map(call));
+
+/** Tasks a second, from the first `add` until as many are done. */
+async function throughput(all: Processes, [callers, bulk, concurrency]: Shape, quota: number) {
+  const sinceMs = performance.now();
+  await each(all, (one) => one.call("work", concurrency, quota));
+  await each(all, (one) => one.call("add", TASKS, callers, bulk));
+  const done = async () => (await each(all, (one) => one.call("done"))).reduce((a, b) => a + b);
+  while (await done() < all.length * TASKS) await setTimeout(10);
+  const perSecond = 1_000 * all.length * TASKS / (performance.now() - sinceMs);
+  await each(all, (one) => one.call("stop"));
+  return perSecond;
+}
+
+async function measure(all: Processes): Promise<Record<string, number>> {
+  const figures: Record<string, number> = {};
+  const shapes = Object.entries(SHAPES);
+  for (const [, shape] of shapes) await throughput(all, shape, 0); // warms the code
+  for (const [name, shape] of shapes) {
+    figures[`tasks a second, ${name}`] = await throughput(all, shape, 0);
+  }
+  await all[1]!.call("work", 10, 0);
+  await all[0]!.call("addSlowly", SLOW_TASKS);
+  const waitsMs = (await all[1]!.call("stop")).sort((a, b) => a - b);
+  figures["from add to an idle worker, p50, µs"] = 1_000 * waitsMs[waitsMs.length >> 1]!;
+  figures["from add to an idle worker, p99, µs"] = 1_000 * waitsMs.at(-SLOW_TASKS / 100)!;
+  await each(all, (one) => one.call("add", WAITING, 2, 500));
+  for (const [name, shape] of shapes) {
+    figures[`with a million waiting, ${name}`] = await throughput(all, shape, TASKS);
+  }
+  return figures;
+}
+
+async function withProcesses<F extends typeof member | typeof bullmq>(
+  { command }: Bench,
+  program: string,
+  prepare: (all: readonly Remote<F>[]) => Promise<unknown>,
+): Promise<Record<string, number>> {
+  const all = [0, 1, 2].map(() => new Remote<F>(command, new URL(program, import.meta.url)));
+  try {
+    await prepare(all);
+    return await measure(all as unknown as Processes);
+  } finally {
+    await Promise.all(all.map((one) => one.kill()));
+  }
+}
+
+/** One round of both. */
+export async function besideBullmq(bench: Bench): Promise<Rows> {
+  installPeers();
+  const seeds = await freePorts(3);
+  const ours = await withProcesses<typeof member>(bench, "./queue/member.ts", async (all) => {
+    await Promise.all(all.map((one, i) => one.call("join", { port: seeds[i]!, seeds })));
+    await Promise.all(all.map((one) => one.call("settled", all.length)));
+  });
+  await using redis = await startRedis(false);
+  const theirs = await withProcesses<typeof bullmq>(
+    bench,
+    "./queue/bullmq.ts",
+    (all) => Promise.all(all.map((one) => one.call("connect", redis.port))),
+  );
+  return Object.fromEntries(
+    Object.entries(ours).map(([name, figure]) => [
+      name,
+      { "`queue`": figure, BullMQ: theirs[name]!, ratio: figure / theirs[name]! },
+    ]),
+  );
+}

@@ -1,0 +1,20 @@
+/** A member with a queue. */
+import { queue } from "../../../messaging/mod.ts";
+import { cluster, member } from "../../../store/processes/_harness_member.ts";
+import { serveCalls } from "../../../store/processes/_harness_remote.ts";
+import { type Data, loadOf, type Subject } from "./load.ts";
+
+let subject: Subject | undefined;
+
+function create(): Subject {
+  const tasks = queue<Data>(cluster, "load");
+  return {
+    add: (all) =>
+      all.length === 1 ? tasks.add(all[0]!) : Promise.all(all.map((one) => tasks.add(one))),
+    work: (handler, concurrency) => tasks.work(({ data }) => handler(data), { concurrency }),
+  };
+}
+
+export const functions = { ...member, ...loadOf(() => subject ??= create()) };
+
+serveCalls(functions);
