@@ -8,14 +8,17 @@ import type { CallSettings, Served } from "../../store/client/call.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
-import { GROWTH } from "../../store/core/procedure.ts";
+import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
 import { type Command, encodeCommand, type Query } from "./core/commands.ts";
 import { placementOf, taskKey } from "./core/records.ts";
 
 const NO_SETTINGS: CallSettings = {};
 const resultOf = (served: Served): string | null => (served as Done).result ?? null;
 
-/** Resolves once the command is committed. Rejects as a write to a store does. */
+/**
+ * Resolves once the command is committed. Rejects as a write to a store does. A full member refuses
+ * only `add`, or it could never drain: all else adds at most one state to a task, of half its size.
+ */
 export async function sendCommand(
   { requests }: StoreContext,
   partition: number,
@@ -23,11 +26,10 @@ export async function sendCommand(
   settings: CallSettings = NO_SETTINGS,
 ): Promise<string | null> {
   const { type } = command;
-  const growth = type === "add" ? GROWTH.budget : type === "claim" ? GROWTH.reserve : GROWTH.none;
   const key = settings.isOrdered && type === "add"
     ? taskKey(command.queue, placementOf(command.name))
     : TASKS;
-  const call = operation("call", key, encodeCommand(command), growth);
+  const call = operation("call", key, encodeCommand(command), type === "add" ? NEEDS_BUDGET : 0);
   return await requests.run(partition, call, settings, resultOf);
 }
 

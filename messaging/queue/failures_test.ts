@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { assertRefused, clusterOf, range } from "../../store/_harness.ts";
+import { assertRefused, clusterOf, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { queue } from "../mod.ts";
 import { elapse, EMPTY, gated, keyLedBy } from "./_harness.ts";
@@ -110,6 +110,26 @@ describe("a queue under failures", () => {
   });
 });
 
+describe("a full queue", () => {
+  it("drains after every task has failed once, within half the budget more", async () => {
+    const maxDataBytes = 4 * 2 ** 20;
+    const { world, members: [a] } = await clusterOf("a", { maxDataBytes });
+    const mail = queue(a, "q");
+    let [added, done, peakBytes] = [0, 0, 0];
+    for (let isFull = false; !isFull;) {
+      await Promise.all(range(100).map(() => mail.add(0).then(() => added++, () => isFull = true)));
+    }
+    mail.work(({ attempt }) => {
+      peakBytes = Math.max(peakBytes, usageOf(a).entryBytes);
+      if (attempt === 1) throw new Error("x".repeat(1_000));
+      done++;
+    }, { concurrency: 200 });
+    await world.advance(5_000);
+    assertEquals(done, added);
+    assert(peakBytes > maxDataBytes && peakBytes < 1.5 * maxDataBytes, `${peakBytes}`);
+  });
+});
+
 describe("closing", () => {
   it("a worker waits for its tasks, and takes no more", async () => {
     const { members: [a, b], world } = await clusterOf("ab");
@@ -137,7 +157,9 @@ describe("closing", () => {
     const { members: [a, b, c], world } = await clusterOf("abc", { drainTimeoutMs: 10_000 });
     queue(b, "q").work(async ({ data }) => {
       await elapse(b, data === "long" ? 60_000 : 2_000);
-      if (data === "refused") await b.store("s").set("k", 1);
+      if (data === "refused") {
+        await b.store("s").set("k", 1).catch((cause) => Promise.reject(new Error("no", { cause })));
+      }
     }, { concurrency: 3 });
     for (const data of ["short", "long", "refused"]) await queue(a, "q").add(data, { attempts: 1 });
     await world.advance(100);

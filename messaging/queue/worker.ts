@@ -58,6 +58,7 @@ export class Worker {
   readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
   #claimedSlots = 0;
   #isUpdateDue = false;
+  #isShuttingDown = false;
   #cancelCheck: (() => void) | undefined;
 
   /** @param stopped Aborts when the member has closed. */
@@ -101,6 +102,12 @@ export class Worker {
     this.#closing.abort();
     this.#finishClosing();
     return this.#closed.promise;
+  }
+
+  /** Closes for the member's shutdown, during which no failure counts as an attempt. */
+  drain(): Promise<void> {
+    this.#isShuttingDown = true;
+    return this.close();
   }
 
   /** Aborts the running tasks, and returns them to the queue. */
@@ -188,13 +195,15 @@ export class Worker {
   #fail(attempt: Attempt, error: unknown): void {
     if (!this.#running.has(attempt)) return;
     const { name, token, number } = attempt;
-    const text = wordOf(error);
     // A member that is closing refuses its handlers' calls, which is no fault of the task.
-    if (this.#closing.signal.aborted && text.startsWith("StoppedError:")) {
-      return this.#end(attempt, [name, token, "released"]);
-    }
+    if (this.#isShuttingDown) return this.#end(attempt, [name, token, "released"]);
     this.#log("error", "a task failed", { id: parseTaskName(name).id, attempt: number, error });
-    this.#end(attempt, [name, token, "failed", text.slice(0, MAX_ERROR_LENGTH).toWellFormed()]);
+    this.#end(attempt, [
+      name,
+      token,
+      "failed",
+      wordOf(error).slice(0, MAX_ERROR_LENGTH).toWellFormed(),
+    ]);
   }
 
   #end(attempt: Attempt, report: Report): void {

@@ -53,7 +53,7 @@ export class Workers {
   #drain(drainTimeoutMs: number): void {
     if (this.#drained !== undefined) return;
     const { clock, local } = this.#context;
-    this.#drained = Promise.all([...this.#workers].map((worker) => worker.close()));
+    this.#drained = Promise.all([...this.#workers].map((worker) => worker.drain()));
     this.#cancelRelease = clock.setTimer(
       drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2),
       () => this.#workers.forEach((worker) => worker.release(new StoppedError("finish a task"))),

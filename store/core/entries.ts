@@ -12,8 +12,8 @@ export { END_CURSOR } from "../table/table.ts";
 export const TABLE_OVERHEAD_BYTES = 2_048;
 const GROUP_OVERHEAD_BYTES = 256;
 const GROUP_KEY_OVERHEAD_BYTES = 64;
-/** A task in its leader's index. Every replica counts it, as any may come to lead. */
-const TASK_INDEX_BYTES = 192;
+/** A task in its leader's index, beside its name. Every replica counts it, as any may come to lead. */
+const TASK_INDEX_BYTES = 256;
 const TASKS_NAMESPACE = namespaceOf(TASKS);
 const STATES_NAMESPACE = namespaceOf(TASK_STATES);
 
@@ -124,7 +124,7 @@ export class Entries {
     // Queues have their own index. Their tables stay, as an idle queue empties them after each task.
     if (table.prefix === STATES_NAMESPACE) return;
     if (table.prefix === TASKS_NAMESPACE) {
-      return this.#addIndexBytes((table.size - size) * TASK_INDEX_BYTES);
+      return this.#addIndexBytes((table.size - size) * (TASK_INDEX_BYTES + 2 * key.length));
     }
     if (table.size !== size && isGrouped(key)) this.#index(key, table.size - size);
     if (table.size > 0) return;

@@ -11,7 +11,7 @@ import {
   type Result,
   type Value,
 } from "./operation.ts";
-import { GROWTH, type Procedure } from "./procedure.ts";
+import { NEEDS_BUDGET, type Procedure } from "./procedure.ts";
 
 /** A client's operation. `caller` is opaque: it comes back with the response. */
 export interface ClientRequest<Caller> {
@@ -27,8 +27,6 @@ export interface Limits {
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
   /** Why the data of this key's namespace must not grow. */
   refuseGrowth(key: string): Refused | undefined;
-  /** Whether a full member has room for what leads to freeing memory. */
-  readonly hasReserve: boolean;
   readonly hasDiskFailed: boolean;
   /** False at protocol level 1, whose changes have no `result`. */
   readonly storesResults: boolean;
@@ -210,10 +208,10 @@ export class Executor<Caller> {
     const { limits } = this.#options;
     const { key, text, argument, request } = operation;
     const full = limits.refuseGrowth(key);
-    const fits = argument === GROWTH.none || (argument === GROWTH.reserve && limits.hasReserve);
     const refusal = limits.hasDiskFailed
       ? REFUSED.diskFailed
-      : (fits ? undefined : full) ?? limits.refuseChange(text?.length ?? 0, request);
+      : (argument === NEEDS_BUDGET ? full : undefined) ??
+        limits.refuseChange(text?.length ?? 0, request);
     if (refusal !== undefined) return this.#respond(caller, refusal, 0);
     const { writes, result = null } = this.procedure!.call(operation, now, full !== undefined);
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);

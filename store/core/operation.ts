@@ -33,7 +33,7 @@ export const OPERATIONS = [
   "unclaim",
   /** Changes nothing but the client's `oldest`, which frees its stored results. */
   "acknowledge",
-  /** A change that the leader's `Procedure` evaluates. `argument` is its `GROWTH`. */
+  /** A change that the leader's `Procedure` evaluates. `argument` is 0 or `NEEDS_BUDGET`. */
   "call",
   /** A read that the leader's `Procedure` evaluates. */
   "query",

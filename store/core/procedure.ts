@@ -7,8 +7,8 @@
 import type { Now, Outcome } from "./evaluate.ts";
 import type { Operation } from "./operation.ts";
 
-/** The `argument` of a `call`: how much memory it may need. */
-export const GROWTH = { none: 0, reserve: 1, budget: 2 } as const;
+/** The `argument` of a `call` that a full member refuses. The procedure must bound what other calls add. */
+export const NEEDS_BUDGET = 1;
 
 /** Evaluates `call` and `query` on one leader, against the end of its log. */
 export interface Procedure {

@@ -10,7 +10,7 @@ const MIB = 1024 * 1024;
 export const ALL_DATA = "";
 const WARNING_SHARE = 0.8;
 /** Writes in flight can overshoot the budget by this much, so a full member's successor must take as much. */
-export const OVERSHOOT_SHARE = 1.1;
+const OVERSHOOT_SHARE = 1.1;
 /** Not even a repair takes a member above this. */
 const HARD_LIMIT_SHARE = 1.5;
 /** At protocol level 1 only objects and jobs have a limit by default. */

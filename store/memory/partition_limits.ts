@@ -5,10 +5,10 @@ import type { Limits } from "../core/executor.ts";
 import { groupOf, isGrouped, namespaceOf } from "../core/keys.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
-import { ALL_DATA, type MemoryBudget, OVERSHOOT_SHARE } from "./budget.ts";
+import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 
 const MIB = 1024 * 1024;
-/** What locks, jobs and the claims of tasks may use on a full member, and the ids of writes as well. */
+/** What locks and jobs may use on a full member, and the ids of writes as well. */
 const RESERVE_BYTES = 16 * MIB;
 const JOBS = namespaceOf(groupOf("jobs"));
 /** Objects and jobs cannot wait, so they are refused only at these amounts of uncommitted changes. */
@@ -31,11 +31,6 @@ export class PartitionLimits implements Limits {
 
   get hasDiskFailed(): boolean {
     return this.#budget.replicas.hasDiskFailed;
-  }
-
-  get hasReserve(): boolean {
-    const { usage, maxBytes } = this.#budget.replicas;
-    return usage.pinnedBytes < maxBytes * OVERSHOOT_SHARE + RESERVE_BYTES;
   }
 
   get storesResults(): boolean {

@@ -1,7 +1,14 @@
 import { END_CURSOR, type Entries } from "../../../store/core/entries.ts";
 import { TASKS } from "../../../store/core/keys.ts";
 import type { PartitionQueues } from "./partition_queues.ts";
-import { headerOf, MAX_HEADER_BYTES, parseKey, stateKey, type TaskState } from "./records.ts";
+import {
+  headerLengthOf,
+  headerOf,
+  MAX_HEADER_BYTES,
+  parseKey,
+  stateKey,
+  type TaskState,
+} from "./records.ts";
 import { Task, type TaskIndex } from "./task_index.ts";
 
 const SLICE_BYTES = 512 * 1024;
@@ -17,8 +24,9 @@ export function* loadTasks(entries: Entries, queues: PartitionQueues): Generator
     cursor = page.cursor;
     for (const slot of page.slots) {
       const { queue, name } = parseKey(table.keyAt(slot));
-      const [sequence, addedMs, delayMs] = headerOf(table.textAt(slot, MAX_HEADER_BYTES));
-      const bytes = name.length + table.valueBytesAt(slot);
+      const start = table.textAt(slot, MAX_HEADER_BYTES);
+      const [sequence, addedMs, delayMs] = headerOf(start);
+      const bytes = name.length + table.valueBytesAt(slot) - headerLengthOf(start);
       const task = new Task(name, bytes, sequence, addedMs + delayMs);
       const state = entries.peek(stateKey(queue, name)).text;
       if (state !== null) applyState(task, JSON.parse(state));

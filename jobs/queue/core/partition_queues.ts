@@ -42,7 +42,7 @@ export class PartitionQueues {
   #writes: Write[] = [];
 
   /**
-   * @param epoch Tokens exceed it, so they grow across a restore, and after a loss of the partition.
+   * @param epoch Tokens exceed it, so they grow across a restore.
    * @param read Reads a key at the end of the log.
    */
   constructor(epoch: number, read: (key: string) => string | null) {
@@ -99,7 +99,7 @@ export class PartitionQueues {
     if (index.tasks.size === 0 && this.indexes.size > MAX_QUEUES) return "tooMany";
     const sequence = ++this.lastSequence;
     const text = encodeTask([sequence, wallMs, delayMs, attempts, backoffMs], data);
-    const task = new Task(name, name.length + text.length, sequence, wallMs + delayMs);
+    const task = new Task(name, name.length + utf8Length(data), sequence, wallMs + delayMs);
     if (delayMs > 0) task.status = "delayed";
     index.add(task);
     this.#writes.push([taskKey(queue, name), text]);
@@ -174,4 +174,8 @@ function retryDelayMs(backoffMs: number, attempt: number, token: number): number
   const limitMs = Math.max(MAX_BACKOFF_MS, backoffMs);
   const jitter = (Math.imul(token, 0x9e3779b1) >>> 0) / 2 ** 33;
   return Math.ceil(Math.min(backoffMs * 2 ** Math.min(attempt - 1, 32), limitMs) * (1 - jitter));
+}
+
+function utf8Length(text: string): number {
+  return /^[\0-\x7f]*$/.test(text) ? text.length : new TextEncoder().encode(text).length;
 }

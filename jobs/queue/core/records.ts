@@ -74,12 +74,16 @@ export function encodeTask(header: TaskHeader, data: string): string {
   return JSON.stringify(header) + data;
 }
 
+export function headerLengthOf(text: string): number {
+  return text.indexOf("]") + 1;
+}
+
 export function headerOf(text: string): TaskHeader {
-  return JSON.parse(text.slice(0, text.indexOf("]") + 1));
+  return JSON.parse(text.slice(0, headerLengthOf(text)));
 }
 
 export function dataOf(text: string): string {
-  return text.slice(text.indexOf("]") + 1);
+  return text.slice(headerLengthOf(text));
 }
 
 /** An encoded state for another cluster: an active task waits again, and keeps its attempt. */

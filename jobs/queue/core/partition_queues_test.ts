@@ -1,0 +1,92 @@
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { describe, it } from "node:test";
+import { Entries } from "../../../store/core/entries.ts";
+import { Usage } from "../../../store/core/usage.ts";
+import { keyHash } from "../../../store/table/hash.ts";
+import { decodeCommand, encodeCommand } from "./commands.ts";
+import { loadTasks } from "./load.ts";
+import { PartitionQueues } from "./partition_queues.ts";
+
+const small = (max) => fc.integer({ min: 1, max });
+const name = fc.constantFrom("a", "b", "a\0k", "b\0k", "c\0k", "a\0l");
+const of = (type, fields) =>
+  fc.record({ type: fc.constant(type), queue: fc.constantFrom("q", "r"), ...fields }, {
+    noNullPrototype: true,
+  });
+const report = fc.oneof(
+  fc.tuple(name, small(12), fc.constantFrom("done", "released")),
+  fc.tuple(name, small(12), fc.constant("failed"), fc.string()),
+);
+const add = of("add", {
+  name,
+  delayMs: fc.constantFrom(0, 0, 25),
+  attempts: small(2),
+  backoffMs: fc.constantFrom(0, 25),
+  data: fc.constantFrom("1", '"é]"'),
+});
+const claim = of("claim", { session: small(2), id: small(2), limit: small(3) });
+const command = fc.oneof(
+  add,
+  add,
+  claim,
+  claim,
+  of("report", { reports: fc.array(report, { minLength: 10, maxLength: 40 }) }),
+  of("cancel", { session: small(2), id: small(2) }),
+  of("recover", { session: small(2) }),
+  of("retry", { name }),
+  of("remove", { name }),
+);
+
+/** Executes commands, each at a new leader if `failsOver`. */
+function play(commands, failsOver) {
+  const entries = new Entries(new Usage(), keyHash("test"));
+  const load = () => {
+    const queues = new PartitionQueues(0, (key) => entries.peek(key).text);
+    Array.from(loadTasks(entries, queues));
+    return queues;
+  };
+  let queues = load();
+  return commands.map((command, position) => {
+    const wallMs = 10 * position;
+    if (failsOver) queues = load();
+    const { writes, result } = queues.step(command, { wallMs, isFull: false });
+    for (const [key, text] of writes) entries.apply(key, text, position);
+    const indexes = [...queues.indexes.values()].map((index) => {
+      index.promote(wallMs, Infinity);
+      const keys = [...index.active.values()].flatMap((tasks) => [...tasks])
+        .flatMap(({ name }) => name.split("\0").slice(1));
+      assertEquals(new Set(keys).size, keys.length, "a key has one active task");
+      return [index.queue, [
+        index.counts,
+        index.backlog,
+        index.bytes,
+        [...index.withId("a")].length,
+      ]];
+    });
+    return [result, Object.fromEntries(indexes)];
+  });
+}
+
+describe("a partition's queues", () => {
+  it("behave the same if they are loaded from their entries before each command", () => {
+    fc.assert(
+      fc.property(fc.array(command, { minLength: 30, maxLength: 60 }), (commands) => {
+        assertEquals(play(commands, true), play(commands, false));
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  it("decode what they encode, and execute or reject whatever else arrives", () => {
+    const field = fc.constantFrom("type", "queue", "name", "limit", "reports", "data", "attempts");
+    fc.assert(fc.property(command, field, fc.jsonValue(), fc.nat(200), (one, field, value, cut) => {
+      assertEquals(decodeCommand(encodeCommand(one)), one);
+      const texts = [JSON.stringify(value), encodeCommand({ ...one, [field]: value })];
+      for (const text of [...texts, encodeCommand(one).slice(0, cut)]) {
+        const decoded = decodeCommand(text);
+        assert(decoded === undefined || play([decoded, decoded], true).length === 2);
+      }
+    }));
+  });
+});
