@@ -38,7 +38,6 @@ export class MemoryBudget {
     this.#context = context;
     this.#configuredBytes = maxDataBytes;
     replicas.maxBytes = maxDataBytes ?? Infinity;
-    context.rpc.serve(REPORT_PRESSURE, (pressure) => this.record(pressure.member, pressure));
   }
 
   get own(): Pressure {

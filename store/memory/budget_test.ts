@@ -4,6 +4,7 @@ import { Streams } from "../../kit/pure/prng.ts";
 import { exclusive } from "../../objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../_harness.ts";
 import { runtimeOf } from "../wal/_harness.ts";
+import { REPORT_PRESSURE } from "../wire/methods.ts";
 
 const PAGE = "x".repeat(20_000);
 
@@ -36,6 +37,16 @@ describe("the memory budget", () => {
     for (const i of range(12)) await store.delete(`${i}`);
     await store.set("new", PAGE);
     assertMatch(`${b.health.status} ${b.health.reasons}`, /^degraded data takes [89]\d %/);
+  });
+
+  it("of a peer stops degrading a member without data once its reports end", async () => {
+    const { world, members: [a, b] } = await clusterOf("ab");
+    const report = { member: "c~1", full: [""], throttled: [] };
+    runtimeOf(b).rpc.notify(a.self.addr, REPORT_PRESSURE, report);
+    await world.advance(100);
+    assertMatch(a.health.reasons.join(), /budget of c is full/);
+    await world.advance(5_000);
+    assertEquals(a.health.reasons, []);
   });
 
   it("of the smallest follower binds the leader", async () => {

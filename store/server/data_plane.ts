@@ -20,7 +20,7 @@ import type { PartitionData } from "../partition_data.ts";
 import { StoreStats } from "../stats.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { Transfer } from "../transfer.ts";
-import { SESSION } from "../wire/methods.ts";
+import { REPORT_PRESSURE, SESSION } from "../wire/methods.ts";
 import { type PeerHandlers, type Peers, peersOf } from "../wire/peers.ts";
 import { Assignments, parseReplicaId } from "./assignments.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
@@ -106,6 +106,11 @@ export class DataPlane implements LeaderHost {
         else assignments.await(partition, version, () => this.#replicate(partition, body, reply));
       },
     };
+    rpc.serve(REPORT_PRESSURE, (pressure) => {
+      budget.record(pressure.member, pressure);
+      // The heartbeat expires the report, also on a member that knows of no data.
+      if (this.#cancelHeartbeat === undefined && !this.#isClosed) this.#scheduleHeartbeat();
+    });
     rpc.respond(SESSION, () => local.session);
     this.#peers = peersOf(rpc, handlers, () => this.#raiseLevel(2));
     this.#peersV1 = peersV1({
