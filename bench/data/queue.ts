@@ -10,7 +10,7 @@ import type { loadOf } from "./queue/load.ts";
 import type { functions as member } from "./queue/member.ts";
 
 /** For each process. */
-const TASKS = 10_000;
+const TASKS = 20_000;
 const WAITING = 334_000;
 const SLOW_TASKS = 1_000;
 

@@ -17,6 +17,7 @@ import { type FailedPage, MAX_QUEUES, type Query, type TaskCounts } from "./core
 import { parseTaskName, placementOf, taskName } from "./core/records.ts";
 import { queueCountersOf } from "./counters.ts";
 import { sendCommand, sendQuery } from "./send.ts";
+import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, TaskOptions } from "./types.ts";
 
 const DEFAULT_ATTEMPTS = 5;
@@ -75,7 +76,12 @@ export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">
     name: queue,
     async add(value, options = NO_OPTIONS) {
       const context = enter(ADD, options, ADD_OPTIONS);
-      const { id = uniqueId(context), key, attempts = DEFAULT_ATTEMPTS, signal } = options;
+      const {
+        id = context.service("task ids", () => new TaskIds(context)).next(),
+        key,
+        attempts = DEFAULT_ATTEMPTS,
+        signal,
+      } = options;
       assertName(ADD, "'id'", id);
       if (key !== undefined) assertName(ADD, "'key'", key);
       assertInteger(ADD, "attempts", attempts, MAX_ATTEMPTS);
@@ -91,7 +97,7 @@ export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">
       const stats = queueCountersOf(context).of(queue).adds;
       stats.count++;
       const settings = { signal, stats, isOrdered: key !== undefined };
-      const partition = host.partition(key ?? id);
+      const partition = host.partition(placementOf(command.name));
       if (await host.waiting(sendCommand(context, partition, command, settings)) === null) {
         return id;
       }
@@ -135,12 +141,4 @@ export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">
     retry: (id, options = NO_OPTIONS) => change("retry", id, options),
     remove: (id, options = NO_OPTIONS) => change("remove", id, options),
   };
-}
-
-function uniqueId(context: StoreContext): string {
-  const ids = context.service("task ids", () => ({
-    prefix: Math.floor(context.random() * 2 ** 52).toString(36),
-    count: 0,
-  }));
-  return `${ids.prefix}-${++ids.count}`;
 }

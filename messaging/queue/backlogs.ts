@@ -43,8 +43,12 @@ export class Backlogs {
     if (backlog[0] > 0) this.#hints.set(partition, backlog);
   }
 
-  /** Deletes and returns the hint with the oldest task. */
-  take(
+  delete(partition: number): void {
+    this.#hints.delete(partition);
+  }
+
+  /** The hint with the oldest task. */
+  oldest(
     except: { has(partition: number): boolean },
   ): [partition: number, count: number] | undefined {
     let partition = -1;
@@ -54,7 +58,6 @@ export class Backlogs {
       partition = candidate;
       oldest = backlog;
     });
-    this.#hints.delete(partition);
     return oldest && [partition, oldest[0]];
   }
 

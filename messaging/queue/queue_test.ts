@@ -51,6 +51,22 @@ describe("queue", () => {
     assertEquals(commits(), before);
   });
 
+  it("spreads a burst over all partitions, and needs few commits to run it", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc");
+    const replicas = () =>
+      [...runtimeOf(a).data.replicas.all.values()].map(({ replica }) => replica);
+    const commits = () => replicas().reduce((sum, { log }) => sum + log.lastIndex, 0);
+    await Promise.all(range(4_000).map((i) => queue(a, "q").add(i)));
+    await world.advance(200);
+    const sizes = replicas().map(({ entries }) => entries.size);
+    assert(sizes.length === 6 && sizes.every((size) => size > 200), `${sizes}`);
+    const before = commits();
+    queue(b, "q").work(() => {}, { concurrency: 50 });
+    await world.advance(2_000);
+    assertEquals(await queue(a, "q").stats(), EMPTY);
+    assert(commits() - before < 400, `${commits() - before}`);
+  });
+
   it("keeps values, ids and queues apart", async () => {
     const { world, members: [a, b] } = await clusterOf("ab");
     const value = { at: new Date(5), bytes: new Uint8Array([1]), text: "]\n\0\ud800" };

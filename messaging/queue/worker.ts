@@ -89,10 +89,14 @@ export class Worker {
     if (!local.holdsLease) return this.#scheduleCheck();
     if (this.#freeSlots > 0) this.#backlogs.watch();
     while (this.#freeSlots > 0) {
-      const share = Math.floor(this.#freeSlots / this.#backlogs.size);
-      const [partition, count = 0] = this.#backlogs.take(this.#claims) ?? [];
-      if (partition === undefined) return;
-      void this.#claim(partition, Math.min(this.#freeSlots, Math.max(count, share), MAX_CLAIM));
+      const freeSlots = Math.min(this.#freeSlots, MAX_CLAIM);
+      const [partition, count = 0] = this.#backlogs.oldest(this.#claims) ?? [];
+      // Behind a backlog, slots wait for the claim in flight, or claims would get ever smaller.
+      const isTooSmall = count > freeSlots && freeSlots < this.#claimedSlots;
+      if (partition === undefined || isTooSmall) return;
+      const share = Math.floor(freeSlots / this.#backlogs.size);
+      this.#backlogs.delete(partition);
+      void this.#claim(partition, Math.min(freeSlots, Math.max(count, share)));
     }
   };
 
@@ -155,7 +159,7 @@ export class Worker {
       this.#backlogs.add(partition, [1, context.wallMs()]);
     }
     this.#claims.delete(partition);
-    this.update();
+    this.#updateSoon();
   }
 
   #claimed(partition: number, session: number, lines: readonly string[]): void {

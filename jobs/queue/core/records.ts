@@ -62,9 +62,11 @@ export function parseKey(key: string): { queue: string; name: string } {
   return { queue: key.slice(start, end), name: key.slice(end + 1) };
 }
 
-/** The user's key that decides a task's partition. */
+/** What decides a task's partition: its key, or else the batch of a generated id, or else its id. */
 export function placementOf(name: string): string {
-  return name.slice(name.indexOf("\0") + 1);
+  const keyStart = name.indexOf("\0") + 1;
+  if (keyStart > 0) return name.slice(keyStart);
+  return /^[0-9a-z]{11}-\d+\.\d+$/.test(name) ? name.slice(0, name.indexOf(".")) : name;
 }
 
 /** The longest encoded {@link TaskHeader}. */
