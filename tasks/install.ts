@@ -207,11 +207,14 @@ async function withNpm({ file, url }: Packages): Promise<void> {
     await types("npm, file", fromFile);
   }
   const all = Object.keys(exports);
-  const peers = await project("npm peers", { "all.ts": everyExport(all) });
+  // The declarations of socket.io-adapter need Node's.
+  const peers = await project("npm peers", {
+    "all.ts": `/// <reference types="node" />\n${everyExport(all)}`,
+  });
   if (
     await step(
       "npm, optional peers",
-      ["npm", "install", file, hono, ...Object.values(PEERS)],
+      ["npm", "install", file, hono, "@types/node@24", ...Object.values(PEERS)],
       peers,
     )
   ) {
