@@ -25,6 +25,8 @@ import { channel } from "../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../messaging/channel/limits.ts";
 import type { Channel, Subscription } from "../messaging/channel/types.ts";
 
+export type { Adapter };
+
 /** Options of {@link createAdapter}. */
 export interface SocketIoAdapterOptions {
   /** The prefix of its channels. Servers with different keys are independent. @default {"socket.io"} */

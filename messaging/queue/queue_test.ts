@@ -116,6 +116,19 @@ describe("queue", () => {
     assertEquals(started.length, 8);
   });
 
+  it("starts every task that it claims, while wake-ups arrive", { timeout: 20_000 }, async () => {
+    const { world, members: [a] } = await clusterOf("a");
+    const tokens = new Map();
+    queue(a, "q").work(async ({ key, token }) => {
+      tokens.set(a.partition(key), [...tokens.get(a.partition(key)) ?? [], token]);
+      await elapse(a, token % 3);
+    }, { concurrency: 3 });
+    await Promise.all(range(300).map((i) => queue(a, "q").add(i, { key: `k${i % 5}` })));
+    await world.advance(2_000);
+    assertEquals([...tokens.values()].flat().length, 300);
+    for (const all of tokens.values()) assertEquals(all.at(-1) - all[0], all.length - 1);
+  });
+
   it("delays a task, and the later ones of its key", async () => {
     const { world, members: [a, b] } = await clusterOf("abc");
     const mail = queue(a, "q");

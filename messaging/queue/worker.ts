@@ -144,12 +144,12 @@ export class Worker {
     this.#scheduleCheck();
     const command = { type: "claim", queue: this.#settings.queue, session, id, limit } as const;
     try {
-      const response = await sendCommand(context, partition, command).finally(() => {
-        this.#claimedSlots -= claim.slots;
-        claim.slots = 0;
-      });
+      const response = await sendCommand(context, partition, command);
+      // With no `await` between, or another claim could take the slots.
+      this.#freeSlotsOf(claim);
       this.#claimed(partition, session, response!.split("\n"));
     } catch (error) {
+      this.#freeSlotsOf(claim);
       if ((error as ClusterError).outcome === "unknown") {
         void this.#reports.cancel(partition, session, id);
       }
@@ -160,6 +160,11 @@ export class Worker {
     }
     this.#claims.delete(partition);
     this.#updateSoon();
+  }
+
+  #freeSlotsOf(claim: { slots: number }): void {
+    this.#claimedSlots -= claim.slots;
+    claim.slots = 0;
   }
 
   #claimed(partition: number, session: number, lines: readonly string[]): void {
@@ -246,9 +251,7 @@ export class Worker {
       attempt.abort(new ClusterError("gone", "This member's lease has expired"));
     }
     for (const claim of this.#claims.values()) {
-      if (this.#context.clock.now() - claim.sentMs < SLOW_CLAIM_MS) continue;
-      this.#claimedSlots -= claim.slots;
-      claim.slots = 0;
+      if (this.#context.clock.now() - claim.sentMs >= SLOW_CLAIM_MS) this.#freeSlotsOf(claim);
     }
     if (this.#running.size + this.#claims.size > 0) this.#scheduleCheck();
     this.update();
