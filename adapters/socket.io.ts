@@ -25,8 +25,6 @@ import { channel } from "../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../messaging/channel/limits.ts";
 import type { Channel, Subscription } from "../messaging/channel/types.ts";
 
-export type { Adapter };
-
 /** Options of {@link createAdapter}. */
 export interface SocketIoAdapterOptions {
   /** The prefix of its channels. Servers with different keys are independent. @default {"socket.io"} */
@@ -65,7 +63,8 @@ interface Host {
 export function createAdapter(
   cluster: Cluster,
   options: SocketIoAdapterOptions = {},
-): (namespace: { readonly name: string }) => Adapter {
+  // deno-lint-ignore no-explicit-any -- Socket.IO's `Adapter`, which is not this package's to export.
+): (namespace: { readonly name: string }) => any {
   const action = "create a Socket.IO adapter";
   const { onStart } = internalsOf(cluster, action);
   const { key } = settle(action, options, { key: "socket.io" });
