@@ -28,6 +28,8 @@ export class VirtualTime {
   #running = false;
   /** Checks invariants after every instant. If it throws, the run ends. */
   afterEach: (() => void) | undefined;
+  /** More turns than this at one instant end the run. Applications may need any number. */
+  maxTurnsPerInstant: number = Infinity;
 
   /** Milliseconds since the beginning. */
   get nowMs(): number {
@@ -119,7 +121,11 @@ export class VirtualTime {
 
   /** Runs all immediate work. */
   async #settle(): Promise<void> {
+    let turns = 0;
     do {
+      if (++turns > this.maxTurnsPerInstant) {
+        throw new Error("Virtual time cannot advance: work keeps deferring more work");
+      }
       const soon = this.#soon;
       this.#soon = [];
       for (const run of soon) run();

@@ -9,7 +9,7 @@ import { assertInteger, misuse } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Queue, QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
-import type { Worker, WorkerSettings } from "./worker.ts";
+import type { TaskWorker, WorkerSettings } from "./worker.ts";
 import { Workers } from "./workers.ts";
 
 const WORK = "start a worker";
@@ -104,7 +104,7 @@ function startWorker(
   }
   part.openWorkers++;
   let isClosed = false;
-  let worker: Worker | undefined;
+  let worker: TaskWorker | undefined;
   internals.onStart(() => {
     if (!isClosed) worker = detached(() => part.workers!.start(settings));
   });

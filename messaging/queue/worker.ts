@@ -42,7 +42,7 @@ export interface WorkerSettings {
 }
 
 /** See the module. */
-export class Worker {
+export class TaskWorker {
   readonly #context: StoreContext;
   readonly #settings: WorkerSettings;
   readonly #nextClaimId: () => number;

@@ -3,12 +3,12 @@ import { createQueueLeader } from "../../jobs/queue/leader.ts";
 import { queueLeaderOf } from "../../jobs/queue/method.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import { Worker, type WorkerSettings } from "./worker.ts";
+import { TaskWorker, type WorkerSettings } from "./worker.ts";
 
 /** The workers of one member, and their part in its shutdown. */
 export class Workers {
   readonly #context: StoreContext;
-  readonly #workers = new Set<Worker>();
+  readonly #workers = new Set<TaskWorker>();
   readonly #stopped = new AbortController();
   #lastClaimId = 0;
   #drained: Promise<unknown> | undefined;
@@ -34,17 +34,22 @@ export class Workers {
   }
 
   /** `undefined`: the member is shutting down. */
-  start(settings: WorkerSettings): Worker | undefined {
+  start(settings: WorkerSettings): TaskWorker | undefined {
     const context = this.#context;
     if (this.#drained || this.#stopped.signal.aborted || context.isShutdownPending) {
       return undefined;
     }
-    const worker = new Worker(context, settings, this.#stopped.signal, () => ++this.#lastClaimId);
+    const worker = new TaskWorker(
+      context,
+      settings,
+      this.#stopped.signal,
+      () => ++this.#lastClaimId,
+    );
     this.#workers.add(worker);
     return worker;
   }
 
-  async close(worker: Worker): Promise<void> {
+  async close(worker: TaskWorker): Promise<void> {
     await worker.close();
     this.#workers.delete(worker);
   }

@@ -17,6 +17,15 @@ describe("playCluster()", () => {
   it("is a function of the seed", { timeout: 300_000 }, async () => {
     assertEquals(await logged(7), await logged(7));
   });
+
+  it("reports a livelock, in which virtual time stands still", async () => {
+    const workloads = ({ time }) => {
+      const spin = () => time.defer(spin);
+      return [{ run: spin }];
+    };
+    const { violation } = await playCluster(1, { scenario: { workloads } });
+    assertEquals(violation, "Virtual time cannot advance: work keeps deferring more work");
+  });
 });
 
 describe("playClusters()", () => {

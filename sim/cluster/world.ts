@@ -59,6 +59,7 @@ export class ClusterWorld {
     this.disks = this.chance(scenario.diskChance ?? 0.35) ? new Map() : undefined;
     this.#checker = new Checker({ living: () => [...this.living.values()], seeds: this.seeds });
     this.workloads = scenario.workloads(this);
+    this.time.maxTurnsPerInstant = 10_000;
     this.time.afterEach = () => {
       for (const workload of this.workloads) this.fail(workload.look?.());
       this.#checker.check(this.time.nowMs, this.living.values());
