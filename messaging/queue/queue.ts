@@ -113,9 +113,11 @@ function startWorker(
     isClosed = true;
     if (worker === undefined) return;
     const closed = part.workers!.close(worker);
-    await internals.waiting(signal ? abortable(closed, signal) : closed).catch(() => {
-      worker!.release(new StoppedError("finish a task"));
-    });
+    const release = () => worker!.release(new StoppedError("finish a task"));
+    if (signal?.aborted) return release();
+    signal?.addEventListener("abort", release);
+    await internals.waiting(signal ? abortable(closed, signal) : closed).catch(() => {});
+    signal?.removeEventListener("abort", release);
   };
   return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
 }

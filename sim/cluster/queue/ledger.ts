@@ -16,7 +16,7 @@ export interface Run extends Pick<Task<unknown>, "attempt" | "token" | "signal">
   readonly session: number;
   /** Whether it has timed out, or its worker or member was closed without waiting for it. */
   readonly isGivenUp: () => boolean;
-  outcome: "running" | "done" | "failed" | "aborted";
+  outcome: "running" | "done" | "failed" | "interrupted";
 }
 
 /** One call of `add`. */

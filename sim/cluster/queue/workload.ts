@@ -127,7 +127,8 @@ export class QueueWorkload implements Workload {
     world.fail(data === `data of ${id}` ? this.#ledger.start(entry, run) : `${id} has ${data}`);
     await sleep(process, this.#isCalm ? 1 : random() ** 6 * 1.2 * TIMEOUT_MS);
     const fails = entry.isDoomed || (!this.#isCalm && random() < 0.15);
-    run.outcome = signal.aborted ? "aborted" : fails ? "failed" : "done";
+    const isReleased = signal.aborted || (fails && process.closing);
+    run.outcome = isReleased ? "interrupted" : fails ? "failed" : "done";
     if (fails) throw new Error("the task failed");
   }
 
