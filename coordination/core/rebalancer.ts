@@ -199,6 +199,8 @@ export class Rebalancer {
       // Wait until the new replicas are in sync.
       if (changes.has(partition) || record.behind.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
+      // Until a recovery has compared the replicas, any live one may be the only one that is left.
+      if (record.doubt && members.get(ids.get(member)!)!.session !== undefined) continue;
       change(partition, {
         synced: without(record.synced, ids.get(member)!),
         behind: without(record.behind, ids.get(member)!),

@@ -41,6 +41,23 @@ describe("Rebalancer", () => {
     assertEquals(shares(log.state), { a: [8, 8] });
   });
 
+  it("keeps a leaving member's replicas during a recovery, in which they may be the only ones", () => {
+    for (const other of [{ session: undefined }, {}]) {
+      const log = new Log().bootstrap(64); // more than may be transferred at once
+      for (const id of ["a~1", "b~1", "c~1"]) log.join(id);
+      const [a, b, c] = log.state.members;
+      const synced = [a, b].map(({ id }) => ({ member: id, added: 1 }));
+      const record = { number: 2, synced, behind: [], data: true, stored: 1, doubt: true };
+      const state = {
+        ...log.state,
+        members: [{ ...a, ...other, weight: 0 }, { ...b, leaving: "for-good" }, c],
+        partitions: log.state.partitions.map(() => record),
+      };
+      const { changes } = new Rebalancer().next(state, 0, 0);
+      assertEquals(changes.filter(({ synced }) => synced !== undefined), []);
+    }
+  });
+
   it("spreads replicas and leaders evenly, a delay after the last join", () => {
     const log = new Log().bootstrap(12);
     const control = new Rebalancer();
