@@ -119,7 +119,7 @@ if (Bun) {
 }
 // On Node it exchanges the global Request and Response, as it does for most users.
 const answer = getRequestListener(app.fetch, { overrideGlobalObjects: !Deno && !Bun });
-for (const [kind, listener] of [["node:http", answer], ["Express", express().use(answer)]]) {
+for (const [kind, listener] of [["node:http", answer], ["Express", express().use(answer)]] as const) {
   const server = createServer(listener).on("upgrade", upgrade(app.fetch)).listen(0, hostname);
   await once(server, "listening");
   ports[kind] = (server.address() as { port: number }).port;
