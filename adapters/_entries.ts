@@ -6,7 +6,8 @@
 import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster, ReadOptions, Store, StoreEntry, StoreOptions } from "../cluster/mod.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
-import { assertKnown, misuse } from "../kit/pure/options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
+import { misuse } from "../kit/pure/options.ts";
 
 /** Keys of this length or more are hashed to exactly this length, so they cannot equal a plain key. */
 const HASHED_LENGTH = 1_024;
@@ -31,10 +32,7 @@ export function checkArguments(
   ownOptions: readonly string[] = [],
 ): void {
   internalsOf(cluster, action);
-  if (typeof options !== "object" || options === null) {
-    throw new TypeError(misuse(action, "'options' must be an object", options));
-  }
-  assertKnown(action, options, ["name", "evict", "maxBytes", ...ownOptions]);
+  assertOptions(action, options, ["name", "evict", "maxBytes", ...ownOptions]);
   const { from = "leader" } = options;
   if (from !== "leader" && from !== "nearest") {
     throw new TypeError(misuse(action, "'from' must be leader or nearest", from));

@@ -7,10 +7,11 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { Remote, thisRuntime } from "../store/processes/_harness_remote.ts";
+import { Remote } from "../store/processes/_harness_remote.ts";
 import { freePorts } from "../tasks/free_ports.ts";
-import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
+import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { commands } from "./commands.ts";
 import type { Load } from "./channels/load.ts";
 import type { functions as memberFunctions } from "./channels/member.ts";
 import type { functions as clientFunctions } from "./channels/redis_client.ts";
@@ -29,12 +30,6 @@ interface System {
   /** Messages published so far. */
   total: number;
 }
-
-const commands = new Map<string, () => Promise<readonly string[]> | readonly string[]>([
-  ["node", fromSource],
-  ["bun", async () => [await runtime("bun")]],
-  ["deno", thisRuntime],
-]);
 
 async function measure(system: System, publishers: number, ms: number) {
   const sum = async (call: (one: Remote<Load>) => Promise<number>) =>

@@ -8,9 +8,9 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { thisRuntime } from "../store/processes/_harness_remote.ts";
-import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
+import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { commands } from "./commands.ts";
 import { backup } from "./data/backup.ts";
 import type { Bench, Rows } from "./data/bench.ts";
 import { besideRedis, reads } from "./data/beside_redis.ts";
@@ -37,11 +37,6 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["sync", syncExample],
   ["move", move],
   ["kill", kill],
-]);
-const commands = new Map<string, () => Promise<readonly string[]> | readonly string[]>([
-  ["node", fromSource],
-  ["bun", async () => [await runtime("bun")]],
-  ["deno", thisRuntime],
 ]);
 
 help(import.meta.url);

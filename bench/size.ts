@@ -9,20 +9,16 @@
  */
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Remote, thisRuntime } from "../store/processes/_harness_remote.ts";
-import { fromSource, packages, runtime } from "../tasks/runtimes.ts";
+import { Remote } from "../store/processes/_harness_remote.ts";
+import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { commands } from "./commands.ts";
 import type { functions } from "./size/members.ts";
 
 const IDLE_S = 20;
 const REPLICAS = 3;
 /** Each has its own process, as Raft's timeouts do not grow with a long lease. */
 const VOTERS = 5;
-const commands = new Map<string, () => Promise<readonly string[]> | readonly string[]>([
-  ["node", fromSource],
-  ["bun", async () => [await runtime("bun")]],
-  ["deno", thisRuntime],
-]);
 
 help(import.meta.url);
 const { values } = understood("measure", () =>

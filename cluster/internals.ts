@@ -57,3 +57,13 @@ export function internalsOf(cluster: object, action: string): Internals {
   }
   throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
 }
+
+/** For calls that may precede the start. @throws {StoppedError} From `close()` on. */
+export function assertNotClosed({ running }: Internals, action: string): void {
+  try {
+    running(action);
+  } catch (error) {
+    // By name, as the member may come from another copy of the package.
+    if ((error as Error).name === "StoppedError") throw error;
+  }
+}

@@ -2,8 +2,7 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { levelOf } from "../coordination/protocol.ts";
-import { detached } from "../kit/context.ts";
-import { guardedAbortController } from "../kit/guard.ts";
+import { LazyAbort } from "../kit/lazy_abort.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "./core/grant.ts";
 import type { Timeouts } from "./timeouts.ts";
@@ -29,8 +28,7 @@ export class HeldGrant {
   readonly #context: MemberContext;
   readonly #startedMs: number;
   readonly #timeouts: Timeouts;
-  #abort: AbortController | undefined;
-  #abortReason: Error | undefined;
+  readonly #abort: LazyAbort;
   readonly #pendingReplies = new Set<() => void>();
   #end: { readonly outcome: GrantOutcome; readonly atMs: number } | undefined;
   /** Whether its end has been reported to a leader. */
@@ -45,17 +43,20 @@ export class HeldGrant {
     this.grant = grant;
     this.partition = partition;
     this.dataGeneration = dataGenerationOf(context, partition);
-    const getSignal = () => this.#signal;
+    const abort = this.#abort = new LazyAbort((error) => {
+      const { kind, name } = grant;
+      context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, { name, error });
+    });
     this.held = Object.freeze({
       token: grant.token,
       get signal() {
-        return getSignal();
+        return abort.signal;
       },
     });
   }
 
   get isAborted(): boolean {
-    return this.#abortReason !== undefined;
+    return this.#abort.reason !== undefined;
   }
 
   get hasEnded(): boolean {
@@ -68,8 +69,7 @@ export class HeldGrant {
 
   /** Asks the work to stop. */
   abort(reason: Error): void {
-    this.#abortReason ??= reason;
-    if (this.#abort !== undefined) detached(() => this.#abort!.abort(reason));
+    this.#abort.abort(reason);
   }
 
   /** The work has settled. */
@@ -97,21 +97,6 @@ export class HeldGrant {
   /** Sends all pending replies now. */
   flushReplies(): void {
     for (const reply of this.#pendingReplies) reply();
-  }
-
-  /** Created on first use: most work under a lock never reads it, and aborting one is costly. */
-  get #signal(): AbortSignal {
-    if (this.#abort === undefined) {
-      const { kind, name } = this.grant;
-      this.#abort = guardedAbortController((error) =>
-        this.#context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, {
-          name,
-          error,
-        })
-      );
-      if (this.isAborted) this.#abort.abort(this.#abortReason);
-    }
-    return this.#abort.signal;
   }
 
   #currentReply(): Reply {

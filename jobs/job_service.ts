@@ -93,10 +93,7 @@ export class JobService {
     context.watchers.subscribe(() => this.#update(), () => {});
     context.drains.add(() => this.#finish());
     // Calls are aborted before the session is released; watchers are notified only afterwards.
-    context.calls.run("work", {}, (scope) => {
-      scope.addEventListener("abort", () => this.#close());
-      return new Promise(() => {});
-    }).catch(() => this.#close());
+    context.calls.onStop(() => this.#close());
   }
 
   get inventory(): JobsInventory {

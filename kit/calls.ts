@@ -46,6 +46,14 @@ export class Calls {
     }
   }
 
+  /** Calls `listener`, perhaps twice, at {@link Calls.stop}, or soon if that was called already. */
+  onStop(listener: () => void): void {
+    this.run("work", {}, (scope) => {
+      scope.addEventListener("abort", () => listener());
+      return new Promise(() => {});
+    }).catch(() => listener());
+  }
+
   /** Ends all calls with {@link StoppedError}, and those that come later. */
   stop(): void {
     this.#stopped = true;

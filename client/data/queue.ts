@@ -1,5 +1,6 @@
 import { pack } from "../../cluster/clients/protocol.ts";
-import { ADD_OPTIONS, assertName, assertOptions } from "../../jobs/queue/arguments.ts";
+import { ADD_OPTIONS, assertName } from "../../jobs/queue/arguments.ts";
+import { assertOptions } from "../../kit/pure/arguments.ts";
 import type { Session } from "./session.ts";
 import type { ClientQueue } from "./types.ts";
 

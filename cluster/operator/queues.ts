@@ -5,9 +5,8 @@
  */
 import { assertName } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
-import type { FailedPage } from "../../jobs/queue/core/commands.ts";
 import { parseTaskName, placementOf } from "../../jobs/queue/core/records.ts";
-import { sendCommand, sendQuery } from "../../jobs/queue/send.ts";
+import { failedPage, sendCommand } from "../../jobs/queue/send.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
@@ -53,18 +52,6 @@ export async function* executeOnQueue(
   }
 }
 
-async function failedPage(
-  context: StoreContext,
-  queue: string,
-  partition: number,
-  cursor: number,
-  signal: AbortSignal,
-): Promise<FailedPage> {
-  await nextTurn(context);
-  return await sendQuery(context, partition, { type: "failed", queue, cursor }, signal) ??
-    { tasks: [], cursor: END_CURSOR };
-}
-
 /** Lists first, so that the tasks of a key return in their former order, and each only once. */
 async function retryFailed(
   context: StoreContext,
@@ -74,6 +61,7 @@ async function retryFailed(
 ): Promise<number> {
   const failed: { readonly name: string; readonly sequence: number }[] = [];
   for (let cursor = 0; cursor < END_CURSOR;) {
+    await nextTurn(context);
     const page = await failedPage(context, queue, partition, cursor, signal);
     for (const { name, sequence } of page.tasks) failed.push({ name, sequence });
     cursor = page.cursor;

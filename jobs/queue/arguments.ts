@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import { misuse } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
 
 const MAX_NAME_LENGTH = 200;
@@ -29,13 +29,6 @@ export function assertName(action: string, what: string, name: unknown): void {
   const rule =
     `${what} must be a well-formed string of 1 to ${MAX_NAME_LENGTH} characters without NUL`;
   throw new TypeError(misuse(action, rule, shown(name)));
-}
-
-export function assertOptions(action: string, options: unknown, known: readonly string[]): void {
-  if (typeof options !== "object" || options === null) {
-    throw new TypeError(misuse(action, "'options' must be an object", shown(options)));
-  }
-  assertKnown(action, options, known);
 }
 
 /** Returns whole milliseconds. */

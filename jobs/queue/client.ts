@@ -6,17 +6,17 @@
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
+import { assertOptions } from "../../kit/pure/arguments.ts";
 import { assertInteger } from "../../kit/pure/options.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
-import { END_CURSOR } from "../../store/table/table.ts";
 import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../../store/values.ts";
-import { ADD_OPTIONS, assertName, assertOptions, checkedDurationMs } from "./arguments.ts";
-import { type FailedPage, MAX_QUEUES, type Query, type TaskCounts } from "./core/commands.ts";
+import { ADD_OPTIONS, assertName, checkedDurationMs } from "./arguments.ts";
+import { MAX_QUEUES, type Query, type TaskCounts } from "./core/commands.ts";
 import { parseTaskName, placementOf, taskName } from "./core/records.ts";
 import { queueCountersOf } from "./counters.ts";
-import { sendCommand, sendQuery } from "./send.ts";
+import { failedPage, sendCommand, sendQuery } from "./send.ts";
 import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, TaskOptions } from "./types.ts";
 
@@ -122,9 +122,8 @@ export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">
     async *failed(options = NO_OPTIONS) {
       const context = enter("list failed tasks", options, CALL_OPTIONS);
       const { signal } = options;
-      const fetch = async (partition: number, cursor: number): Promise<FailedPage> =>
-        await sendQuery(context, partition, { type: "failed", queue, cursor }, signal) ??
-          { tasks: [], cursor: END_CURSOR };
+      const fetch = (partition: number, cursor: number) =>
+        failedPage(context, queue, partition, cursor, signal);
       for await (const { tasks } of pages(host, fetch)) {
         for (const { name, data, error, attempts, failedMs } of tasks) {
           signal?.throwIfAborted();

@@ -9,7 +9,8 @@ import type { StoreContext } from "../../store/client/member.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
-import { type Command, encodeCommand, type Query } from "./core/commands.ts";
+import { END_CURSOR } from "../../store/table/table.ts";
+import { type Command, encodeCommand, type FailedPage, type Query } from "./core/commands.ts";
 import { placementOf, taskKey } from "./core/records.ts";
 
 const NO_SETTINGS: CallSettings = {};
@@ -43,4 +44,16 @@ export async function sendQuery<T>(
   const read = operation("query", TASKS, encodeCommand(query));
   const result = await requests.run(partition, read, { signal }, resultOf);
   return result === null ? undefined : JSON.parse(result);
+}
+
+/** A page of a partition's failed tasks, from cursor 0 on. */
+export async function failedPage(
+  context: StoreContext,
+  queue: string,
+  partition: number,
+  cursor: number,
+  signal: AbortSignal | undefined,
+): Promise<FailedPage> {
+  return await sendQuery(context, partition, { type: "failed", queue, cursor }, signal) ??
+    { tasks: [], cursor: END_CURSOR };
 }

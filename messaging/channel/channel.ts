@@ -11,7 +11,8 @@ import { NO_STATE } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf, upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
+import { misuse } from "../../kit/pure/options.ts";
 import { encodeValue } from "../../store/values.ts";
 import { Broker } from "./broker.ts";
 import { MAX_MESSAGE_LENGTH, MAX_NAME_LENGTH } from "./limits.ts";
@@ -57,10 +58,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
 
   function enter(action: string, options: CallOptions, known: readonly string[]): MemberContext {
     if (options !== NO_OPTIONS) {
-      if (typeof options !== "object" || options === null) {
-        throw new TypeError(misuse(action, "'options' must be an object", options));
-      }
-      assertKnown(action, options, known);
+      assertOptions(action, options, known);
       options.signal?.throwIfAborted();
     }
     const context = internals.running(action);
@@ -85,8 +83,8 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
     async subscribe(listener: (message: T) => unknown, options: SubscribeOptions = NO_OPTIONS) {
       enter("subscribe", options, ["onGap", "signal"]);
       const { onGap, signal } = options;
-      assertFunction("listener", listener);
-      if (onGap !== undefined) assertFunction("onGap", onGap);
+      assertFunction("subscribe", "listener", listener);
+      if (onGap !== undefined) assertFunction("subscribe", "onGap", onGap);
       return await part.broker!.subscribe(name, { listener, onGap } as Callbacks, signal);
     },
     async subscriberCount(options: CallOptions = NO_OPTIONS) {
@@ -94,11 +92,6 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       return await part.broker!.subscriberCount(name, options.signal);
     },
   });
-}
-
-function assertFunction(name: string, value: unknown): void {
-  if (typeof value === "function") return;
-  throw new TypeError(misuse("subscribe", `'${name}' must be a function`, value));
 }
 
 /** The broker is set when the member starts. */

@@ -1,7 +1,6 @@
 import type { Claimed } from "../../jobs/queue/core/commands.ts";
 import { parseTaskName } from "../../jobs/queue/core/records.ts";
-import { detached } from "../../kit/context.ts";
-import { guardedAbortController } from "../../kit/guard.ts";
+import { LazyAbort } from "../../kit/lazy_abort.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { decodeValue } from "../../store/values.ts";
 import type { Task } from "./types.ts";
@@ -14,10 +13,8 @@ export class Attempt {
   readonly number: number;
   readonly token: number;
   startedMs: number = 0;
-  abortReason: Error | undefined;
   cancelTimeout: (() => void) | undefined;
-  readonly #logger: Logger;
-  #abort: AbortController | undefined;
+  readonly #abort: LazyAbort;
 
   constructor(partition: number, session: number, claimed: Claimed[0][number], logger: Logger) {
     this.partition = partition;
@@ -25,13 +22,19 @@ export class Attempt {
     this.name = claimed[0];
     this.number = claimed[1];
     this.token = claimed[2];
-    this.#logger = logger;
+    this.#abort = new LazyAbort((error) =>
+      logger.error("an abort listener of a task failed", { error })
+    );
+  }
+
+  get abortReason(): Error | undefined {
+    return this.#abort.reason;
   }
 
   /** What the handler receives. @throws When the data cannot be decoded. */
   task(data: string): Task<unknown> {
     const { id, key } = parseTaskName(this.name);
-    const getSignal = () => this.#signal;
+    const abort = this.#abort;
     return Object.freeze({
       id,
       key,
@@ -39,25 +42,13 @@ export class Attempt {
       attempt: this.number,
       token: this.token,
       get signal() {
-        return getSignal();
+        return abort.signal;
       },
     });
   }
 
   /** Asks the handler to stop. */
   abort(reason: Error): void {
-    this.abortReason ??= reason;
-    if (this.#abort !== undefined) detached(() => this.#abort!.abort(reason));
-  }
-
-  /** Created on first use, as it costs more than the rest of a short task. */
-  get #signal(): AbortSignal {
-    if (this.#abort === undefined) {
-      this.#abort = guardedAbortController((error) =>
-        this.#logger.error("an abort listener of a task failed", { error })
-      );
-      if (this.abortReason !== undefined) this.#abort.abort(this.abortReason);
-    }
-    return this.#abort.signal;
+    this.#abort.abort(reason);
   }
 }

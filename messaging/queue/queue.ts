@@ -1,10 +1,11 @@
 import { abortable } from "@std/async";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { type Internals, internalsOf } from "../../cluster/internals.ts";
-import { assertOptions, checkedDurationMs } from "../../jobs/queue/arguments.ts";
+import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
+import { checkedDurationMs } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
+import { assertOptions } from "../../kit/pure/arguments.ts";
 import { assertInteger, misuse } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -91,12 +92,7 @@ function startWorker(
   part: QueuesPart,
   settings: WorkerSettings,
 ): QueueWorker {
-  try {
-    internals.running(WORK);
-  } catch (error) {
-    // By name, as the member may come from another copy of the package.
-    if ((error as Error).name === "StoppedError") throw error;
-  }
+  assertNotClosed(internals, WORK);
   if (part.openWorkers >= MAX_WORKERS) {
     throw new RangeError(
       `Cannot ${WORK} as this member has ${MAX_WORKERS}: start one for each queue, with a higher 'concurrency'`,

@@ -27,10 +27,7 @@ export class Workers {
       if (context.leaderships.isEnding) await this.#drained;
     });
     // Calls are aborted before the session is released; watchers are notified only afterwards.
-    context.calls.run("work", {}, (scope) => {
-      scope.addEventListener("abort", () => this.#stop());
-      return new Promise(() => {});
-    }).catch(() => this.#stop());
+    context.calls.onStop(() => this.#stop());
   }
 
   /** `undefined`: the member is shutting down. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Cluster } from "../../cluster/cluster.ts";
-import { type Internals, internalsOf } from "../../cluster/internals.ts";
+import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { Declaration } from "../../jobs/core/declarations.ts";
@@ -36,11 +36,6 @@ export function assertName(action: string, name: string): void {
   throw new TypeError(misuse(action, rule, String(name).slice(0, 80)));
 }
 
-export function assertFunction(action: string, parameter: string, value: unknown): void {
-  if (typeof value === "function") return;
-  throw new TypeError(misuse(action, `'${parameter}' must be a function`, value));
-}
-
 const declaredNames = (): Set<string> => new Set();
 
 /** Declares a job or singleton task, now or as soon as the member has started. */
@@ -50,15 +45,11 @@ export function declare(
   declaration: Declaration,
   work: Work,
 ): Disposable {
-  const { onStart, running, part } = consensusInternals(cluster, action);
+  const internals = consensusInternals(cluster, action);
+  const { onStart, part } = internals;
   const { name } = declaration;
   assertName(action, name);
-  try {
-    running(action);
-  } catch (error) {
-    // By name, as the member may come from another copy of the package.
-    if ((error as Error).name === "StoppedError") throw error;
-  }
+  assertNotClosed(internals, action);
   const names = part("job names", declaredNames);
   if (names.has(keyOf(declaration))) {
     throw new Error(misuse(action, "this member must not have one of that name already", name));

@@ -1,6 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
-import { assertFunction, declare } from "./access.ts";
+import { assertFunction } from "../../kit/pure/arguments.ts";
+import { declare } from "./access.ts";
 
 const ACTION = "declare a singleton task";
 

@@ -2,7 +2,8 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
-import { assertFunction, assertName, consensusInternals } from "./access.ts";
+import { assertFunction } from "../../kit/pure/arguments.ts";
+import { assertName, consensusInternals } from "./access.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
 
 const ACTION = "take a lock";

@@ -1,12 +1,4 @@
-import type { ClusterBug } from "../planted/cluster.ts";
-
-function bug(
-  name: string,
-  what: string,
-  [file, search, replace]: readonly [string, string, string],
-): ClusterBug {
-  return { name, what, patches: [{ file, search, replace }] };
-}
+import { bug, type ClusterBug } from "../planted/cluster.ts";
 
 /** Bugs that the scenario `objects` must find. */
 export const objectBugs: readonly ClusterBug[] = [

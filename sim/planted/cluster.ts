@@ -6,6 +6,15 @@ export interface ClusterBug extends Omit<PlantedBug, "caughtBy"> {
   readonly trips?: string;
 }
 
+/** A bug that is one replacement in one file. */
+export function bug(
+  name: string,
+  what: string,
+  [file, search, replace]: readonly [string, string, string],
+): ClusterBug {
+  return { name, what, patches: [{ file, search, replace }] };
+}
+
 /** The bugs of `Cluster` that the simulator must find. */
 export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Leases

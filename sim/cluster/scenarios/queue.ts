@@ -1,19 +1,9 @@
-import type { ClusterBug } from "../../planted/cluster.ts";
+import { bug } from "../../planted/cluster.ts";
 import { QueueWorkload } from "../queue/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
 const CORE = "jobs/queue/core/partition_queues.ts";
 const WORKER = "messaging/queue/worker.ts";
-
-function bug(
-  name: string,
-  what: string,
-  file: string,
-  search: string,
-  replace: string,
-): ClusterBug {
-  return { name, what, patches: [{ file, search, replace }] };
-}
 
 /** A queue: no acknowledged task is lost, none is active under two live leases, and each key's order is kept. */
 export const scenario: Scenario = {
@@ -22,100 +12,84 @@ export const scenario: Scenario = {
     bug(
       "call-acknowledged-before-commit",
       "A leader responds to a queue's command before it is committed.",
-      "store/core/executor.ts",
-      "result), position, epoch), position);",
-      "result), position, epoch), 0);",
+      [
+        "store/core/executor.ts",
+        "result), position, epoch), position);",
+        "result), position, epoch), 0);",
+      ],
     ),
     bug(
       "call-executed-twice",
       "A command that is retried at a new leader is executed again.",
-      "store/core/executor.ts",
-      "if (!this.#tail.isFirstSeen(request) &&",
-      'if (type !== "call" && !this.#tail.isFirstSeen(request) &&',
+      [
+        "store/core/executor.ts",
+        "if (!this.#tail.isFirstSeen(request) &&",
+        'if (type !== "call" && !this.#tail.isFirstSeen(request) &&',
+      ],
     ),
     bug(
       "claims-forgotten",
       "A new leader takes active tasks for waiting ones.",
-      "jobs/queue/core/load.ts",
-      'if (state.claim !== undefined) task.status = "active";',
-      'if (state.claim !== undefined) task.status = "waiting";',
+      [
+        "jobs/queue/core/load.ts",
+        'if (state.claim !== undefined) task.status = "active";',
+        'if (state.claim !== undefined) task.status = "waiting";',
+      ],
     ),
     bug(
       "order-forgotten",
       "A new leader numbers tasks from 0, and reorders a key's.",
-      "jobs/queue/core/load.ts",
-      "Math.max(queues.lastSequence, task.sequence)",
-      "0",
+      ["jobs/queue/core/load.ts", "Math.max(queues.lastSequence, task.sequence)", "0"],
     ),
     bug(
       "adds-overtake",
       "The adds of one key are sent at once, so a retry may pass another.",
-      "jobs/queue/client.ts",
-      "isOrdered: key !== undefined",
-      "isOrdered: false",
+      ["jobs/queue/client.ts", "isOrdered: key !== undefined", "isOrdered: false"],
     ),
     bug(
       "tokens-forgotten",
       "A new leader counts tokens from its epoch.",
-      CORE,
-      "Number(read(LAST_TOKEN))",
-      "0",
+      [CORE, "Number(read(LAST_TOKEN))", "0"],
     ),
     bug(
       "stale-report-accepted",
       "A report counts for whichever attempt is active.",
-      CORE,
-      "task?.claim?.[2] !== report[1]",
-      "task?.claim === undefined",
+      [CORE, "task?.claim?.[2] !== report[1]", "task?.claim === undefined"],
     ),
     bug(
       "crash-completes-task",
       "The tasks of a session that has ended are deleted.",
-      CORE,
-      "this.#fail(index, task, CRASHED, step);",
-      "this.#delete(index, task);",
+      [CORE, "this.#fail(index, task, CRASHED, step);", "this.#delete(index, task);"],
     ),
     bug(
       "live-session-recovered",
       "A leader takes tasks from members that still hold their lease.",
-      "jobs/queue/leader.ts",
-      "!hasSessionEnded(context.state, session) || ",
-      "",
+      ["jobs/queue/leader.ts", "!hasSessionEnded(context.state, session) || ", ""],
     ),
     bug(
       "ended-session-kept",
       "A leader does not notice that a worker's session has ended.",
-      "jobs/queue/leader.ts",
-      "() => this.#checkMembers()",
-      "() => {}",
+      ["jobs/queue/leader.ts", "() => this.#checkMembers()", "() => {}"],
     ),
     bug(
       "handler-not-aborted",
       "A task is not aborted when its member's lease ends.",
-      WORKER,
-      "attempt.abortReason !== undefined || this.#holdsLease(attempt.session)",
-      "true",
+      [WORKER, "attempt.abortReason !== undefined || this.#holdsLease(attempt.session)", "true"],
     ),
     bug(
       "aborted-task-completes",
       "A handler that returns after its signal aborted has succeeded.",
-      WORKER,
-      "if (attempt.abortReason !== undefined) throw attempt.abortReason;",
-      "",
+      [WORKER, "if (attempt.abortReason !== undefined) throw attempt.abortReason;", ""],
     ),
     bug(
       "failure-not-counted",
       "A failure on a member that is not closing returns the task without counting the attempt.",
-      WORKER,
-      "if (this.#isShuttingDown) return",
-      "if (number === 1 && token % 2 === 0) return",
+      [WORKER, "if (this.#isShuttingDown) return", "if (number === 1 && token % 2 === 0) return"],
     ),
     bug(
       "backlog-forgotten",
       "A worker forgets the tasks that its claim left.",
-      WORKER,
-      "this.#backlogs.add(partition, remaining);",
-      "",
+      [WORKER, "this.#backlogs.add(partition, remaining);", ""],
     ),
   ],
 };

@@ -1,0 +1,10 @@
+import { thisRuntime } from "../store/processes/_harness_remote.ts";
+import { fromSource, runtime } from "../tasks/runtimes.ts";
+
+/** The command that runs a source file, for each runtime. */
+export const commands: ReadonlyMap<string, () => Promise<readonly string[]> | readonly string[]> =
+  new Map<string, () => Promise<readonly string[]> | readonly string[]>([
+    ["node", fromSource],
+    ["bun", async () => [await runtime("bun")]],
+    ["deno", thisRuntime],
+  ]);
