@@ -39,7 +39,8 @@ export interface Partition {
   /** The in-sync replicas, leader first. */
   readonly replicas: readonly Member[];
   /**
-   * The member that is receiving a replica. Applications with quorum replication also write to it.
+   * The member that is receiving a replica, or whose replica lags; it may be down. Applications with
+   * quorum replication also write to it.
    */
   readonly adding: Member | undefined;
 }

@@ -92,8 +92,8 @@ function gauges(context: HttpContext): Table<PulledOptions["read"]> {
       return partitions(({ replicas }) => replicas.filter(({ live }) => live).length < wanted);
     }],
     partitions_moving: [
-      "Partitions with a replica being added",
-      () => partitions(({ adding }) => adding !== undefined),
+      "Partitions with a replica being added to a live member",
+      () => partitions(({ adding }) => adding?.live === true),
     ],
     hook_queue_length: ["Hooks that wait or run", () => runtime()?.assignments.waiting ?? 0],
     http_streams: ["Open streams of views and events", () => counts.streams],

@@ -50,6 +50,16 @@ describe("cluster.metricsRoutes()", () => {
     await assertShows(a, "members_down 0", "partitions_under_replicated 0");
   });
 
+  it("counts no transfer to a lagging replica that is down", async () => {
+    const { a, coordination } = await settled(["a", "b", "c"]);
+    await a.store("s").set("key", 1);
+    coordination.crash("c");
+    await a.store("s").set("key", 2);
+    await coordination.advance(6_000);
+    assertEquals(a.partitions[a.partition("key")]!.adding?.name, "c");
+    await assertShows(a, "partitions_moving 0");
+  });
+
   it("counts only what a member without a majority can confirm, as the API does", async () => {
     const { a, coordination } = await settled(["a", "b", "c"]);
     coordination.split(["a"], ["b"], ["c"]);

@@ -10,9 +10,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No member of {{ $labels.job }} hears who decides."
+          summary: "No member of {{ $labels.job }} reaches the quorum."
           description: >-
-            Nobody leads and nothing is written. Start the missing members, etcd or PostgreSQL. If they are gone for good, run recover.
+            No partition has a leader. Start the missing members, etcd or PostgreSQL. If they are gone for good, run recover.
 
       - alert: ClusterMemberCutOff
         expr: |
@@ -21,7 +21,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not hear who decides, while others do."
+          summary: "{{ $labels.instance }} does not reach the quorum, while others do."
           description: >-
             It leads nothing. Its /cluster/health says whom it waits for.
 
@@ -34,7 +34,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} have no leader."
           description: >-
-            Their keys cannot be read or written. Start a member that holds them; the page shows which.
+            Their keys cannot be read or written. Start a member that has their replicas; the dashboard shows which.
 
       - alert: ClusterPartitionLost
         expr: |
@@ -43,9 +43,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Partitions of {{ $labels.job }} went on without a whole copy."
+          summary: "Partitions of {{ $labels.job }} lost all their in-sync replicas."
           description: >-
-            Confirmed writes may be gone. The events on the page name the partitions.
+            Acknowledged writes may be gone. The dashboard's events name the partitions.
 
       - alert: ClusterUnderReplicated
         expr: |
@@ -54,7 +54,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.job }} have too few copies."
+          summary: "{{ $value }} partitions of {{ $labels.job }} are under-replicated."
           description: >-
             One more failure may stop their writes. Look for members that are down, full disks and hooks that fail.
 
@@ -65,7 +65,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} members of {{ $labels.job }} are silent."
+          summary: "{{ $value }} members of {{ $labels.job }} are unreachable."
           description: >-
             Start them, or remove those that are gone for good.
 
@@ -76,7 +76,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node_id }} falls silent again and again."
+          summary: "{{ $labels.node_id }} keeps losing its lease."
           description: >-
             It crashes, or blocks its event loop for longer than leaseMs. Each time its keys wait for a new leader.
 
@@ -99,9 +99,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.job }} are moving, and none arrives."
+          summary: "{{ $value }} partitions of {{ $labels.job }} are moving, and no transfer completes."
           description: >-
-            A hook hangs, or the limits of provide are too low. The page shows the progress.
+            A hook hangs, or the limits of provide are too low. The dashboard shows the progress.
 
       - alert: ClusterHookFailing
         expr: |

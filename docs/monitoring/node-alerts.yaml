@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. They group by `job` and `cluster_name`: add the labels that tell your installations apart (`cluster`,
-# `namespace`) to every `by` and `on`. What the metrics mean: metrics.md.
+# `namespace`) to every `by` and `on`. What the metrics mean: ../reference/node-metrics.md.
 groups:
   - name: cluster-membership
     rules:
@@ -49,9 +49,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has found itself unwell for 10 minutes (score {{ $value }})."
+          summary: "{{ $labels.instance }} has had poor local health for 10 minutes (score {{ $value }})."
           description: >-
-            Its probes go unanswered or it had to contradict its own death. Compare cluster_event_loop_lag_seconds: a blocked event loop is
+            Its probes go unanswered or it had to refute suspicions. Compare cluster_event_loop_lag_seconds: a blocked event loop is
             the usual cause, a bad network to this node the other.
 
       - alert: ClusterNodeNameConflict
