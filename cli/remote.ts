@@ -33,12 +33,13 @@ export class Remote {
   /** @throws {Failure} When an address or a file is invalid. */
   constructor(invocation: Invocation, addresses: readonly string[] = addressesOf(invocation)) {
     this.#invocation = invocation;
-    this.#urls = addresses.map(urlOf);
     this.#tls = Object.fromEntries(
       ["ca", "cert", "key"].flatMap((name) =>
         invocation.all(name).map((at) => [name, readTextFile(at)])
       ),
     );
+    const hasTls = Object.keys(this.#tls).length > 0;
+    this.#urls = addresses.map((address) => urlOf(address, hasTls));
   }
 
   /** Aborts with {@link close}. */
@@ -207,10 +208,12 @@ function addressesOf(invocation: Invocation): readonly string[] {
 }
 
 /** Parses an address with the defaults of `Cluster.join()`. Errors omit the input, which may contain a password. */
-export function urlOf(text: string): URL {
+export function urlOf(text: string, hasTls: boolean = false): URL {
   const [, scheme, host = "", path = "/cluster"] = /^(\w+:\/\/)?([^/]*)(\/.*)?$/s.exec(text)!;
   const port = scheme === undefined && !/:\d+$/.test(host) ? ":7946" : "";
-  const whole = `${scheme ?? "http://"}${host.replace(/^:/, "127.0.0.1:")}${port}${path}`;
+  const whole = `${scheme ?? (hasTls ? "https://" : "http://")}${
+    host.replace(/^:/, "127.0.0.1:")
+  }${port}${path}`;
   if (/\D/.test(host) && /^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole);
   throw new Failure("usage", "an address must be host:port, or a URL with http or https");
 }

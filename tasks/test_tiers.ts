@@ -9,7 +9,7 @@ const SLOW: readonly RegExp[] = [
   /^examples\//,
   /^adapters\/(express-session|keyv|rate-limit|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
-  /^cli\/(backup|commands|operator|secret|up)_test/,
+  /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/data)_test/,
   /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
