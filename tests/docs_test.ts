@@ -1,160 +1,262 @@
-import { spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
-import { createServer } from "node:net";
+// `deno task ok` runs the manual's plain `ts` and `js` blocks. This file runs those marked `ignore`.
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
-import process from "node:process";
-import { assert } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { prints, root, runtime, saved, skippedBlocks } from "./_harness_manual.ts";
+import { freePorts } from "./_harness_members.ts";
 import { needs } from "./_needs.ts";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+const PORTS = /\b(3000|7946|7947|8080|8081|12345)\b/g;
+const get = (url, init = "{}") => `await (await fetch("http://127.0.0.1:${url}", ${init})).text()`;
+const twice = (request) => `console.log(${request}, ${request});`;
 
-const runtimes = {
-  Deno: ["run", "-A", "--quiet", "-"],
-  Bun: ["run", "-"],
-  Node: ["--conditions=source", "--input-type=module-typescript", "-"],
-} as const;
-
-/** Which of the three this is; `process.version` would not tell. */
-function here(): keyof typeof runtimes {
-  if ("Deno" in globalThis) return "Deno";
-  return "Bun" in globalThis ? "Bun" : "Node";
+function temporaryFolder() {
+  const path = mkdtempSync(`${tmpdir()}/manual-`);
+  return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, maxRetries: 5 }) };
 }
 
-/** A port that was free a moment ago. */
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer().on("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
-  });
+/** Runs a program with free ports in the place of its own, and apart from other tests' members. */
+async function run(program, expected) {
+  await prints(await isolated(program), expected);
 }
 
-/** Runs a program from a page on this runtime until it has printed what it should. */
-async function prints(program: string, expected: RegExp): Promise<void> {
-  const child = spawn(process.execPath, [...runtimes[here()]], {
-    cwd: root,
-    stdio: ["pipe", "pipe", "inherit"],
-    env: { ...process.env, NO_COLOR: "1" },
-  });
-  try {
-    child.stdin!.end(program);
-    await new Promise<void>((resolve, reject) => {
-      let printed = "";
-      child.stdout!.on("data", (chunk) => {
-        printed += chunk;
-        if (expected.test(printed)) resolve();
-      });
-      child.on("error", reject);
-      child.on("close", () => reject(new Error(`it ended; it printed: ${printed}`)));
-    });
-  } finally {
-    child.kill("SIGKILL");
-  }
+async function isolated(program) {
+  const own = [...new Set(program.match(PORTS))];
+  const free = await freePorts(own.length);
+  return program.replaceAll(PORTS, (port) => String(free[own.indexOf(port)]))
+    .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
+    .replace("process.env.PORT ?? ", "");
 }
 
-/** The first program below a heading, with free ports in the place of its own. */
-async function program(page: string, heading: string, ...ports: number[]): Promise<string> {
-  const text = readFileSync(`${root}docs/${page}`, "utf8");
-  const block = new RegExp(`^#+ ${heading}\\n[^]*?\`\`\`ts(?: ignore)?\\n([^]*?)\`\`\``, "m").exec(
-    text,
-  )
-    ?.[1];
-  assert(block !== undefined, `no program below ${heading}`);
-  let shown = block;
-  for (const port of ports) shown = shown.replaceAll(String(port), String(await freePort()));
-  return shown;
-}
+/** Pages whose first program needs a server, and the test that starts it. */
+const WITH_SERVER = {
+  "docs/operating/etcd.md": "coordination/etcd/manual_test.ts",
+  "docs/operating/postgres.md": "coordination/postgres/postgres_test.ts",
+};
 
-describe("programs in the README", needs("net", "read", "write", "run", "env"), () => {
-  const uses = [
-    ["a job runs", "", /writes the report of \d{4}-/],
-    ["a cart keeps its items", `"/carts/ada", { method: "POST", body: "tea" }`, /:1} {"items":2}/],
-    ["a page is made once", `"/pages/news"`, /(news, made at \d+) \1\n/],
-  ] as const;
-  for (const [index, [name, request, expected]] of uses.entries()) {
-    it(name, async () => {
-      const blocks = [...readFileSync(`${root}README.md`, "utf8").matchAll(/```ts.*\n([^]*?)```/g)];
-      assert(blocks.length === uses.length, "each program has its test");
-      const ask = `await (await fetch("http://127.0.0.1:3000" + ${request})).text()`;
-      const shown = (blocks[index]![1]! + (request && `console.log(${ask}, ${ask});`))
-        .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
-        .replace("process.env.PORT ?? ", "")
-        .replaceAll("3000", String(await freePort()));
-      await prints(shown, expected);
-    });
-  }
-});
-
-describe("programs in docs/", needs("net", "read", "write", "run", "env"), () => {
-  it("transport.md: the transport in this runtime's own server takes a packet", async () => {
-    const shown = await program("modules/transport.md", here(), 12345);
-    const port = /port: (\d+)/.exec(shown)![1];
-    const packet = `http2().send("127.0.0.1:${port}", Uint8Array.of(1, 2, 3));`;
-    await prints(`${shown}\n${packet}\n`, /1,\s*2,\s*3/);
-  });
-
-  it("kubernetes.md: probes without a certificate get in beside mutual TLS", async () => {
-    const shown = await program("operating/kubernetes.md", "Probes beside mutual TLS", 8080, 8081);
-    const [port, probed] = [...shown.matchAll(/port: (\d+)/g)].map(([, found]) => found);
-    const probes = `
-      import { request } from "node:https";
-      console.log("probed", await (await fetch("http://127.0.0.1:${probed}/readyz")).text());
-      // As the kubelet asks over HTTPS: it takes any certificate, and shows none.
-      request("https://127.0.0.1:${port}/readyz", { rejectUnauthorized: false })
-        .on("error", () => console.log("refused")).end();
-    `;
-    await prints(`${shown}\n${probes}\n`, /probed participant[^]*refused/);
-  });
-
-  it("embedding.md: a server of HTTP/1.1 beside the node's own port", async () => {
-    const shown = await program(
-      "modules/node-embedding.md",
-      "Express, Fastify, Next.js",
-      7946,
-      3000,
-    );
-    const port = /app\.listen\((\d+)/.exec(shown)![1];
-    const ask = `app.on("listening", async () => {
-      const response = await fetch("http://127.0.0.1:${port}/");
-      console.log("the owner is", await response.text());
-    });`;
-    await prints(`${shown}\n${ask}\n`, /the owner is a\n/);
-  });
-
-  it("embedding.md: a module that is loaded again finds the node of the first time", async () => {
-    const shown = await program("modules/node-embedding.md", "Hot reload", 7946, 7947);
-    const folder = new URL("../.runtimes/hot/", import.meta.url);
-    await mkdir(folder, { recursive: true });
-    // Where runtimes were installed, that folder is a package of its own.
-    await writeFile(new URL("cluster.ts", folder), shown.replace("@ck/cluster", "../../mod.ts"));
-    const loads = [1, 2].map((load) => `await import("${folder}cluster.ts?${load}")`);
-    await prints(
-      `const [one, two] = [${loads}];
+/** `blocks` has a string from each block that `test` receives. `on` limits it to one runtime. */
+const PROGRAMS = [
+  {
+    page: "README.md",
+    name: "a job runs",
+    blocks: ["once("],
+    test: (code) => run(code, /writes the report of \d{4}-/),
+  },
+  {
+    page: "README.md",
+    name: "a cart keeps its items",
+    blocks: ["objects("],
+    test: (code) =>
+      run(
+        code + twice(get("3000/carts/ada", `{ method: "POST", body: "tea" }`)),
+        /:1} {"items":2}/,
+      ),
+  },
+  {
+    page: "README.md",
+    name: "a page is made once",
+    blocks: ["getOrSet("],
+    test: (code) => run(code + twice(get("3000/pages/news")), /(news, made at \d+) \1\n/),
+  },
+  {
+    page: "docs/getting-started.md",
+    name: "the server counts visits",
+    on: "Node",
+    blocks: ["visits"],
+    test: (code) => run(code + twice(get("3000/home")), /ready on port[^]*visit 1,[^]*visit 2,/),
+  },
+  {
+    page: "docs/guides/channels.md",
+    name: "Socket.IO broadcasts to a room",
+    on: "Deno",
+    blocks: ["createAdapter"],
+    test: (code) =>
+      run(
+        `${code}
+      import { io as connect } from "socket.io-client";
+      connect("http://127.0.0.1:3000", { transports: ["websocket"] })
+        .on("said", (text) => console.log("heard", text)).emit("say", "hello");`,
+        /heard hello/,
+      ),
+  },
+  {
+    // `deno task tools:check` runs these three pages with the real Next.js, pm2 and Jest.
+    page: "docs/guides/nextjs.md",
+    name: "the route and the job share a member",
+    on: "Node",
+    blocks: ["// lib/cluster.ts", "// app/visits/", "// instrumentation.ts", "// lib/startup.ts"],
+    async test(...files) {
+      const folder = await saved("next", await Promise.all(files.map(isolated)));
+      await run(
+        `process.env.NEXT_RUNTIME = "nodejs";
+      await (await import("${folder}instrumentation.ts")).register();
+      const { GET } = await import("${folder}app/visits/route.ts");
+      console.log(await (await GET()).text());`,
+        /^(?=[^]*{"visits":1,"members":1})(?=[^]*writes the report)/,
+      );
+    },
+  },
+  {
+    page: "docs/guides/one-machine.md",
+    name: "a worker of pm2 starts on its own port and directory",
+    on: "Node",
+    blocks: ["// ecosystem.config.cjs", "NODE_APP_INSTANCE"],
+    async test(config, worker) {
+      using folder = temporaryFolder();
+      await run(
+        `const module = {};
+      process.chdir("${folder.path}");
+      process.env.NODE_APP_INSTANCE = "0";
+      ${config}${
+          worker.replace(/seeds: \[.*\]/, 'seeds: ["127.0.0.1:7946"]').replace("`:", "`127.0.0.1:")
+        }
+      const { existsSync } = await import("node:fs");
+      console.log(module.exports.apps[0].script, cluster.self.addr.endsWith(":7946"), existsSync("data/0"));`,
+        /server.mjs true true/,
+      );
+    },
+  },
+  {
+    page: "docs/guides/testing.md",
+    name: "the test for Jest passes",
+    on: "Node",
+    blocks: ["// visits.test.js"],
+    test: (code) =>
+      run(
+        `import { mock } from "node:test";
+      import { strictEqual } from "node:assert";
+      const jest = { useFakeTimers: () => mock.timers.enable() };
+      const expect = (found) => ({ toBe: (wanted) => strictEqual(found, wanted) });
+      const test = (name, body) => body().then(() => console.log("passed"));
+      ${code.replaceAll("require(", "await import(")}`,
+        /passed/,
+      ),
+  },
+  ...[["Deno", "Deno.serve("], ["Bun", "Bun.serve("], ["Node", "createServer"]].map((
+    [on, server],
+  ) => ({
+    page: "docs/modules/transport.md",
+    name: `the transport in ${on}'s own server takes a packet`,
+    on,
+    blocks: [server],
+    test: (code) =>
+      run(`${code}http2().send("127.0.0.1:12345", Uint8Array.of(1, 2, 3));`, /1,\s*2,\s*3/),
+  })),
+  {
+    page: "docs/modules/node-embedding.md",
+    name: "a server of HTTP/1.1 runs beside the node's own port",
+    blocks: ["createServer"],
+    test: (code) =>
+      run(
+        `${code}app.on("listening", async () => console.log("owner", ${get("3000/")}));`,
+        /owner a\n/,
+      ),
+  },
+  {
+    page: "docs/modules/node-embedding.md",
+    name: "a module that is loaded again finds the node of the first time",
+    blocks: ["// cluster.ts"],
+    async test(code) {
+      const folder = await saved("hot", [await isolated(code)]);
+      const loads = [1, 2].map((load) => `await import("${folder}cluster.ts?${load}")`);
+      await prints(
+        `const [one, two] = [${loads}];
       const isKept = await one.clusterNode() === await two.clusterNode();
       console.log(one === two ? "one module" : "two modules", isKept ? "one node" : "two nodes");`,
-      /two modules one node/,
+        /two modules one node/,
+      );
+    },
+  },
+  {
+    page: "docs/modules/raft.md",
+    name: "a member commits a command, as a group of one",
+    on: "Deno",
+    blocks: ["FileLogStore("],
+    async test(code) {
+      using folder = temporaryFolder();
+      await run(
+        `const [ca, cert, key] = ["ca", "node", "node-key"]
+        .map((name) => Deno.readTextFileSync(\`tests/testdata/tls/\${name}.pem\`));
+      const [tls, command, signal] = [{ ca, cert, key }, Uint8Array.of(7), undefined];
+      const orders = { apply: (all) => all.map(({ command }) => command[0]), snapshot: () => [], restore() {} };
+      ${
+          code.replaceAll(/.*id: "[bc]".*\n/g, "").replaceAll(
+            /10\.0\.0\.1|0\.0\.0\.0/g,
+            "127.0.0.1",
+          )
+            .replaceAll("/var/lib", folder.path)
+        }
+      console.log("result", result);`,
+        /result 7/,
+      );
+    },
+  },
+  {
+    page: "docs/operating/kubernetes.md",
+    name: "the pod's program gets ready, and leaves on SIGTERM",
+    blocks: ["POD_NAME"],
+    test: (code) =>
+      run(
+        `process.env.POD_IP = "127.0.0.1"; // the machine may have only loopback
+      ${code}
+      const response = await fetch("http://127.0.0.1:8080/readyz");
+      console.log(response.status, await response.text());
+      process.on("exit", () => console.log("it left as", node.currentState));
+      process.kill(process.pid, "SIGTERM");`,
+        /200 participant\n[^]*it left as terminating\n/,
+      ),
+  },
+  {
+    page: "docs/operating/kubernetes.md",
+    name: "probes without a certificate get in beside mutual TLS",
+    blocks: ["requestClientCert"],
+    test: (code) =>
+      run(
+        `${code}
+      import { request } from "node:https";
+      console.log("probed", ${get("8081/readyz")});
+      // As the kubelet asks over HTTPS: it takes any certificate, and shows none.
+      request("https://127.0.0.1:8080/readyz", { rejectUnauthorized: false })
+        .on("error", () => console.log("refused")).end();`,
+        /probed participant[^]*refused/,
+      ),
+  },
+];
+
+function blocksOf({ page, blocks }) {
+  return blocks.map((part) => {
+    const found = skippedBlocks().filter((one) => one.page === page && one.code.includes(part));
+    assertEquals(found.length, 1, `blocks of ${page} with ${part}`);
+    return found[0].code;
+  });
+}
+
+describe("programs in the manual", needs("net", "read", "write", "run", "env", "sys"), () => {
+  it("all run in a test", () => {
+    const all = skippedBlocks();
+    const tested = PROGRAMS.flatMap(blocksOf);
+    for (const [page, test] of Object.entries(WITH_SERVER)) {
+      assert(readFileSync(root + test, "utf8").includes(`"${page}"`), test);
+      tested.push(all.find((one) => one.page === page).code);
+    }
+    assertEquals(
+      all.filter(({ code }) => !tested.includes(code)),
+      [],
+      "give each a plain `ts` fence, or an entry in PROGRAMS",
     );
   });
 
-  it("raft.md: a job goes on though clocks go wrong by hours", async () => {
-    const shown = await program("modules/raft.md", "A job that runs on one node");
+  for (const program of PROGRAMS.filter(({ on = runtime }) => on === runtime)) {
+    it(`${program.page}: ${program.name}`, () => program.test(...blocksOf(program)));
+  }
+
+  it("docs/modules/raft.md: a job goes on though clocks go wrong by hours", async () => {
+    const page = readFileSync(`${root}docs/modules/raft.md`, "utf8");
+    const [, code] = /## A job that runs on one node\n[^]*?```ts\n([^]*?)```/.exec(page);
     const wrong = `const { now } = Date;
       let hours = 8;
       Date.now = () => now() + 3_600_000 * (hours = -hours);`;
-    await prints(`${wrong}\n${shown}\nconsole.log(done.length, "runs")`, /[3-9] runs/);
-  });
-
-  it("kubernetes.md: the pod's program gets ready, and leaves on SIGTERM", async () => {
-    const shown = await program("operating/kubernetes.md", "A Node in a pod", 8080);
-    const probe = `const response = await fetch(\`http://127.0.0.1:\${port}/readyz\`);
-      console.log(response.status, await response.text());
-      process.on("exit", () => console.log("it left as", node.currentState));
-      process.kill(process.pid, "SIGTERM");`;
-    const pod = `process.env.POD_IP = "127.0.0.1";`; // the machine may have only loopback
-    await prints(`${pod}\n${shown}\n${probe}\n`, /200 participant\n[^]*it left as terminating\n/);
+    await prints(`${wrong}\n${code}\nconsole.log(done.length, "runs")`, /[3-9] runs/);
   });
 });

@@ -1,0 +1,77 @@
+/**
+ * Finds the manual's code blocks, and runs them as programs.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+
+export const root = fileURLToPath(new URL("..", import.meta.url));
+export const runtime = "Deno" in globalThis ? "Deno" : "Bun" in globalThis ? "Bun" : "Node";
+
+const FLAGS = {
+  Deno: ["run", "-A", "--quiet", "-"],
+  Bun: ["run", "-"],
+  Node: ["--conditions=source", "--input-type=module-typescript", "-"],
+};
+
+/** The JavaScript and TypeScript blocks that `deno test --doc` may skip: all but plain `ts` and `js` fences. */
+export function skippedBlocks(): { page: string; code: string }[] {
+  const docs = readdirSync(`${root}docs`, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`);
+  return ["README.md", "CHANGELOG.md", ...docs].flatMap((page) =>
+    [...readFileSync(root + page, "utf8").matchAll(/^( *(`{3,}|~{3,})(.*))\n([^]*?)^ *\2$/gm)]
+      .filter(([, fence, , info]) =>
+        /^ *([cm]?[jt]sx?|(java|type)script)\b/i.test(info!) && !/^```[jt]s$/.test(fence!)
+      ).map((match) => ({ page, code: match[4]! }))
+  );
+}
+
+/** Saves blocks under the file names in their first lines. @returns The folder's URL. */
+export async function saved(name: string, blocks: readonly string[]): Promise<string> {
+  // Where runtimes were installed, that folder is a package of its own: import by path.
+  const folder = `.runtimes/manual/${runtime}/${name}/`;
+  const base = new URL("..", import.meta.url).href;
+  for (const code of blocks) {
+    const path = root + folder + /^\/\/ (\S+)/.exec(code)![1];
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(
+      path,
+      code.replaceAll(/"(\.[./\w]*\/\w+)"/g, '"$1.ts"')
+        .replaceAll(
+          /"@ck\/cluster(?:\/(\w+))?"/g,
+          (_, sub) => `"${base}${sub ? `${sub}/` : ""}mod.ts"`,
+        ),
+    );
+  }
+  return base + folder;
+}
+
+/** Runs a program on this runtime until it has printed what it should. */
+export async function prints(program: string, expected: RegExp): Promise<void> {
+  const child = spawn(process.execPath, FLAGS[runtime], {
+    cwd: root,
+    stdio: ["pipe", "pipe", "inherit"],
+    env: { ...process.env, NO_COLOR: "1" },
+  });
+  const timer = setTimeout(() => child.kill("SIGKILL"), 60_000);
+  try {
+    child.stdin!.end(program);
+    await new Promise<void>((resolve, reject) => {
+      let printed = "";
+      child.stdout!.on("data", (chunk) => {
+        printed += chunk;
+        if (expected.test(printed)) resolve();
+      });
+      child.on("error", reject);
+      child.on("close", () => reject(new Error(`it ended; it printed: ${printed}`)));
+    });
+  } finally {
+    clearTimeout(timer);
+    child.kill("SIGKILL");
+  }
+}
