@@ -2,7 +2,8 @@
 /**
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
  * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
- * `queue`, beside BullMQ on it; `partitions`, 64 against 1,024; `contention` on one key; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
+ * `queue`, beside BullMQ on it; `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
+ * `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause.
  *
  * @module
@@ -16,6 +17,7 @@ import type { Bench, Rows } from "./data/bench.ts";
 import { besideRedis, reads } from "./data/beside_redis.ts";
 import { capacity } from "./data/capacity.ts";
 import { plainRoute } from "./data/http.ts";
+import { observed } from "./data/observed.ts";
 import { besideBullmq } from "./data/queue.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
@@ -31,6 +33,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["queue", besideBullmq],
   ["partitions", partitions],
   ["contention", contention],
+  ["observed", observed],
   ["lru", lru],
   ["scale", scale],
   ["http", plainRoute],
