@@ -26,6 +26,7 @@ import { SessionRpc } from "./session_rpc.ts";
 import { LockWaits } from "./lock_waits.ts";
 import {
   backoffMs,
+  type HeldLocksRequest,
   type JobsRequest,
   LEADER_TIMEOUT_MS,
   type LeaderRequest,
@@ -111,6 +112,7 @@ export class JobService {
     if ("turn" in message) {
       return await this.#offered(message.partition, message.turn, message.type === "poll");
     }
+    if (message.type === "heldLocks") return await this.#heldLocks(message);
     if (message.type !== "clock") return await this.#schedulers.handle(message);
     this.#watchSkew();
     return this.#context.wallMs();
@@ -244,6 +246,20 @@ export class JobService {
     if (hold !== undefined) return isPoll ? { outcome: "busy" } : hold.reply();
     client?.reported(grant.id);
     return { outcome: "done" };
+  }
+
+  #heldLocks(request: HeldLocksRequest): Promise<unknown> | readonly AnyGrant[] | null {
+    const { partition, reign, session, relay } = request;
+    const { state, local } = this.#context;
+    if (relay) return this.#sessions.send(session, { ...request, relay: false });
+    // Until it knows of this leader, the member could still get grants from an earlier one.
+    if (session !== local.session || state.partitions[partition]?.leader?.token !== reign) {
+      return null;
+    }
+    this.#clients.get(partition)?.discardResponse();
+    return [...this.#locks.values()]
+      .filter((hold) => hold.partition === partition && hold.grant.session === session)
+      .map(({ grant }) => grant);
   }
 
   #client(partition: number): LockClient {

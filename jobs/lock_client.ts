@@ -3,6 +3,7 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { AnyGrant, LockGrant } from "./core/grant.ts";
+import { SWEEP_INTERVAL_MS } from "./core/locks.ts";
 import { dataGenerationOf } from "./grants.ts";
 import {
   backoffMs,
@@ -113,6 +114,11 @@ export class LockClient {
     this.#released.delete(id);
   }
 
+  /** Repeats the request that is in flight, as the next leader does not know of its inline grants. */
+  discardResponse(): void {
+    this.#unacknowledged = new Map(this.#unacknowledged);
+  }
+
   /** Rejects all waiters. */
   cancelAll(error: unknown): void {
     for (const id of this.#waiters.keys()) this.cancel(id, error);
@@ -169,7 +175,9 @@ export class LockClient {
   async #reportReleases(): Promise<void> {
     const { context, signal } = this.#options;
     this.#isReportDue = true;
-    await pauseAtMost(context.clock, POLL_TIMEOUT_LEASES / 2 * context.local.leaseMs, signal);
+    // Before the sweep, which would store the grant.
+    const afterMs = Math.min(POLL_TIMEOUT_LEASES * context.local.leaseMs, SWEEP_INTERVAL_MS) / 2;
+    await pauseAtMost(context.clock, afterMs, signal);
     this.#isReportDue = false;
     for (const id of this.#released) this.#cancels.add(id);
     this.#released.clear();
@@ -223,12 +231,13 @@ export class LockClient {
     }
     this.update();
     if (unacknowledged !== this.#unacknowledged) return true; // the tickets are void, and requested again
-    // Without a lease, a waiter gets its lock from a later offer.
+    // Without a lease the request is repeated, as an inline grant may not outlast its leader.
     const mayHold = context.local.session === session && context.local.holdsLease;
+    if (typeof response === "object" && waits.length > 0 && !mayHold) return false;
     for (const [index, [id, name]] of waits.entries()) {
       const token = typeof response === "object" ? response[index] : null;
       if (response === "full") this.cancel(id, fullError("take a lock", name));
-      else if (typeof token === "number" && mayHold) {
+      else if (typeof token === "number") {
         this.take(id)?.granted({ kind: "lock", name, session, id, token }, true);
       } else if (unacknowledged.delete(id)) this.#waiters.get(id)!.queued?.(session);
     }

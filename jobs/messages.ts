@@ -43,8 +43,19 @@ export type PartitionRequest = LeaderRequest & {
   readonly reign: number;
 };
 
+/** Protocol level 2: a new leader asks a session for the locks that it holds. */
+export interface HeldLocksRequest {
+  readonly type: "heldLocks";
+  readonly partition: number;
+  readonly reign: number;
+  readonly session: number;
+  /** Asks the receiver to forward it to that session. */
+  readonly relay: boolean;
+}
+
 export type JobsRequest =
   | PartitionRequest
+  | HeldLocksRequest
   /** `poll`, from protocol level 2, is an offer of a lock whose reply does not wait for the release. */
   | { readonly type: "offer" | "poll"; readonly partition: number; readonly turn: AnyGrant }
   | { readonly type: "clock" };
@@ -58,7 +69,7 @@ export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<
 /** How long a call tries to reach a leader. */
 export const LEADER_TIMEOUT_MS = 30_000;
 
-/** How long a leader waits for a polled holder, in leases. A holder reports a release by itself in half that time. */
+/** How long a leader waits for a polled holder, in leases. A holder reports a release by itself within half that time. */
 export const POLL_TIMEOUT_LEASES = 0.25;
 
 /** The delay after a number of consecutive failures. */

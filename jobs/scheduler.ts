@@ -1,3 +1,4 @@
+import { backendOf } from "../coordination/coordination.ts";
 import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { DeadlineTimer } from "../kit/deadline.ts";
@@ -10,6 +11,7 @@ import { Locks, type LocksInput, type TicketId } from "./core/locks.ts";
 import { Runs, type RunsOptions } from "./core/runs.ts";
 import type { AnyGrant, Effect, Reply, Saved } from "./core/grant.ts";
 import { scheduleOf } from "./cron.ts";
+import { heldLocksOf } from "./held_locks.ts";
 import { jobMetricsOf } from "./job_metrics.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
@@ -49,7 +51,9 @@ export class Scheduler {
   constructor(options: SchedulerOptions) {
     const { context: { clock, local }, saved, epoch, signal, isStaying } = this.#options = options;
     this.#startedMs = clock.now();
-    this.#locks = new Locks(saved, epoch);
+    // With etcd or PostgreSQL, a member can keep its lease while no other member reaches it.
+    const canAskHolders = backendOf(options.context.coordination)!.servers === undefined;
+    this.#locks = new Locks(saved, { epoch, canAskHolders });
     this.#singletons = new Singletons(saved, epoch, local.session);
     const memberNameOf = (number: number) =>
       options.context.state.members.find(({ session }) => session?.number === number)?.name;
@@ -63,6 +67,7 @@ export class Scheduler {
     schedulers.add(progress);
     signal.addEventListener("abort", () => schedulers.delete(progress));
     this.#stepLocks({ type: "begin" });
+    for (const session of this.#locks.unreported) void this.#recoverLocks(session);
     for (const core of [this.#singletons, this.#runs]) {
       this.#perform(core.step({ type: "begin" }, this.#wallMs));
     }
@@ -143,6 +148,13 @@ export class Scheduler {
     return null;
   }
 
+  async #recoverLocks(session: number): Promise<void> {
+    const held = await heldLocksOf(session, this.#options);
+    if (held === undefined) return;
+    this.#stepLocks({ type: "reported", session, held });
+    this.#arm();
+  }
+
   #stepLocks(input: LocksInput): void {
     this.#perform(this.#locks.step(input, this.#options.context.clock.now()));
   }
@@ -153,7 +165,7 @@ export class Scheduler {
 
   #tick(): void {
     this.#perform(this.#runs.step({ type: "time" }, this.#wallMs));
-    this.#stepLocks({ type: "time" });
+    this.#stepLocks({ type: "time", isFull: this.#options.store.isFull });
     this.#perform(this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
     this.#arm();
   }

@@ -17,7 +17,7 @@ const SLOW: readonly RegExp[] = [
   /^cluster\/acceptance\/(bootstrap|gossip|join|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|membership|moves|partial_failures|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(lifecycle|wire\/codec))_test/,
-  /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps))_test/,
+  /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps|lock_failover))_test/,
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,
   /^gossip\/swim\/scenarios_test/,
   /^cluster\/inventory\//,

@@ -5,17 +5,34 @@ export type TicketId = Pick<LockGrant, "session" | "id">;
 
 export type LocksInput =
   | { readonly type: "begin" }
-  | { readonly type: "time" }
+  /** `isFull`: nothing can be stored. */
+  | { readonly type: "time"; readonly isFull: boolean }
   /** `inline`: a free lock is granted in the response, so it needs no offer yet. */
   | { readonly type: "wait"; readonly name: string; readonly inline: boolean } & TicketId
   /** The caller has stopped waiting, or has released an inline grant. */
   | { readonly type: "cancel" } & TicketId
+  /** What a registered session holds. It accepts no further inline grant of an earlier leader. */
+  | { readonly type: "reported"; readonly session: number; readonly held: readonly LockGrant[] }
   | Replied<LockGrant>;
 
+/** Options of {@link Locks}. */
+export interface LocksOptions {
+  readonly epoch: number;
+  /** Whether a later leader can reach every session that has a lease. If not, every grant is stored. */
+  readonly canAskHolders: boolean;
+}
+
 const PREFIX = "lock ";
+const SESSION_PREFIX = "lock-session ";
+/** No larger token has been issued. */
 const LAST_TOKEN = "locks";
-/** An inline grant is offered after one to two of these intervals, in case its release is never sent. */
-const SWEEP_INTERVAL_MS = 250;
+const TOKEN_BLOCK = 1_024;
+/** An inline grant is stored and offered after one to two of these intervals, in case its release is never sent. */
+export const SWEEP_INTERVAL_MS = 250;
+/** How long a session stays registered after its last inline grant. Longer than a sweep takes to store that grant. */
+const REGISTERED_MS = 4 * SWEEP_INTERVAL_MS;
+
+const NO_EFFECTS: readonly never[] = [];
 
 function keyOf({ session, id }: TicketId): string {
   return `${PREFIX}${session} ${id}`;
@@ -24,23 +41,40 @@ function keyOf({ session, id }: TicketId): string {
 /**
  * The ticket locks of one partition. A waiter's ticket is its fencing token, so passing a lock on
  * needs no write. All names share one counter, so an unused lock leaves nothing stored.
+ *
+ * A free lock needs no write either. Tokens are reserved in blocks, and the session is registered
+ * in place of its grants: the next leader grants nothing until each registered session has reported
+ * what it holds, or has ended. A ticket is stored before it waits or is offered.
  */
 export class Locks {
+  readonly #canAskHolders: boolean;
   readonly #grants = new Map<string, LockGrant>();
   readonly #queues = new Map<string, Set<LockGrant>>();
-  /** Inline grants that have not been offered, with the time of each, oldest first. */
+  /** Inline grants that have not been offered, and may not be stored, with the time of each, oldest first. */
   readonly #unoffered = new Map<LockGrant, number>();
+  /** Sessions that may hold grants that are not stored, with the time of the latest. */
+  readonly #registered = new Map<number, number>();
+  readonly #unreported: Set<number>;
   #deadline = Infinity;
   #lastToken: number;
+  #reservedToken = 0;
 
-  constructor(saved: Saved, epoch: number) {
+  constructor(saved: Saved, { epoch, canAskHolders }: LocksOptions) {
+    this.#canAskHolders = canAskHolders;
     this.#lastToken = Math.max(epoch, saved.get(LAST_TOKEN) as number | undefined ?? 0);
-    const grants = [...savedWithPrefix<LockGrant>(saved, PREFIX).values()];
-    for (const grant of grants.sort((a, b) => a.token - b.token)) this.#enqueue(grant);
+    this.#unreported = new Set([...savedWithPrefix(saved, SESSION_PREFIX).keys()].map(Number));
+    for (const grant of savedWithPrefix<LockGrant>(saved, PREFIX).values()) {
+      this.#grants.set(keyOf(grant), grant);
+    }
   }
 
   get deadline(): number {
     return this.#deadline;
+  }
+
+  /** The sessions that earlier leaders registered. No ticket is in a queue until all have reported. */
+  get unreported(): ReadonlySet<number> {
+    return this.#unreported;
   }
 
   /** The token of a ticket that is first in its queue. */
@@ -59,50 +93,98 @@ export class Locks {
   step(input: LocksInput, now: number): readonly Effect[] {
     switch (input.type) {
       case "begin":
-        return [...this.#queues.keys()].flatMap((name) => this.#offer(name));
+        return this.#resume(now);
+      case "reported":
+        return this.#reported(input.session, input.held, now);
       case "time":
-        return now < this.#deadline ? [] : this.#sweep(now);
-      case "wait": {
-        if (this.#grants.has(keyOf(input))) return [];
-        const { name, session, id } = input;
-        const grant: LockGrant = { kind: "lock", name, session, id, token: ++this.#lastToken };
-        const holder = this.#first(name);
-        this.#enqueue(grant);
-        if (holder === undefined && input.inline) {
-          this.#unoffered.set(grant, now);
-          this.#deadline = Math.min(this.#deadline, now + SWEEP_INTERVAL_MS);
-        }
-        // Under contention the leader must learn of the release at once, from the reply to an offer.
-        const mustOffer = holder === undefined ? !input.inline : this.#unoffered.delete(holder);
-        return [
-          { type: "save", key: keyOf(grant), value: grant },
-          { type: "save", key: LAST_TOKEN, value: grant.token },
-          ...mustOffer ? this.#offer(name) : [],
-        ];
-      }
+        return now < this.#deadline ? NO_EFFECTS : this.#sweep(now, input.isFull);
+      case "wait":
+        return this.#wait(input, now);
       case "cancel":
         return this.#remove(keyOf(input));
       case "replied": {
         const { grant, outcome } = input;
-        if (this.#first(grant.name)?.token !== grant.token) return [];
+        if (this.#first(grant.name)?.token !== grant.token) return NO_EFFECTS;
         return outcome === "busy" ? this.#offer(grant.name) : this.#remove(keyOf(grant));
       }
     }
   }
 
-  #sweep(now: number): readonly Effect[] {
+  #reported(session: number, held: readonly LockGrant[], now: number): readonly Effect[] {
+    if (!this.#unreported.delete(session)) return NO_EFFECTS;
+    this.#registered.set(session, now);
+    const effects: Effect[] = [];
+    for (const grant of held) {
+      const key = keyOf(grant);
+      const stored = this.#grants.get(key);
+      this.#grants.set(key, grant);
+      if (stored === undefined) this.#unoffered.set(grant, now);
+      // A delayed copy of its request has taken a second ticket.
+      else if (stored.token !== grant.token) effects.push({ type: "save", key, value: grant });
+    }
+    return [...effects, ...this.#resume(now)];
+  }
+
+  /** Builds the queues, once all holders are known. */
+  #resume(now: number): readonly Effect[] {
+    if (this.#unreported.size > 0) return NO_EFFECTS;
+    const grants = [...this.#grants.values()].sort((a, b) => a.token - b.token);
+    for (const grant of grants) this.#enqueue(grant);
+    if (this.#registered.size > 0) this.#deadline = now + SWEEP_INTERVAL_MS;
+    return [...this.#queues].flatMap(([name, queue]) => {
+      if (queue.size === 1 && this.#unoffered.has(this.#first(name)!)) return [];
+      return [...[...queue].flatMap((grant) => this.#store(grant)), ...this.#offer(name)];
+    });
+  }
+
+  #wait(input: Extract<LocksInput, { type: "wait" }>, now: number): readonly Effect[] {
+    const { name, session, id, inline } = input;
+    const key = keyOf(input);
+    if (this.#grants.has(key)) return NO_EFFECTS;
+    const grant: LockGrant = { kind: "lock", name, session, id, token: ++this.#lastToken };
+    const effects: Effect[] = [];
+    if (grant.token > this.#reservedToken) {
+      this.#reservedToken = grant.token + TOKEN_BLOCK;
+      effects.push({ type: "save", key: LAST_TOKEN, value: this.#reservedToken });
+    }
+    this.#grants.set(key, grant);
+    const save = { type: "save", key, value: grant } as const;
+    if (this.#unreported.size > 0) return [...effects, save];
+    const holder = this.#first(name);
+    this.#enqueue(grant);
+    if (holder !== undefined || !inline) {
+      // Under contention the leader must learn of the release at once, from the reply to an offer.
+      const mustOffer = holder === undefined || this.#unoffered.has(holder);
+      return [...effects, save, ...mustOffer ? this.#offer(name) : NO_EFFECTS];
+    }
+    this.#unoffered.set(grant, now);
+    this.#deadline = Math.min(this.#deadline, now + SWEEP_INTERVAL_MS);
+    if (!this.#canAskHolders) return [...effects, save];
+    if (!this.#registered.has(session)) {
+      effects.push({ type: "save", key: SESSION_PREFIX + session, value: true });
+    }
+    this.#registered.set(session, now);
+    return effects;
+  }
+
+  #sweep(now: number, isFull: boolean): readonly Effect[] {
+    this.#deadline = now + SWEEP_INTERVAL_MS;
+    if (isFull) return NO_EFFECTS;
     const effects: Effect[] = [];
     for (const [grant, sinceMs] of this.#unoffered) {
       if (now < sinceMs + SWEEP_INTERVAL_MS) break;
-      this.#unoffered.delete(grant);
       effects.push(...this.#offer(grant.name));
     }
-    this.#deadline = this.#unoffered.size === 0 ? Infinity : now + SWEEP_INTERVAL_MS;
+    for (const [session, sinceMs] of this.#registered) {
+      if (now < sinceMs + REGISTERED_MS) continue;
+      this.#registered.delete(session);
+      effects.push({ type: "deleteLazily", key: SESSION_PREFIX + session });
+    }
+    if (this.#unoffered.size + this.#registered.size === 0) this.#deadline = Infinity;
     return effects;
   }
 
   #enqueue(grant: LockGrant): void {
-    this.#grants.set(keyOf(grant), grant);
     this.#queues.set(grant.name, (this.#queues.get(grant.name) ?? new Set<LockGrant>()).add(grant));
   }
 
@@ -110,20 +192,27 @@ export class Locks {
     return this.#queues.get(name)?.values().next().value;
   }
 
+  #store(grant: LockGrant): readonly Effect[] {
+    if (!this.#unoffered.delete(grant) || !this.#canAskHolders) return NO_EFFECTS;
+    return [{ type: "save", key: keyOf(grant), value: grant }];
+  }
+
   #offer(name: string): readonly Effect[] {
     const grant = this.#first(name);
-    return grant === undefined ? [] : [{ type: "offer", grant, after: keyOf(grant) }];
+    if (grant === undefined) return NO_EFFECTS;
+    return [...this.#store(grant), { type: "offer", grant, after: keyOf(grant) }];
   }
 
   #remove(key: string): readonly Effect[] {
     const grant = this.#grants.get(key);
-    if (grant === undefined) return [];
+    if (grant === undefined) return NO_EFFECTS;
     const wasFirst = this.#first(grant.name) === grant;
-    const queue = this.#queues.get(grant.name)!;
+    const queue = this.#queues.get(grant.name);
     this.#grants.delete(key);
-    queue.delete(grant);
-    this.#unoffered.delete(grant);
-    if (queue.size === 0) this.#queues.delete(grant.name);
-    return [{ type: "deleteLazily", key }, ...wasFirst ? this.#offer(grant.name) : []];
+    queue?.delete(grant);
+    if (queue?.size === 0) this.#queues.delete(grant.name);
+    // Such a grant is alone in its queue.
+    if (this.#unoffered.delete(grant) && this.#canAskHolders) return NO_EFFECTS;
+    return [{ type: "deleteLazily", key }, ...wasFirst ? this.#offer(grant.name) : NO_EFFECTS];
   }
 }

@@ -122,7 +122,7 @@ describe("exclusive()", () => {
     );
   });
 
-  it("a steady stream of locks costs one write each", SLOW, async () => {
+  it("a steady stream of locks costs no write", SLOW, async () => {
     const members = await Members.of("a", 1);
     const [cluster] = members.around("x");
     const first = await members.finish(exclusive(cluster, "x", (lock) => lock));
@@ -135,7 +135,7 @@ describe("exclusive()", () => {
     for (let i = 0; i < 20; i++) {
       await Promise.all([exclusive(cluster, `${i}`, () => {}), members.world.advance(70)]);
     }
-    assertEquals(writes, 20);
+    assertEquals(writes, 0);
   });
 
   it("refuses the 10,001st waiter; close() ends waiters and waits for work", SLOW, async () => {

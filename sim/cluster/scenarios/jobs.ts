@@ -45,6 +45,15 @@ export const scenario: Scenario = {
       }],
     },
     {
+      name: "held-locks-not-reported",
+      what: "A new leader does not learn of the locks that were granted without a write.",
+      patches: [{
+        file: "jobs/scheduler.ts",
+        search: '{ type: "reported", session, held }',
+        replace: '{ type: "reported", session, held: [] }',
+      }],
+    },
+    {
       name: "singleton-grant-not-stored",
       what: "A singleton task on another member than the leader is not stored.",
       patches: [{
@@ -109,7 +118,7 @@ export const scenario: Scenario = {
     },
     {
       name: "inline-grant-before-commit",
-      what: "A response grants a lock before its ticket is committed.",
+      what: "A response grants a lock before its token and session are committed.",
       patches: [{
         file: "jobs/scheduler.ts",
         search: "return await store.committed() ?",
