@@ -187,9 +187,13 @@ export class LockClient {
   async #flush(): Promise<void> {
     if (this.#isSending) return;
     this.#isSending = true;
-    const { context, signal } = this.#options;
+    const { context, partition, signal } = this.#options;
     await undefined; // batches the calls of this turn
     for (let failures = 0; this.#hasChanges && !signal.aborted;) {
+      // A lock from this member itself needs no I/O, so a loop of calls would block the event loop.
+      if (context.state.partitions[partition]?.leader?.session === context.local.session) {
+        await new Promise<void>((resolve) => context.defer(resolve));
+      }
       if (await this.#sendUpdate()) failures = 0;
       else {
         this.#expireWaiters();

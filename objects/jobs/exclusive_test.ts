@@ -138,6 +138,20 @@ describe("exclusive()", () => {
     assertEquals(writes, 0);
   });
 
+  it("a loop of locks on their leader lets other work run", SLOW, async () => {
+    const members = await Members.of("a", 1);
+    const [cluster] = members.around("x");
+    const { defer } = internalsOf(cluster, "test").running("test");
+    const loop = async () => {
+      await exclusive(cluster, "x", () => {});
+      let hasRun = false;
+      defer(() => hasRun = true);
+      for (let i = 0; i < 3; i++) await exclusive(cluster, "x", () => {});
+      return hasRun;
+    };
+    assert(await members.finish(loop()));
+  });
+
   it("refuses the 10,001st waiter; close() ends waiters and waits for work", SLOW, async () => {
     const members = await Members.of("a");
     const [cluster] = members.around("x");
