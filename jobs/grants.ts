@@ -19,6 +19,25 @@ export function dataGenerationOf({ state }: MemberContext, partition: number): s
   return `${state.cluster} ${state.partitions[partition]?.lost}`;
 }
 
+/** `signal` is an own property, so that it can be spread. A getter in an object literal would give each object its own shape. */
+class LazyHeld implements Held {
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    get(this: LazyHeld) {
+      return this.#abort.signal;
+    },
+  };
+  readonly token: number;
+  declare readonly signal: AbortSignal;
+  readonly #abort: LazyAbort;
+
+  constructor(token: number, abort: LazyAbort) {
+    this.token = token;
+    this.#abort = abort;
+    Object.freeze(Object.defineProperty(this, "signal", LazyHeld.#SIGNAL));
+  }
+}
+
 /** A grant that this member has accepted. */
 export class HeldGrant {
   readonly held: Held;
@@ -43,16 +62,11 @@ export class HeldGrant {
     this.grant = grant;
     this.partition = partition;
     this.dataGeneration = dataGenerationOf(context, partition);
-    const abort = this.#abort = new LazyAbort((error) => {
+    this.#abort = new LazyAbort((error) => {
       const { kind, name } = grant;
       context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, { name, error });
     });
-    this.held = Object.freeze({
-      token: grant.token,
-      get signal() {
-        return abort.signal;
-      },
-    });
+    this.held = new LazyHeld(grant.token, this.#abort);
   }
 
   get isAborted(): boolean {

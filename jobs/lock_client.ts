@@ -1,4 +1,4 @@
-import { memberOf } from "../coordination/core/state.ts";
+import { type MemberId, memberOf, type State } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import type { Declaration } from "./core/declarations.ts";
@@ -52,6 +52,7 @@ export class LockClient {
   #hadJobs = false;
   #isSending = false;
   #sequence = 0;
+  #seen: { readonly state: State; readonly member: MemberId } | undefined;
   #epoch: number | undefined;
   /** Tickets stay valid while this is unchanged. */
   #queueGeneration = "";
@@ -141,7 +142,10 @@ export class LockClient {
   /** Call when the cluster state has changed. */
   update(): void {
     const { context, partition } = this.#options;
-    const epoch = context.state.partitions[partition]?.leader?.token;
+    const { state, local: { member } } = context;
+    if (state === this.#seen?.state && member === this.#seen.member) return;
+    this.#seen = { state, member };
+    const epoch = state.partitions[partition]?.leader?.token;
     const queueGeneration = `${this.#session} ${dataGenerationOf(context, partition)}`;
     if (epoch === this.#epoch && queueGeneration === this.#queueGeneration) return;
     if (queueGeneration !== this.#queueGeneration) {
@@ -224,10 +228,10 @@ export class LockClient {
       reign: leader.token,
       session,
       number: ++this.#sequence,
-      ...(declares && { declarations: [...this.#declarations] }),
+      declarations: declares ? [...this.#declarations] : undefined,
       waits,
       cancels,
-      ...(levelOf(context.state) >= 2 && { inline: true }),
+      inline: levelOf(context.state) >= 2 || undefined,
     });
     if (response === null) {
       this.#mustDeclare ||= declares;

@@ -18,11 +18,11 @@ export interface SessionUpdate {
   /** Sequence number, so that a late message cannot replace newer declarations. */
   readonly number: number;
   /** All declarations for the partition; omitted while the leader knows them. */
-  readonly declarations?: readonly Declaration[];
+  readonly declarations?: readonly Declaration[] | undefined;
   readonly waits: readonly (readonly [id: number, name: string])[];
   readonly cancels: readonly number[];
   /** Protocol level 2: asks for free locks to be granted in the response. */
-  readonly inline?: true;
+  readonly inline?: true | undefined;
 }
 
 /** With `inline`, a token for each of `waits` that is granted, and `null` for each that is queued. */

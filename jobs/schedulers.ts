@@ -25,7 +25,10 @@ export interface SchedulersOptions extends Pick<SchedulerOptions, "context" | "s
 /** One leader epoch. It outlives its schedulers, as members declare only once for each epoch. */
 interface LedPartition {
   readonly token: number;
-  readonly declared: Map<number, Required<Pick<SessionUpdate, "number" | "declarations">>>;
+  readonly declared: Map<
+    number,
+    { readonly number: number; readonly declarations: readonly Declaration[] }
+  >;
   scheduler?: Scheduler | undefined;
   store?: StateStore;
 }
