@@ -4,13 +4,13 @@ import { describe, it } from "node:test";
 import { needs } from "./_needs.ts";
 
 const root = new URL("..", import.meta.url);
-const page = "docs/internals/rule-codes.md";
+const pages = ["docs/internals/rule-codes.md", "gossip/CHECKS.md"];
 
 /** Comments and strings, where codes appear. */
 const PROSE = /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`/g;
 const CODE = /(?<![\w.#+/-])(?!V8\b)[A-Z]-?\d{1,3}(?![\w-])/g;
 
-/** The section of the page that covers a file. Other modules must cite no codes. */
+/** The list of codes that covers a file. Other modules must cite no codes. */
 function partOf(file: string): string {
   if (file.includes("scuttlebutt")) return "Scuttlebutt";
   if (file.includes("raft")) return "Raft";
@@ -25,12 +25,17 @@ function sources(): string[] {
 }
 
 describe("rule codes", needs("read"), () => {
-  it(`each that the sources use is explained in ${page}, once`, () => {
-    const parts = readFileSync(new URL(page, root), "utf8").split(/^## /m).slice(1);
-    const known = new Map(parts.map((part) => [
-      part.slice(0, part.indexOf("\n")),
-      [...part.matchAll(/^- `([A-Z]-?\d+)` /gm)].map(([, code]) => code!),
-    ]));
+  it(`each that the sources use is explained, once`, () => {
+    const [raft, gossip] = pages.map((page) => readFileSync(new URL(page, root), "utf8"));
+    const [swim, scuttlebutt] = gossip!.split("# Conformance of Scuttlebutt");
+    const known = new Map(
+      Object.entries({ Raft: raft!, SWIM: swim!, Scuttlebutt: scuttlebutt! }).map((
+        [part, text],
+      ) => [
+        part,
+        [...text.matchAll(/^(?:- `|\| )([A-Z]-?\d+)[` ]/gm)].map(([, code]) => code!),
+      ]),
+    );
     for (const [part, codes] of known) assertEquals(codes, [...new Set(codes)], part);
     const used = new Set<string>();
     const missing = new Set<string>();
@@ -42,6 +47,6 @@ describe("rule codes", needs("read"), () => {
       }
     }
     assert(used.size > 200, "the codes are no longer found");
-    assertEquals([...missing], [], `add a line for each to ${page}`);
+    assertEquals([...missing], [], `add a line for each to ${pages.join(" or ")}`);
   });
 });
