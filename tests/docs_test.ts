@@ -8,6 +8,7 @@ import { freePorts } from "./_harness_members.ts";
 import { needs } from "./_needs.ts";
 
 const PORTS = /\b(3000|7946|7947|8080|8081|12345)\b/g;
+const PEM = { "ca.crt": "ca", "tls.crt": "node", "tls.key": "node-key" };
 const get = (url, init = "{}") => `await (await fetch("http://127.0.0.1:${url}", ${init})).text()`;
 const twice = (request) => `console.log(${request}, ${request});`;
 
@@ -194,32 +195,19 @@ const PROGRAMS = [
   },
   {
     page: "docs/operating/kubernetes.md",
-    name: "the pod's program gets ready, and leaves on SIGTERM",
+    name: "a pod is probed without a certificate beside mutual TLS, and leaves on SIGTERM",
     blocks: ["POD_NAME"],
     test: (code) =>
       run(
-        `process.env.POD_IP = "127.0.0.1"; // the machine may have only loopback
-      ${code}
-      const response = await fetch("http://127.0.0.1:8080/readyz");
-      console.log(response.status, await response.text());
-      process.on("exit", () => console.log("it left as", node.currentState));
-      process.kill(process.pid, "SIGTERM");`,
-        /200 participant\n[^]*it left as terminating\n/,
-      ),
-  },
-  {
-    page: "docs/operating/kubernetes.md",
-    name: "probes without a certificate get in beside mutual TLS",
-    blocks: ["requestClientCert"],
-    test: (code) =>
-      run(
-        `${code}
+        `Object.assign(process.env, { POD_NAME: "a", POD_IP: "127.0.0.1", PEERS: "localhost" });
+      ${code.replaceAll(/"\/tls\/(.*?)"/g, (_, file) => `"tests/testdata/tls/${PEM[file]}.pem"`)}
       import { request } from "node:https";
       console.log("probed", ${get("8081/readyz")});
+      process.on("exit", () => console.log("it left as", node.currentState));
       // As the kubelet asks over HTTPS: it takes any certificate, and shows none.
       request("https://127.0.0.1:8080/readyz", { rejectUnauthorized: false })
-        .on("error", () => console.log("refused")).end();`,
-        /probed participant[^]*refused/,
+        .on("error", () => process.kill(process.pid, "SIGTERM")).end();`,
+        /probed participant\n[^]*it left as terminating\n/,
       ),
   },
 ];
