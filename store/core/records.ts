@@ -5,7 +5,7 @@
  * @module
  */
 import type { Change, RequestId } from "./change.ts";
-import type { SnapshotChunk, SnapshotId } from "./messages.ts";
+import type { ReplicaId, SnapshotChunk, SnapshotId } from "./messages.ts";
 
 /** A change without field names. */
 export type PackedChange = readonly [
@@ -31,6 +31,20 @@ export type ReplicaRecord =
   | readonly [type: "whole"]
   /** Nothing waits for its sync, since the next leader announces the commit index again. */
   | readonly [type: "done", commitIndex: number];
+
+/** A record of the write-ahead log. */
+export type WalRecord =
+  | readonly [partition: number, record: ReplicaRecord]
+  | readonly [type: "cluster", lineage: string]
+  | readonly [
+    type: "make",
+    partition: number,
+    id: ReplicaId,
+    storedSince: number,
+    isComplete: boolean,
+  ]
+  | readonly [type: "rename", partition: number, id: ReplicaId]
+  | readonly [type: "drop", partition: number];
 
 export function packChange(
   { position, epoch, timeMs, writes, request, result }: Change,

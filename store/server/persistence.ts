@@ -7,18 +7,16 @@ import {
 } from "../../coordination/core/state.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
 import { lineageOf } from "./assignments.ts";
-import { Replicas, type WalRecord } from "./replicas.ts";
-
-type Options = JournalOptions<WalRecord>;
+import { Replicas } from "./replicas.ts";
 
 /** Opens a simulated disk. */
-export type OpenDisk = (clock: Options["clock"]) => Options["files"];
+export type OpenDisk = (clock: JournalOptions["clock"]) => JournalOptions["files"];
 
 /** Small, so that simulations compact and extend their logs often. */
 const SIMULATED_LOG = { directory: "data", slackBytes: 1_024, aheadBytes: 1_024 };
 
 /** Options of {@link Persistence}. */
-export interface PersistenceOptions extends Pick<Options, "clock" | "defer" | "logger"> {
+export interface PersistenceOptions extends Pick<JournalOptions, "clock" | "defer" | "logger"> {
   /** The member's directory; `undefined`: all data is in memory. */
   readonly dir: string | OpenDisk | undefined;
   /** Whether the application has partition data of its own that a restart loses. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ReplicaId } from "../core/messages.ts";
-import type { ReplicaRecord } from "../core/records.ts";
+import type { WalRecord } from "../core/records.ts";
 import { Replica } from "../core/replica.ts";
 import { recordsOf } from "../core/snapshot.ts";
 import { Usage } from "../core/usage.ts";
@@ -23,20 +23,6 @@ export interface LocalReplica {
   hasLaggingPeer: boolean;
 }
 
-/** A record of the write-ahead log. */
-export type WalRecord =
-  | readonly [partition: number, record: ReplicaRecord]
-  | readonly [type: "cluster", lineage: string]
-  | readonly [
-    type: "make",
-    partition: number,
-    id: ReplicaId,
-    storedSince: number,
-    isComplete: boolean,
-  ]
-  | readonly [type: "rename", partition: number, id: ReplicaId]
-  | readonly [type: "drop", partition: number];
-
 /** Committed changes that are retained for lagging replicas, over all partitions. */
 const RETAINED_BYTES = 64 * 1024 * 1024;
 /** With persistence more are useful, as long as they are smaller than a snapshot. */
@@ -46,12 +32,12 @@ const RETAINED_CHANGES = 2_048;
 const CHUNK_BYTES = 64 * 1024;
 
 /** All replicas of one member. */
-export class Replicas implements JournalContent<WalRecord> {
+export class Replicas implements JournalContent {
   readonly all: Map<number, LocalReplica> = new Map();
   readonly usage: Usage = new Usage();
   /** The cluster that they belong to; empty before there was one. */
   lineage: string = "";
-  journal: Journal<WalRecord> | undefined;
+  journal: Journal | undefined;
   /** The member's memory budget. Retained changes use only what the data leaves of it. */
   maxBytes: number = Infinity;
   #hash = keyHash("");
@@ -74,7 +60,7 @@ export class Replicas implements JournalContent<WalRecord> {
   }
 
   /** Writes to a journal, whose records were replayed, from now on. */
-  attach(journal: Journal<WalRecord>): void {
+  attach(journal: Journal): void {
     this.journal = journal;
     for (const [partition, { replica }] of this.all) {
       replica.isUnconfirmed = true;

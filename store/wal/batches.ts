@@ -2,17 +2,18 @@
  * The format of logs and snapshots: a sequence of batches.
  *
  * ```txt
- * ff 63 6b 64 | length of the text | CRC-32 | JSON in UTF-8      numbers: 4 bytes, big-endian
+ * ff 63 6b 64 | length of the body | CRC-32 | body      numbers: 4 bytes, big-endian
  * ```
  *
- * The checksum covers the length and the text, and is seeded with the offset, so a batch is valid only where it was written. UTF-8 has no
- * byte `ff`, so no value can look like a batch.
+ * The checksum covers the length and the body, and is seeded with the offset, so a batch is valid only where it was written. Keys and
+ * values are stored in UTF-8, which has no byte `ff`, so none can look like a batch.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "../../kit/machine_crc32.ts";
 import type { OpenFile } from "../../kit/files/file_system.ts";
+import type { Body } from "./batch_body.ts";
 
 /** Files stay in format 1 while the cluster is at protocol level 1. */
 export const LATEST_FORMAT = 2;
@@ -26,22 +27,26 @@ export interface FileHeader {
 
 const MAGIC = 0xff636b64;
 const HEADER_BYTES = 12;
+const EMPTY_HEADER = new Uint8Array(HEADER_BYTES);
 const WINDOW_BYTES = 1024 * 1024;
 
-/** Encodes JSON as the batch at an offset. */
-export function encodeBatch(text: string, offset: number): Uint8Array {
-  const length = Buffer.byteLength(text);
-  const bytes = Buffer.allocUnsafe(HEADER_BYTES + length);
+/** Encodes the batch at an offset. */
+export function encodeBatch(body: Body, offset: number): Uint8Array {
+  const bytes = Buffer.concat([EMPTY_HEADER, ...body]);
   bytes.writeUInt32BE(MAGIC, 0);
-  bytes.writeUInt32BE(length, 4);
-  bytes.write(text, HEADER_BYTES);
+  bytes.writeUInt32BE(bytes.length - HEADER_BYTES, 4);
   bytes.writeUInt32BE(checksumOf(bytes, offset), 8);
   return bytes;
 }
 
-/** The text of a {@link FileHeader}. */
-export function encodeHeader(format: number, logBytes: number): string {
-  return JSON.stringify({ format, logBytes } satisfies FileHeader);
+/** The body of a {@link FileHeader}. */
+export function encodeHeader(format: number, logBytes: number): Body {
+  return [Buffer.from(JSON.stringify({ format, logBytes } satisfies FileHeader))];
+}
+
+/** `undefined` if the body holds records. */
+export function decodeHeader(body: Buffer): FileHeader | undefined {
+  return body[0] === "{".charCodeAt(0) ? JSON.parse(body.toString()) : undefined;
 }
 
 function checksumOf(batch: Uint8Array, offset: number): number {
@@ -64,13 +69,13 @@ export class BatchReader {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Decodes the next batch; `undefined` if there is no valid one at this offset. */
-  async next(): Promise<unknown> {
+  /** The body of the next batch; `undefined` if there is no valid one at this offset. */
+  async next(): Promise<Buffer | undefined> {
     const batch = await this.#batchAt(this.offset);
     if (batch === undefined) return undefined;
     this.offset += batch.length;
     this.last = batch;
-    return JSON.parse(batch.toString("utf8", HEADER_BYTES));
+    return batch.subarray(HEADER_BYTES);
   }
 
   /** Whether a valid batch follows. That proves corruption, not a torn write, as each batch is synced before the next. */

@@ -4,7 +4,9 @@
  * @module
  */
 import type { FileSystem } from "../../kit/files/file_system.ts";
-import { BatchReader, type FileHeader, LATEST_FORMAT } from "./batches.ts";
+import type { WalRecord } from "../core/records.ts";
+import { decodeBody } from "./batch_body.ts";
+import { BatchReader, decodeHeader, type FileHeader, LATEST_FORMAT } from "./batches.ts";
 
 /** The location of a journal. */
 export interface Folder {
@@ -26,7 +28,10 @@ export interface Recovered {
 const NAME = /^(log|snapshot)-([1-9]\d*)(\.tmp)?$/;
 
 /** Replays every synced record, in order. @throws {Error} When a file is damaged, missing, or of a later format. */
-export async function recover(folder: Folder, apply: (record: never) => void): Promise<Recovered> {
+export async function recover(
+  folder: Folder,
+  apply: (record: WalRecord) => void,
+): Promise<Recovered> {
   const { files, directory } = folder;
   const names = await files.list(directory);
   const highest = (kind: string) =>
@@ -78,29 +83,31 @@ export async function removeObsolete(
 async function replay(
   folder: Folder,
   name: string,
-  apply: (record: never) => void,
+  apply: (record: WalRecord) => void,
 ): Promise<{ header: FileHeader; end: FileHeader | undefined; offset: number }> {
   const path = `${folder.directory}/${name}`;
   const file = await folder.files.open(path, "write");
   try {
     const reader = new BatchReader(file, await file.sizeBytes());
-    const header = await reader.next() as FileHeader | undefined;
+    const first = await reader.next();
+    const header = first && decodeHeader(first);
     if (header === undefined) throw damaged(folder, name, "is damaged at its beginning");
     if (!(header.format <= LATEST_FORMAT)) {
       throw new Error(
         `Cannot read ${path} as its format must be at most ${LATEST_FORMAT}: current value is ${header.format}, of a later version`,
       );
     }
-    let batch = await reader.next();
-    for (; Array.isArray(batch); batch = await reader.next()) {
-      for (const record of batch) apply(record as never);
+    let end: FileHeader | undefined;
+    for (let body; end === undefined && (body = await reader.next());) {
+      end = decodeHeader(body);
+      if (end === undefined) decodeBody(body, apply);
     }
     const { offset, last } = reader;
     if (await reader.hasLaterBatch()) throw damaged(folder, name, `is damaged at byte ${offset}`);
     // The previous process may have exited before its last sync, or after one that failed.
     await file.write(last, offset - last.length);
     await file.sync();
-    return { header, end: batch as FileHeader | undefined, offset };
+    return { header, end, offset };
   } finally {
     await file.close();
   }

@@ -5,24 +5,26 @@
  */
 import { abortable } from "@std/async";
 import type { Logger } from "../../kit/logger.ts";
+import type { WalRecord } from "../core/records.ts";
+import { type Body, BodyEncoder } from "./batch_body.ts";
 import { LATEST_FORMAT } from "./batches.ts";
 import { recover, type Recovered, removeObsolete } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
 import { writeSnapshot } from "./snapshot.ts";
 
 /** The state that a journal persists. */
-export interface JournalContent<R> {
+export interface JournalContent {
   /** Replays a record. */
-  apply(record: R): void;
+  apply(record: WalRecord): void;
   /** Records that replace all earlier ones. They are read lazily, while the state changes. */
-  snapshot(): Iterable<R>;
+  snapshot(): Iterable<WalRecord>;
   /** The estimated size of a snapshot. */
   readonly bytes: number;
 }
 
 /** Options of {@link Journal.open}. */
-export interface JournalOptions<R> extends LogFileOptions {
-  readonly content: JournalContent<R>;
+export interface JournalOptions extends LogFileOptions {
+  readonly content: JournalContent;
   readonly logger: Logger;
   readonly defer: (act: () => void) => void;
   /** {@link Journal.hasFailed} has changed. */
@@ -32,7 +34,8 @@ export interface JournalOptions<R> extends LogFileOptions {
 }
 
 interface Batch {
-  text: string;
+  /** Empty while the batch accepts records. */
+  body: Body;
   /** Whether it is the first of a new log. */
   rolls: boolean;
   /** The log that it was written to. */
@@ -47,12 +50,13 @@ const TICK_MS = 500;
 const COMPACTION_RETRY_MS = 30_000;
 
 /** A write-ahead log with compaction. */
-export class Journal<R> {
-  readonly #options: JournalOptions<R>;
+export class Journal {
+  readonly #options: JournalOptions;
   readonly #log: LogFile;
   readonly #closing = new AbortController();
   readonly #failed = Promise.withResolvers<void>();
   readonly #batches: Batch[] = [];
+  #encoder: BodyEncoder;
   /** The last batch, while it accepts records. */
   #open: Batch | undefined;
   #lastUrgent: Batch | undefined;
@@ -69,24 +73,23 @@ export class Journal<R> {
   /** Whether writes fail. No record is dropped: they are retried twice a second. */
   hasFailed: boolean = false;
 
-  private constructor(options: JournalOptions<R>, recovered: Recovered) {
+  private constructor(options: JournalOptions, recovered: Recovered) {
     this.#options = options;
     this.#log = new LogFile(options, recovered);
+    this.#encoder = new BodyEncoder(recovered.format);
     this.#bytes = recovered.bytes;
   }
 
   /** Replays the files into the content. @throws {Error} When one is damaged, or cannot be read. */
-  static async open<R>(options: JournalOptions<R>): Promise<Journal<R>> {
+  static async open(options: JournalOptions): Promise<Journal> {
     return new Journal(options, await recover(options, (record) => options.content.apply(record)));
   }
 
   /** Adds a record. One that is not urgent is written with the next urgent one, or within a second. */
-  add(record: R, isUrgent: boolean = true): void {
-    if (this.#open !== undefined && this.#open.text.length > MAX_BATCH_LENGTH) {
-      this.#open = undefined;
-    }
+  add(record: WalRecord, isUrgent: boolean = true): void {
+    if (this.#encoder.length > MAX_BATCH_LENGTH) this.#endBatch();
     const batch = this.#batch();
-    batch.text += (batch.text === "" ? "" : ",") + JSON.stringify(record);
+    this.#encoder.add(record);
     if (isUrgent) this.#requestSync(batch);
     else this.#scheduleTick();
   }
@@ -105,6 +108,8 @@ export class Journal<R> {
   /** Writes later records to files of the latest format, which earlier releases refuse to read. */
   upgrade(): void {
     if (this.#log.format === LATEST_FORMAT) return;
+    this.#endBatch();
+    this.#encoder = new BodyEncoder(LATEST_FORMAT);
     this.#log.format = LATEST_FORMAT;
     // Otherwise no file has been started in the old format.
     if (this.#log.number > 0 || this.#writing !== undefined) this.#roll();
@@ -134,13 +139,18 @@ export class Journal<R> {
 
   #batch(): Batch {
     if (this.#open !== undefined) return this.#open;
-    this.#open = { text: "", rolls: false, logNumber: 0, listeners: [], isUrgent: false };
+    this.#open = { body: [], rolls: false, logNumber: 0, listeners: [], isUrgent: false };
     this.#batches.push(this.#open);
     return this.#open;
   }
 
-  #roll(): Batch {
+  #endBatch(): void {
+    if (this.#open !== undefined) this.#open.body = this.#encoder.take();
     this.#open = undefined;
+  }
+
+  #roll(): Batch {
+    this.#endBatch();
     return Object.assign(this.#batch(), { rolls: true });
   }
 
@@ -172,13 +182,13 @@ export class Journal<R> {
   async #writeBatches(): Promise<void> {
     const { logger, directory, changed } = this.#options;
     const hadFailed = this.hasFailed;
-    this.#open = undefined;
+    this.#endBatch();
     try {
       for (const batch of [...this.#batches]) {
         if (this.#log.number === 0) await this.#log.roll();
         if (batch.rolls) await this.#log.roll();
         batch.rolls = false;
-        const bytes = await this.#log.append(`[${batch.text}]`);
+        const bytes = await this.#log.append(batch.body);
         this.#bytes += bytes;
         this.#isSealed = !batch.isUrgent;
         this.#batches.shift();

@@ -6,15 +6,18 @@ import { drawnCrash, SimDisk } from "../../sim/disk.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { Replicas } from "../server/replicas.ts";
-import { encodeBatch } from "./batches.ts";
+import { encodeBatch, encodeHeader } from "./batches.ts";
 import { Journal } from "./journal.ts";
 
 const randomOf = (seed: number) => new Streams(seed).named("disk");
 const setOf = (position: number) =>
-  [`s\0\ud800${position % 7}`, position % 5 === 0 ? null : `ü語 ${position} `.repeat(9)] as const;
+  [
+    `s\0${position % 7 || "\ud800"}`,
+    position % 5 === 0 ? null : `ü語 ${position} `.repeat(9),
+  ] as const;
 
 /** One process with one partition. */
-async function open(disk: SimDisk) {
+async function open(disk: SimDisk, format = 2) {
   const time = new VirtualTime();
   const replicas = new Replicas();
   const errors: string[] = [];
@@ -31,6 +34,7 @@ async function open(disk: SimDisk) {
     aheadBytes: 64,
   });
   replicas.attach(journal);
+  if (format === 2) journal.upgrade();
   if (replicas.all.size === 0) replicas.apply(["make", 0, "a#1", 1, true]);
   const { replica } = replicas.get(0)!;
   const write = async () => {
@@ -60,9 +64,9 @@ async function assertRecovers(disk: SimDisk, committed: number, what: string): P
   assert(before === 0 || again.deduplication.lookup([`${before % 2}`, before, before], 0), what);
 }
 
-async function closed(writes: number): Promise<SimDisk> {
+async function closed(writes: number, format = 2): Promise<SimDisk> {
   const disk = new SimDisk(randomOf(1));
-  const { time, journal, write } = await open(disk);
+  const { time, journal, write } = await open(disk, format);
   for (let i = 0; i < writes; i++) await Promise.all([write(), time.advance(200)]);
   await journal.close();
   return disk;
@@ -78,7 +82,7 @@ describe("Journal", () => {
       if (step.type === "write" && step.file.includes("snapshot")) queueMicrotask(write);
       return undefined;
     };
-    for (let i = 0; i < 40; i++) await Promise.all([write(), time.advance(200)]);
+    for (let i = 0; i < 55; i++) await Promise.all([write(), time.advance(200)]);
     assert(disk.names.some((name) => /snapshot-[3-9]/.test(name)), `${disk.names}`);
     for (const [seed, [moment, committed]] of moments.entries()) {
       moment.crash(drawnCrash(randomOf(seed)));
@@ -142,7 +146,7 @@ describe("Journal", () => {
       disk.lose(name);
       await assertRejects(() => open(disk), Error, "is missing");
     }
-    intact.plant(intact.names[0]!, encodeBatch('{"format":3}', 0));
+    intact.plant(intact.names[0]!, encodeBatch(encodeHeader(3, 0), 0));
     await assertRejects(
       () => open(intact),
       Error,
@@ -152,10 +156,12 @@ describe("Journal", () => {
 
   it("changes its format only on an upgrade, at any step of a compaction", async () => {
     const formats = (disk) => [...disk.files().values()].map((bytes) => bytes[22] - 48);
-    assertEquals(Math.max(...formats(await closed(30))), 1);
+    const old = await closed(30, 1);
+    assertEquals(Math.max(...formats(old)), 1);
+    await assertRecovers(old, 30, "format 1");
     for (let moment = 0; moment < 70; moment++) {
       const disk = new SimDisk(randomOf(1));
-      const { time, journal, write } = await open(disk);
+      const { time, journal, write } = await open(disk, 1);
       let steps = 0;
       disk.fault = () => void (steps++ === moment && queueMicrotask(() => journal.upgrade()));
       for (let i = 0; i < 50; i++) await Promise.all([write(), time.advance(200)]);

@@ -1,6 +1,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import { type OpenFile, writeAtomically } from "../../kit/files/file_system.ts";
 import { InlineSync, MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
+import type { Body } from "./batch_body.ts";
 import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder, Recovered } from "./folder.ts";
 
@@ -41,10 +42,10 @@ export class LogFile {
   }
 
   /** Writes and syncs one batch. @returns Its size in bytes. */
-  async append(text: string): Promise<number> {
+  async append(body: Body): Promise<number> {
     const { files, directory, clock, aheadBytes = 256 * 1024 } = this.#options;
     const file = this.#file ??= await files.open(`${directory}/log-${this.number}`, "write");
-    const bytes = encodeBatch(text, this.offset);
+    const bytes = encodeBatch(body, this.offset);
     const end = this.offset + bytes.length;
     const isSmall = bytes.length <= MAX_INLINE_BYTES;
     if (isSmall && end > this.#sizeBytes) {

@@ -3,10 +3,10 @@ import { nodeFileSystem as files } from "../../kit/files/node_file_system.ts";
 import { Journal, type JournalOptions } from "./journal.ts";
 
 /** Opens a journal on the real file system. @throws {Error} When another process has locked it, or it is damaged. */
-export async function openJournal<R>(
+export async function openJournal(
   directory: string,
-  options: Omit<JournalOptions<R>, "files" | "directory">,
-): Promise<{ readonly journal: Journal<R>; readonly lock: AsyncDisposable }> {
+  options: Omit<JournalOptions, "files" | "directory">,
+): Promise<{ readonly journal: Journal; readonly lock: AsyncDisposable }> {
   await files.makeDirectory(directory);
   const lock = await lockDirectory(directory);
   try {

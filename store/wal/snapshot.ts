@@ -1,3 +1,5 @@
+import type { WalRecord } from "../core/records.ts";
+import { type Body, BodyEncoder } from "./batch_body.ts";
 import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder } from "./folder.ts";
 
@@ -6,7 +8,7 @@ export interface SnapshotOptions {
   /** The number of the log that started when `records` was captured. */
   readonly number: number;
   readonly format: number;
-  readonly records: Iterable<unknown>;
+  readonly records: Iterable<WalRecord>;
   /** Syncs that log, and returns its length. The fuzzy snapshot is consistent only together with it. */
   readonly syncLog: () => Promise<number>;
   readonly signal: AbortSignal;
@@ -25,9 +27,9 @@ export async function writeSnapshot(
   const file = await files.open(`${path}.tmp`, "create");
   let offset = 0;
   let synced = 0;
-  const write = async (text: string) => {
+  const write = async (body: Body) => {
     signal.throwIfAborted();
-    const bytes = encodeBatch(text, offset);
+    const bytes = encodeBatch(body, offset);
     await file.write(bytes, offset);
     offset += bytes.length;
     if (offset - synced < SYNC_BYTES) return;
@@ -36,14 +38,12 @@ export async function writeSnapshot(
   };
   try {
     await write(encodeHeader(format, 0));
-    let text = "";
+    const encoder = new BodyEncoder(format);
     for (const record of records) {
-      text += (text === "" ? "" : ",") + JSON.stringify(record);
-      if (text.length < MAX_BATCH_LENGTH) continue;
-      await write(`[${text}]`);
-      text = "";
+      encoder.add(record);
+      if (encoder.length >= MAX_BATCH_LENGTH) await write(encoder.take());
     }
-    await write(`[${text}]`);
+    await write(encoder.take());
     await write(encodeHeader(format, await syncLog()));
     await file.sync();
     await file.close();
