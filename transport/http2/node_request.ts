@@ -9,42 +9,58 @@ import type { Http2Bindings, HttpBindings } from "@hono/node-server";
 
 type Bindings = HttpBindings | Http2Bindings;
 
+const PLAIN_HOST = /^[\w.-]+(:\d+)?$/;
+/** The abort reason that `@hono/node-server` gives other requests. */
+const DISCONNECTED = "Client connection prematurely closed.";
+
 /** Converts a request of `@hono/node-server`. */
 export function realRequest(request: Request, bindings: Bindings): Request {
   const { url, method } = request;
-  if (method === "GET" || method === "HEAD") return new BodilessRequest(request, bindings);
+  if (method === "GET" || method === "HEAD") return new BodilessRequest(url, bindings);
   if (method === "TRACE") return request; // the constructor rejects this method
   const { headers, body, signal } = request;
   return new Request(url, { method, headers, signal, body, duplex: "half" } as RequestInit);
 }
 
+/** A GET over HTTP/1 with an ordinary host and path. `undefined`: `@hono/node-server` must validate it. */
+export function plainGet(bindings: Bindings): Request | undefined {
+  const { httpVersionMajor, method, url = "", socket } = bindings.incoming;
+  if (httpVersionMajor !== 1 || method !== "GET") return undefined;
+  const { host = "" } = bindings.incoming.headers;
+  if (!PLAIN_HOST.test(host) || url[0] !== "/" || url.includes("\\")) return undefined;
+  try {
+    const scheme = "encrypted" in socket && socket.encrypted ? "https" : "http";
+    return new BodilessRequest(`${scheme}://${host}${url}`, bindings);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Passing a signal to the constructor costs five times as much as the rest of it, and few handlers read one. */
 class BodilessRequest extends Request {
-  readonly #source: Request;
+  #controller: AbortController | undefined;
 
-  constructor(source: Request, { incoming, outgoing }: Bindings) {
-    super(source.url, source.method === "GET" ? undefined : { method: source.method });
-    this.#source = source;
+  constructor(url: string, { incoming, outgoing }: Bindings) {
+    super(url, incoming.method === "GET" ? undefined : { method: "HEAD" });
     const { headers } = this;
     const { rawHeaders } = incoming;
     for (let at = 0; at < rawHeaders.length; at += 2) {
       if (rawHeaders[at]![0] !== ":") headers.append(rawHeaders[at]!, rawHeaders[at + 1]!);
     }
     outgoing.on("close", () => {
-      if (!outgoing.writableFinished || incoming.aborted) queueMicrotask(() => this.#abortCopies());
+      if (!outgoing.writableFinished || incoming.aborted) this.#abort();
     });
   }
 
   override get signal(): AbortSignal {
-    return this.#source.signal;
+    return (this.#controller ??= new AbortController()).signal;
   }
 
   /** Copies and `fetch(request)` follow the built-in signal, whose controller is private. */
-  #abortCopies(): void {
-    const { aborted, reason } = this.signal;
-    if (!aborted) return;
+  #abort(): void {
+    (this.#controller ??= new AbortController()).abort(DISCONNECTED);
     const builtIn = Reflect.get(Request.prototype, "signal", this);
-    Object.defineProperties(builtIn, { aborted: { value: true }, reason: { value: reason } });
+    Object.defineProperties(builtIn, { aborted: { value: true }, reason: { value: DISCONNECTED } });
     builtIn.dispatchEvent(new Event("abort"));
   }
 }

@@ -20,7 +20,7 @@ import {
   type Server,
   type Socket,
 } from "node:net";
-import { getRequestListener } from "@hono/node-server";
+import { getRequestListener, type HttpBindings } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
 import { logFailure, reportHandshake } from "../_guard.ts";
 import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "../listen_types.ts";
@@ -28,7 +28,8 @@ import { type DirectHandler, sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
 import { withOwnFault } from "./certificate_fault.ts";
 import { ServerCertificates } from "./credentials.ts";
-import { realRequest } from "./node_request.ts";
+import { plainGet, realRequest } from "./node_request.ts";
+import { send } from "./node_response.ts";
 import { BASE_PATH } from "./protocol.ts";
 import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
@@ -54,12 +55,18 @@ export async function listenNode(
     (request, env) => options.fetch(isPeers(env) ? request : realRequest(request, env), env),
     { overrideGlobalObjects: false },
   );
-  // It rejects when Node refuses a header, because it sends its error response with the same headers.
-  const answer: RequestListener = (incoming, outgoing) =>
-    respond(incoming, outgoing).catch((error) => {
+  const answer: RequestListener = (incoming, outgoing) => {
+    const env = { incoming, outgoing } as HttpBindings;
+    const request = isPeers(env) ? undefined : plainGet(env);
+    // `respond` rejects when Node refuses a header, because it sends its error response with the same headers.
+    const sent = request === undefined
+      ? respond(incoming, outgoing)
+      : send(options.fetch(request, env), env.outgoing);
+    return sent.catch((error) => {
       logFailure("a response could not be sent", error);
       outgoing.destroy(error);
     });
+  };
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
     ? cleartext(answer, options, member?.onDirect)
