@@ -41,15 +41,21 @@ async function inMemory(bench: Bench): Promise<Record<string, number>> {
 
 async function restart(bench: Bench): Promise<{ restartS: number } & Record<string, number>> {
   await using members = new Members(bench, { dir: await Deno.makeTempDir() });
+  const cpuS = async () => Math.max(...await members.each((one) => one.call("cpuMs"))) / 1_000;
   await members.add(3);
+  const emptyS = await cpuS();
   await members.each((one) => one.call("longestStallMs"));
   await members.each((one) => one.call("fillSmall", ENTRIES));
   const stalls = await members.each((one) => one.call("longestStallMs"));
   await members.restart();
-  const restartS = Math.max(...await members.each((one) => one.call("cpuMs"))) / 1_000;
+  const restartS = await cpuS();
   const counts = await members.each((one) => one.call("entryCount"));
   if (counts.some((count) => count !== ENTRIES)) throw new Error(`Members hold ${counts} entries`);
-  return { restartS, "longest stall while filling, with persistence, ms": Math.max(...stalls) };
+  return {
+    restartS,
+    "CPU time of a start without data, s": emptyS,
+    "longest stall while filling, with persistence, ms": Math.max(...stalls),
+  };
 }
 
 async function redisBytes(bench: Bench): Promise<number> {
