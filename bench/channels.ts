@@ -8,7 +8,7 @@
  */
 import { parseArgs } from "node:util";
 import { Remote } from "../store/processes/_harness_remote.ts";
-import { freePorts } from "../tasks/free_ports.ts";
+import { freePorts } from "../tests/_free_ports.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
@@ -68,7 +68,7 @@ endProgramsAtExit();
 const command = await commands.get(values.runtime)!();
 
 await using redis = await startRedis(false);
-const ports = freePorts(3);
+const ports = await freePorts(3);
 const program = (name: string) => new URL(`./channels/${name}.ts`, import.meta.url);
 const members = ports.map(() => new Remote<typeof memberFunctions>(command, program("member")));
 const clients = ports.map(() =>

@@ -6,7 +6,8 @@ import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { Cluster, memory } from "../cluster/mod.ts";
 import { exclusive, once } from "../objects/mod.ts";
 import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
-import { freePorts, MemberProcess } from "../tests/_harness_members.ts";
+import { freePorts } from "../tests/_free_ports.ts";
+import { MemberProcess } from "../tests/_harness_members.ts";
 import { listen } from "../transport/listen.ts";
 
 const SLOW = { timeout: 120_000 };

@@ -8,7 +8,7 @@
 import { delay } from "@std/async";
 import { Story } from "../examples/demo/story.ts";
 import { draw, lines } from "../examples/demo/table.ts";
-import { freePorts } from "./free_ports.ts";
+import { freePorts } from "../tests/_free_ports.ts";
 import { fromSource, packages, rootFolder, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
 
@@ -34,7 +34,7 @@ const interrupted = new AbortController();
 Deno.addSignalListener("SIGINT", () => interrupted.abort());
 
 let printed = 0;
-const story = new Story(kinds, freePorts(3), () => {
+const story = new Story(kinds, await freePorts(3), () => {
   if (live) return draw(story.board);
   const { seen } = story.board;
   for (; printed < seen.length; printed++) {

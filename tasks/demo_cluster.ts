@@ -5,7 +5,8 @@
  *
  * @module
  */
-import { freePorts, MemberProcess, type Seen } from "../tests/_harness_members.ts";
+import { freePorts } from "../tests/_free_ports.ts";
+import { MemberProcess, type Seen } from "../tests/_harness_members.ts";
 import { fromSource, packages, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
 

@@ -14,7 +14,8 @@ import { Invocation } from "../cli/invocation.ts";
 import { Remote } from "../cli/remote.ts";
 import type { Status } from "../dashboard/status.ts";
 import { openBrowser } from "../tests/_harness_browser.ts";
-import { freePorts, MemberProcess } from "../tests/_harness_members.ts";
+import { freePorts } from "../tests/_free_ports.ts";
+import { MemberProcess } from "../tests/_harness_members.ts";
 import { fromSource, packages, runtime } from "./runtimes.ts";
 import { help, understood } from "./usage.ts";
 

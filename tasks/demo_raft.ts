@@ -18,7 +18,7 @@ import {
   type HistoryEvent,
   operationsOf,
 } from "../sim/linearizability/mod.ts";
-import { freePorts } from "./free_ports.ts";
+import { freePorts } from "../tests/_free_ports.ts";
 import { fromSource, packages, rootFolder, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
 
@@ -64,7 +64,7 @@ async function until<T>(
 }
 
 const directory = await Deno.makeTempDir({ prefix: "raft-kv-" });
-const ports = freePorts(3);
+const ports = await freePorts(3);
 const membersText = kinds.map(({ runtime }, i) => `${runtime}=127.0.0.1:${ports[i]}`).join(",");
 const members = kinds.map((kind, i) =>
   new Member(kind, kind.runtime, `127.0.0.1:${ports[i]}`, [

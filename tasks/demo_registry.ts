@@ -7,7 +7,7 @@
  */
 import { delay } from "@std/async";
 import { RegistryStory } from "../examples/registry/registry_story.ts";
-import { freePorts } from "./free_ports.ts";
+import { freePorts } from "../tests/_free_ports.ts";
 import { fromSource, packages, rootFolder, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
 
@@ -22,7 +22,7 @@ const node = { runtime: "node", command: [...await fromSource(), program] };
 const kinds = [deno, bun, node, node, deno];
 
 const from = performance.now();
-const story = new RegistryStory(kinds, freePorts(kinds.length), (step) => {
+const story = new RegistryStory(kinds, await freePorts(kinds.length), (step) => {
   const seconds = ((performance.now() - from) / 1000).toFixed(1);
   console.log(`${seconds.padStart(5)} s  ${step}`);
 });

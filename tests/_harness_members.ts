@@ -4,7 +4,6 @@
  * @module
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { createServer } from "node:net";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
@@ -14,19 +13,6 @@ export interface Seen {
   readonly members: readonly string[];
   readonly led: number;
   readonly own: number;
-}
-
-/** Ports that nobody listens on now. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = await Promise.all(Array.from({ length: count }, () => {
-    const server = createServer();
-    return new Promise<typeof server>((resolve) =>
-      void server.listen(0, "127.0.0.1", () => resolve(server))
-    );
-  }));
-  const ports = servers.map((server) => (server.address() as { readonly port: number }).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }
 
 function here(): readonly string[] {

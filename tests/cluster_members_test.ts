@@ -2,7 +2,8 @@ import { assertEquals } from "@std/assert";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
-import { freePorts, MemberProcess } from "./_harness_members.ts";
+import { freePorts } from "./_free_ports.ts";
+import { MemberProcess } from "./_harness_members.ts";
 import { needs } from "./_needs.ts";
 
 describe("members as processes", needs("net", "run", "read", "write", "env", "sys"), () => {

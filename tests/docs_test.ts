@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { prints, root, runtime, saved, skippedBlocks } from "./_harness_manual.ts";
-import { freePorts } from "./_harness_members.ts";
+import { freePorts } from "./_free_ports.ts";
 import { needs } from "./_needs.ts";
 
 const PORTS = /\b(3000|7946|7947|8080|8081|12345)\b/g;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { lastingPorts } from "../objects/ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { eventually, Program } from "../objects/program.ts";
 
 /** Running copies. Disposing kills them. */
@@ -17,7 +17,7 @@ export async function startCopies(
   runtime: string,
   settings: Readonly<Record<string, string>>,
 ): Promise<Copies> {
-  const free = await lastingPorts(6);
+  const free = await freePorts(6);
   const [ports, addrs] = [free.slice(0, 3), free.slice(3).map((port) => `127.0.0.1:${port}`)];
   const BACKEND = "REDIS_URL" in settings ? "redis" : "cluster";
   const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };

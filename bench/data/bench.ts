@@ -1,7 +1,7 @@
 /** What the parts of the benchmark share. */
 import type { MemberStart } from "../../store/processes/_harness_member.ts";
 import { Remote } from "../../store/processes/_harness_remote.ts";
-import { freePorts } from "../../tasks/free_ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { median } from "../raft/results.ts";
 import type { Done } from "./load.ts";
 import type { functions } from "./member.ts";

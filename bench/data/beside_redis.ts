@@ -1,5 +1,5 @@
 import { Remote } from "../../store/processes/_harness_remote.ts";
-import { freePorts } from "../../tasks/free_ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
 import type { Done } from "./load.ts";
 import type { functions } from "./model.ts";

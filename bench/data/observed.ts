@@ -1,6 +1,6 @@
 /** What metrics and tracing cost the write rate. */
 import { Remote } from "../../store/processes/_harness_remote.ts";
-import { freePorts } from "../../tasks/free_ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
 import type { functions } from "./observed_member.ts";
 

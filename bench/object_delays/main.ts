@@ -8,7 +8,8 @@ import { loadavg, tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { range } from "../../objects/tests/_harness.ts";
 import { rawRequest, TestSocket } from "../../objects/tests/_harness_servers.ts";
-import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { MemberProcess } from "../../tests/_harness_members.ts";
 import { help } from "../../tasks/usage.ts";
 
 help(import.meta.url);

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { lastingPorts } from "./ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { Program, type Usage } from "./program.ts";
 
 /** Options of {@link Fleet.start}. */
@@ -42,7 +42,7 @@ export class Fleet implements AsyncDisposable {
   /** Resolves when all are ready. */
   static async start(options: FleetOptions): Promise<Fleet> {
     const dir = await mkdtemp(join(tmpdir(), "objects-"));
-    const fleet = new Fleet(options, dir, await lastingPorts(2 * MOST_SERVERS));
+    const fleet = new Fleet(options, dir, await freePorts(2 * MOST_SERVERS));
     const { size = 3 } = options;
     try {
       for (let at = 0; at < size; at++) fleet.launch(at);

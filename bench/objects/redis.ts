@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { eventually, Program, type Usage } from "./program.ts";
 
 /** One Redis without replicas. */

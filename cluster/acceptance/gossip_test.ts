@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
 import { GOSSIP, gossip } from "../../coordination/coordination.ts";

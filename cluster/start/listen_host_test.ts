@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../mod.ts";
 import { listenHost } from "./listen_host.ts";

@@ -3,7 +3,7 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { Cluster, ClusterError, raft } from "../../cluster/mod.ts";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 
 describe("a copy of a member's directory", needs("net", "read", "write", "env", "sys"), () => {

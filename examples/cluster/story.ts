@@ -4,7 +4,8 @@
  * @module
  */
 import { Cluster, type ClusterView } from "@ck/cluster";
-import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { MemberProcess } from "../../tests/_harness_members.ts";
 
 /** One example, as the story uses it. */
 export interface Example {

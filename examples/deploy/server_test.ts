@@ -5,7 +5,8 @@ import { assert, assertEquals } from "@std/assert";
 import { parse } from "yaml";
 import { FakeApiServer, list, pem, slice } from "../../discovery/kubernetes/_harness.ts";
 import { hostPort } from "../../kit/ip.ts";
-import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { MemberProcess } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
 
 const text = (name: string) => readFileSync(new URL(name, import.meta.url), "utf8");

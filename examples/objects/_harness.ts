@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, Program } from "../../bench/objects/program.ts";
-import { lastingPorts } from "../../bench/objects/ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 
 /** One copy of an example. */
 export interface Copy {
@@ -20,7 +20,7 @@ export async function withCopies(
   test: (copies: readonly Copy[]) => Promise<void>,
 ): Promise<void> {
   const dir = await mkdtemp(join(tmpdir(), "example-"));
-  const ports = await lastingPorts(6);
+  const ports = await freePorts(6);
   const addrs = ports.slice(3).map((port) => `127.0.0.1:${port}`);
   const programs: Program[] = [];
   const copies = addrs.map((addr, i): Copy => {

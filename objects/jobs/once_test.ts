@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { internalsOf } from "../../cluster/internals.ts";
 import { Cluster, ClusterError, gossip, raft } from "../../cluster/mod.ts";
-import { lastingPorts } from "../../bench/objects/ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { type Job, type JobRun, once } from "./mod.ts";
@@ -66,7 +66,7 @@ describe("once()", () => {
     ...needs("net", "read", "write", "env", "sys"),
   }, async () => {
     const dir = await mkdtemp(join(tmpdir(), "jobs-"));
-    const listen = `127.0.0.1:${(await lastingPorts(1))[0]}`;
+    const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
     const logger = { debug() {}, info() {}, warn() {}, error() {} };
     const { now } = Date;
     const ran: string[] = [];

@@ -4,7 +4,8 @@ import { connect, type Socket } from "node:net";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { HANDSHAKE } from "../../sim/objects/client.ts";
-import { freePorts, MemberProcess } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { MemberProcess } from "../../tests/_harness_members.ts";
 
 const FLAGS = { deno: ["run", "-A", "--no-check"], bun: [], node: [] };
 const OLDEST = { deno: 2, bun: 1.4, node: 24 };

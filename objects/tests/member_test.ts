@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { Cluster, raft } from "../../cluster/mod.ts";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { objects } from "../mod.ts";
 import { range } from "./_harness.ts";

@@ -11,7 +11,7 @@ import {
   operationsOf,
   Recorder,
 } from "../../sim/linearizability/mod.ts";
-import { freePorts } from "../../tests/_harness_members.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import type { member } from "./_harness_member.ts";
 import type { SplitNetwork } from "./_harness_network.ts";
 import { Remote } from "./_harness_remote.ts";

@@ -6,7 +6,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { readFileSync } from "node:fs";
 import process from "node:process";
-import { freePorts } from "../free_ports.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { runtime } from "../runtimes.ts";
 import { codeBlock, type Project, type Running, until } from "./project.ts";
 
@@ -39,7 +39,7 @@ export async function tutorial(project: Project): Promise<void> {
     assert(performance.now() - sinceMs < 2_000);
 
     const copies: Running[] = [];
-    for (const [at, port] of freePorts(2).entries()) {
+    for (const [at, port] of (await freePorts(2)).entries()) {
       copies.push(project.start([...runs, "app.mts"], { PORT: String(port) }));
       await until(() => copies[at]!.output.includes("ready"));
       assertMatch(await get(port, "/home"), new RegExp(`^visit ${at + 1},`));
@@ -52,7 +52,7 @@ export async function tutorial(project: Project): Promise<void> {
 /** `pm2 reload` under load loses no request and no write, with free ports and with fixed ones. */
 export async function pm2(project: Project): Promise<void> {
   project.copy("guides/one-machine.md", "server.mjs", "ecosystem.config.cjs");
-  const [port, ...ports] = freePorts(4);
+  const [port, ...ports] = await freePorts(4);
   const server = codeBlock("guides/one-machine.md", "// server.mjs").replace(
     "process.env.PORT",
     String(port),
@@ -98,7 +98,7 @@ export async function pm2(project: Project): Promise<void> {
 export async function next(project: Project): Promise<void> {
   const route = "app/visits/route.ts";
   project.copy("guides/nextjs.md", "lib/cluster.ts", "lib/startup.ts", "instrumentation.ts", route);
-  const [first, second] = freePorts(2) as [number, number];
+  const [first, second] = await freePorts(2) as [number, number];
   const visit = async (port: number) => JSON.parse(await get(port, "/visits"));
   const start = async (command: string, port: number, env = {}) => {
     const server = project.start(["next", command, "-H", "127.0.0.1", "-p", String(port)], env);

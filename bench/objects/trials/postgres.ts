@@ -4,7 +4,7 @@ import { chown, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { freePorts } from "../../../tests/_harness_members.ts";
+import { freePorts } from "../../../tests/_free_ports.ts";
 import { Fleet } from "../fleet.ts";
 import { installPeers } from "../peers/packages.ts";
 import { eventually, Program } from "../program.ts";

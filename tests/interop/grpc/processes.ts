@@ -4,7 +4,8 @@
  * @module
  */
 import { packages, rootFolder, run, runtime, type RuntimeName } from "../../../tasks/runtimes.ts";
-import { freePorts, MemberProcess } from "../../_harness_members.ts";
+import { freePorts } from "../../_free_ports.ts";
+import { MemberProcess } from "../../_harness_members.ts";
 import { goTool } from "../kinds.ts";
 import type { MemberOptions } from "./member.ts";
 
