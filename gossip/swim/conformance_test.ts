@@ -7,8 +7,13 @@ const text = (path: string) => readFileSync(new URL(`../../${path}`, import.meta
 
 describe("gossip/CHECKS.md", needs("read"), () => {
   const rows = () =>
-    [...text("gossip/CHECKS.md").matchAll(/^\| ([CVT])-(\d+) +\| (.*?) +\|/gm)]
-      .map(([, kind, number, shown]) => ({ kind, number: Number(number), shown: shown! }));
+    [...text("gossip/CHECKS.md").matchAll(/^\| ([CVT])-(\d+) +\| (.*?) +\| (.*?) *\|/gm)]
+      // Vectors have no column for a rule.
+      .map(([, kind, number, second, third]) => ({
+        kind,
+        number: Number(number),
+        shown: kind === "V" ? second! : third!,
+      }));
 
   it("has one row for each check, vector and trap", () => {
     for (const [kind, last] of [["C", 102], ["V", 44], ["T", 41]] as const) {
