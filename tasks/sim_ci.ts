@@ -4,7 +4,7 @@
  * runtimes. All cores share the work. The last line is what CI sums.
  *
  * Only fresh seeds differ from commit to commit. Each planted bug is looked for from a seed on that is known to show it: no commit fails
- * by bad luck, and the time goes to fresh seeds. How many seeds it takes from anywhere is measured in `docs/testing.md`.
+ * by bad luck, and the time goes to fresh seeds. How many seeds it takes from anywhere is measured by `deno task sim --planted`.
  *
  * @module
  */
