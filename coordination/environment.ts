@@ -2,6 +2,7 @@ import { advertiseAddress } from "../advertise/mod.ts";
 import { systemClockOf } from "../kit/clock.ts";
 import type { KeepAlive } from "../kit/keep_alive.ts";
 import { hostPort, splitHostPort } from "../kit/ip.ts";
+import { nextTurn } from "../kit/next_turn.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import type { Environment } from "./strategy.ts";
 
@@ -11,7 +12,7 @@ export function systemEnvironment(keepAlive?: KeepAlive): Environment {
     clock: systemClockOf(keepAlive),
     wallMs: () => Date.now(),
     random: cryptoRandom(),
-    defer: (act) => void setImmediate(act),
+    defer: nextTurn,
   };
 }
 

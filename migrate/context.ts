@@ -4,13 +4,13 @@
  * @module
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { setImmediate } from "node:timers/promises";
 import type { MemberRuntime } from "../cluster/member_runtime.ts";
 import type { Internals } from "../cluster/internals.ts";
 import { RateLimiter } from "../cluster/handoff/rate_limiter.ts";
 import type { DataLimits, DataProvider } from "../cluster/handoff/provider.ts";
 import { abortable } from "@std/async";
 import { LogThrottle } from "../kit/logger.ts";
+import { nextTurn } from "../kit/next_turn.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { wordOf } from "../kit/pure/words.ts";
 
@@ -97,7 +97,7 @@ export class MigrationContext {
   /** A provider that never waits would keep the member from renewing its lease. */
   yieldIfDue(): Promise<void> | undefined {
     if (performance.now() - this.#yieldedMs < SLICE_MS) return;
-    return setImmediate().then(() => void (this.#yieldedMs = performance.now()));
+    return new Promise<void>(nextTurn).then(() => void (this.#yieldedMs = performance.now()));
   }
 
   /** Logs a line, at most once a minute. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { setImmediate } from "node:timers";
+import { nextTurn } from "../../kit/next_turn.ts";
 import type { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { watch } from "../../kit/watch.ts";
 import type { CallOptions, ChangeOptions, ProposeOptions } from "./call_options.ts";
@@ -89,7 +89,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   ): Promise<RaftNode<Result>> {
     let resolved: ResolvedRaftNodeOptions<Result>;
     try {
-      resolved = resolveRaftNodeOptions(options, (callback) => void setImmediate(callback));
+      resolved = resolveRaftNodeOptions(options, nextTurn);
     } catch (error) {
       await letGo(options);
       throw error;

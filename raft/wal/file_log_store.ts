@@ -3,9 +3,10 @@
  *
  * @module
  */
-import { clearTimeout, setImmediate, setTimeout } from "node:timers";
+import { clearTimeout, setTimeout } from "node:timers";
 import { notify } from "../../kit/logger.ts";
 import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock.ts";
+import { nextTurn } from "../../kit/next_turn.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type {
   FoundSnapshots,
@@ -247,7 +248,7 @@ export class FileLogStore implements LogStore {
     const inline = this.#inline.allows(core.stagedBytes, this.#options.now());
     let turns = inline ? TURNS_TO_SEND : 1;
     const flush = () => {
-      if (--turns > 0) return void setImmediate(flush);
+      if (--turns > 0) return nextTurn(flush);
       this.#flushing = false;
       this.#mayBlock = inline;
       try {
@@ -256,7 +257,7 @@ export class FileLogStore implements LogStore {
         this.#mayBlock = false;
       }
     };
-    setImmediate(flush);
+    nextTurn(flush);
   }
 
   #step(input: WalInput): void {
