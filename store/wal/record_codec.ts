@@ -5,9 +5,8 @@
  * @module
  */
 import type { Codec, Reader, Writer } from "../../transport/rpc/encoding.ts";
-import { KEEP_VALUE, type Write } from "../core/change.ts";
-import type { SnapshotEntry } from "../core/messages.ts";
 import type { PackedChange, WalRecord } from "../core/records.ts";
+import { entriesCodec, writesCodec } from "../wire/entry_codec.ts";
 
 const JSON_RECORD = 0, CHANGE = 1, COMMIT = 2, ENTRIES = 3;
 
@@ -28,7 +27,7 @@ export const recordCodec: Codec<WalRecord> = {
       if (body[0] === "entries" && body[1].every((entry) => fits(entry[0], entry[3]))) {
         writer.uint(ENTRIES);
         writer.uint(partition);
-        writeEntries(writer, body[1]);
+        entriesCodec.write(writer, body[1]);
         return writer.string(JSON.stringify(body[2]));
       }
     }
@@ -42,7 +41,7 @@ export const recordCodec: Codec<WalRecord> = {
       case COMMIT:
         return [reader.uint(), ["done", reader.uint()]];
       case ENTRIES:
-        return [reader.uint(), ["entries", readEntries(reader), JSON.parse(reader.string())]];
+        return [reader.uint(), ["entries", entriesCodec.read(reader), JSON.parse(reader.string())]];
       case JSON_RECORD:
         return JSON.parse(reader.string());
       default:
@@ -61,12 +60,7 @@ function writeChange(writer: Writer, change: PackedChange): void {
   writer.uint(position);
   writer.float(epoch);
   writer.float(timeMs);
-  writer.uint(writes.length);
-  for (const write of writes) {
-    writer.string(write[0]);
-    writer.string(write[1] === KEEP_VALUE ? undefined : write[1]);
-    writer.uint(write[2] ?? 0);
-  }
+  writesCodec.write(writer, writes);
   writer.uint(request === null ? 0 : 1);
   if (request !== null) {
     writer.symbol(request[0]);
@@ -78,14 +72,7 @@ function writeChange(writer: Writer, change: PackedChange): void {
 
 function readChange(reader: Reader): PackedChange {
   const position = reader.uint(), epoch = reader.float(), timeMs = reader.float();
-  const writes = new Array<Write>(reader.count());
-  for (let i = 0; i < writes.length; i++) {
-    const key = reader.string();
-    const read = reader.optionalString();
-    const text = read === undefined ? KEEP_VALUE : read;
-    const expiresAtMs = reader.uint();
-    writes[i] = expiresAtMs === 0 ? [key, text] : [key, text, expiresAtMs];
-  }
+  const writes = writesCodec.read(reader);
   const request = reader.uint() === 0
     ? null
     : [reader.symbol(), reader.uint(), reader.uint()] as const;
@@ -93,24 +80,4 @@ function readChange(reader: Reader): PackedChange {
   return result === undefined
     ? [position, epoch, timeMs, writes, request]
     : [position, epoch, timeMs, writes, request, result];
-}
-
-function writeEntries(writer: Writer, entries: readonly SnapshotEntry[]): void {
-  writer.uint(entries.length);
-  for (const entry of entries) {
-    writer.string(entry[0]);
-    writer.string(entry[1]);
-    writer.uint(entry[2]);
-    writer.uint(entry[3] ?? 0);
-  }
-}
-
-function readEntries(reader: Reader): SnapshotEntry[] {
-  const entries = new Array<SnapshotEntry>(reader.count());
-  for (let i = 0; i < entries.length; i++) {
-    const key = reader.string(), text = reader.string(), position = reader.uint();
-    const expiresAtMs = reader.uint();
-    entries[i] = expiresAtMs === 0 ? [key, text, position] : [key, text, position, expiresAtMs];
-  }
-  return entries;
 }

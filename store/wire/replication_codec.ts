@@ -4,8 +4,9 @@
  * @module
  */
 import type { Codec, Reader, Writer } from "../../transport/rpc/encoding.ts";
-import { type Change, KEEP_VALUE, type Write } from "../core/change.ts";
-import type { Append, ReplicaRequest, ReplicaResponse, SnapshotEntry } from "../core/messages.ts";
+import type { Change } from "../core/change.ts";
+import type { Append, ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import { entriesCodec, writesCodec } from "./entry_codec.ts";
 import { requestIdCodec } from "./operation_codec.ts";
 
 const JSON_MESSAGE = 0, CHUNK = 1, APPEND = 2, APPEND_IN_SYNC = 3;
@@ -16,26 +17,13 @@ export const replicaRequestCodec: Codec<ReplicaRequest> = {
     if (request.type === "append") return writeAppend(writer, request);
     writer.uint(request.type === "chunk" ? CHUNK : JSON_MESSAGE);
     writer.string(JSON.stringify({ ...request, entries: undefined }));
-    if (request.type !== "chunk") return;
-    writer.uint(request.entries.length);
-    for (const entry of request.entries) {
-      writer.string(entry[0]);
-      writer.string(entry[1]);
-      writer.uint(entry[2]);
-      writer.uint(entry[3] ?? 0);
-    }
+    if (request.type === "chunk") entriesCodec.write(writer, request.entries);
   },
   read(reader) {
     const tag = reader.uint();
     if (tag >= APPEND) return readAppend(reader, tag === APPEND_IN_SYNC);
     const request = JSON.parse(reader.string());
-    if (tag === JSON_MESSAGE) return request;
-    const entries = Array.from({ length: reader.count() }, (): SnapshotEntry => {
-      const entry = [reader.string(), reader.string(), reader.uint()] as const;
-      const expiresAtMs = reader.uint();
-      return expiresAtMs === 0 ? entry : [...entry, expiresAtMs];
-    });
-    return { ...request, entries };
+    return tag === JSON_MESSAGE ? request : { ...request, entries: entriesCodec.read(reader) };
   },
 };
 
@@ -85,12 +73,7 @@ function writeAppend(
   for (const change of changes) {
     writer.uint(epoch - change.epoch);
     writer.uint(change.timeMs);
-    writer.uint(change.writes.length);
-    for (const write of change.writes) {
-      writer.string(write[0]);
-      writer.string(write[1] === KEEP_VALUE ? undefined : write[1]);
-      writer.uint(write.length > 2 ? write[2]! : 0);
-    }
+    writesCodec.write(writer, change.writes);
     requestIdCodec.write(writer, change.request);
     writer.string(change.result);
   }
@@ -107,22 +90,10 @@ function readAppend(reader: Reader, inSync: boolean): Append {
       position: previous.position + i + 1,
       epoch: epoch - reader.uint(),
       timeMs: reader.uint(),
-      writes: readWrites(reader),
+      writes: writesCodec.read(reader),
       request: requestIdCodec.read(reader),
       result: reader.optionalString(),
     };
   }
   return { type: "append", to, inSync, epoch, previous, changes, commitIndex: reader.uint() };
-}
-
-function readWrites(reader: Reader): Write[] {
-  const writes = new Array<Write>(reader.count());
-  for (let i = 0; i < writes.length; i++) {
-    const key = reader.string();
-    const read = reader.optionalString();
-    const text = read === undefined ? KEEP_VALUE : read;
-    const expiresAtMs = reader.uint();
-    writes[i] = expiresAtMs === 0 ? [key, text] : [key, text, expiresAtMs];
-  }
-  return writes;
 }

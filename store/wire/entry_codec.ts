@@ -1,0 +1,52 @@
+/**
+ * The writes of a change and the entries of a snapshot. Messages and store files share these
+ * encodings, so a change here changes both formats.
+ *
+ * @module
+ */
+import type { Codec } from "../../transport/rpc/encoding.ts";
+import { KEEP_VALUE, type Write } from "../core/change.ts";
+import type { SnapshotEntry } from "../core/messages.ts";
+
+export const writesCodec: Codec<readonly Write[]> = {
+  write(writer, writes) {
+    writer.uint(writes.length);
+    for (const write of writes) {
+      writer.string(write[0]);
+      writer.string(write[1] === KEEP_VALUE ? undefined : write[1]);
+      writer.uint(write.length > 2 ? write[2] ?? 0 : 0);
+    }
+  },
+  read(reader) {
+    const writes = new Array<Write>(reader.count());
+    for (let i = 0; i < writes.length; i++) {
+      const key = reader.string();
+      const read = reader.optionalString();
+      const text = read === undefined ? KEEP_VALUE : read;
+      const expiresAtMs = reader.uint();
+      writes[i] = expiresAtMs === 0 ? [key, text] : [key, text, expiresAtMs];
+    }
+    return writes;
+  },
+};
+
+export const entriesCodec: Codec<readonly SnapshotEntry[]> = {
+  write(writer, entries) {
+    writer.uint(entries.length);
+    for (const entry of entries) {
+      writer.string(entry[0]);
+      writer.string(entry[1]);
+      writer.uint(entry[2]);
+      writer.uint(entry[3] ?? 0);
+    }
+  },
+  read(reader) {
+    const entries = new Array<SnapshotEntry>(reader.count());
+    for (let i = 0; i < entries.length; i++) {
+      const key = reader.string(), text = reader.string(), position = reader.uint();
+      const expiresAtMs = reader.uint();
+      entries[i] = expiresAtMs === 0 ? [key, text, position] : [key, text, position, expiresAtMs];
+    }
+    return entries;
+  },
+};
