@@ -16,7 +16,7 @@ export async function heldLocksOf(
   session: number,
   { context, sessions, partition, epoch, signal }: SchedulerOptions,
 ): Promise<readonly LockGrant[] | undefined> {
-  const request = { type: "heldLocks", partition, reign: epoch, session } as const;
+  const request = { type: "heldLocks", partition, epoch, session } as const;
   const { promise, resolve } = Promise.withResolvers<readonly LockGrant[]>();
   const ask = async (to: number, relay: boolean) => {
     const held = await sessions.send<readonly LockGrant[]>(to, { ...request, relay });

@@ -249,11 +249,11 @@ export class JobService {
   }
 
   #heldLocks(request: HeldLocksRequest): Promise<unknown> | readonly AnyGrant[] | null {
-    const { partition, reign, session, relay } = request;
+    const { partition, epoch, session, relay } = request;
     const { state, local } = this.#context;
     if (relay) return this.#sessions.send(session, { ...request, relay: false });
     // Until it knows of this leader, the member could still get grants from an earlier one.
-    if (session !== local.session || state.partitions[partition]?.leader?.token !== reign) {
+    if (session !== local.session || state.partitions[partition]?.leader?.token !== epoch) {
       return null;
     }
     this.#clients.get(partition)?.discardResponse();

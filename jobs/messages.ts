@@ -47,7 +47,7 @@ export type PartitionRequest = LeaderRequest & {
 export interface HeldLocksRequest {
   readonly type: "heldLocks";
   readonly partition: number;
-  readonly reign: number;
+  readonly epoch: number;
   readonly session: number;
   /** Asks the receiver to forward it to that session. */
   readonly relay: boolean;
