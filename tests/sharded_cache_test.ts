@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { createServer } from "node:net";
 import process from "node:process";
 import { after, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
+import { freePorts } from "./_free_ports.ts";
 import { needs } from "./_needs.ts";
 
 const program = fileURLToPath(new URL("../examples/sharded-cache.ts", import.meta.url));
@@ -12,17 +12,6 @@ const run = "Deno" in globalThis
   : "Bun" in globalThis
   ? [program]
   : ["--conditions=source", program];
-
-/** A port that was free a moment ago. */
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer().on("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
-  });
-}
 
 /** One process of the cache. */
 class Member {
@@ -71,7 +60,7 @@ describe("examples/sharded-cache.ts", needs("net", "read", "run", "env"), () => 
   });
 
   it("three processes hold each key once, all of them find it, and one that leaves takes only its own", async () => {
-    const ports = [await freePort(), await freePort(), await freePort()];
+    const ports = await freePorts(3);
     const seeds = ports.map((port) => `127.0.0.1:${port}`).join();
     for (const port of ports) members.push(new Member(port, seeds));
     await Promise.all(members.map((member) => member.sees(members)));
