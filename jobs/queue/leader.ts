@@ -15,6 +15,7 @@ import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
 import { evaluateQuery, withData } from "./core/queries.ts";
+import { verifyClaims } from "./inherited_claims.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { sendCommand } from "./send.ts";
 import { Watches } from "./watches.ts";
@@ -117,8 +118,18 @@ class Leader implements QueueLeader {
     if (this.#led.get(partition) !== led) return;
     led.queues = queues;
     leader.core.executor.procedure = this.#procedureOf(led, queues);
-    for (const queue of queues.indexes.keys()) {
+    const isCurrent = () => this.#isCurrent(led);
+    for (const [queue, index] of queues.indexes) {
       this.#publish(led, queue);
+      for (const session of index.active.keys()) {
+        void verifyClaims(context, {
+          partition,
+          index,
+          session,
+          isCurrent,
+          signal: this.#closed.signal,
+        });
+      }
       this.#recover(led, queue);
     }
   }

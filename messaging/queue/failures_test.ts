@@ -44,6 +44,34 @@ describe("a queue under failures", () => {
     assertEquals(started.at(-1).data, "delayed");
   });
 
+  it("repeats a task whose report was lost with its partition, and leaves a running one alone", async () => {
+    const { world, members: [a], join } = await clusterOf("abc", { evictAfterMs: 20_000 });
+    await join("voter", { weight: 0 });
+    const worker = await join("worker", { weight: 0 });
+    await world.advance(5_000);
+    const [mail, key] = [queue(worker, "q"), keyLedBy(a)];
+    const otherKey = range(1_000).map((i) => `other${i}`)
+      .find((other) => a.partition(other) === a.partition(key));
+    const { started, handler } = gated();
+    await mail.add("reported", { key });
+    await mail.add("running", { key: otherKey });
+    await mail.add("next", { key });
+    mail.work(handler, { concurrency: 2 });
+    await world.advance(100);
+    world.split(["b"], ["a", "c", "voter", "worker"]);
+    await world.advance(10_000);
+    await world.advance(100, started[0].finish());
+    await world.advance(100, started[2].finish());
+    world.crash("a");
+    world.crash("c");
+    world.split();
+    for (const name of "ac") await join(name);
+    await world.advance(20_000);
+    assertEquals(started.map(({ data }) => data), ["reported", "running", "next", "reported"]);
+    await world.advance(100, started[3].finish());
+    assertEquals([started.at(-1).data, started[1].signal.aborted], ["next", false]);
+  });
+
   it("aborts the task of an isolated member before another member starts it", async () => {
     const { world, members: [a, b, c] } = await clusterOf("abc");
     const first = gated();

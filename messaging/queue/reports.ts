@@ -4,6 +4,15 @@ import { sendCommand } from "../../jobs/queue/send.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 
+/** What the workers of one member share. */
+export interface SharedByWorkers {
+  /** Aborts when the member has closed. */
+  readonly stopped: AbortSignal;
+  readonly nextClaimId: () => number;
+  /** Batches that no leader has committed yet, including those of closed workers. */
+  readonly unconfirmedReports: Set<readonly Report[]>;
+}
+
 const RETRY_MS = 250;
 const MAX_BATCH = 1_024;
 
@@ -18,13 +27,15 @@ export class Reports {
   readonly #queue: string;
   readonly #stopped: AbortSignal;
   readonly #sent: () => void;
+  readonly #unconfirmed: Set<readonly Report[]>;
   readonly #batches = new Map<number, Report[]>();
 
-  /** @param stopped Aborts when the member has closed. @param sent Called when {@link size} falls. */
-  constructor(context: StoreContext, queue: string, stopped: AbortSignal, sent: () => void) {
+  /** @param sent Called when {@link size} falls. */
+  constructor(context: StoreContext, queue: string, shared: SharedByWorkers, sent: () => void) {
     this.#context = context;
     this.#queue = queue;
-    this.#stopped = stopped;
+    this.#stopped = shared.stopped;
+    this.#unconfirmed = shared.unconfirmedReports;
     this.#sent = sent;
   }
 
@@ -32,13 +43,17 @@ export class Reports {
   add(partition: number, report: Report): void {
     const batch = this.#batches.get(partition);
     this.size++;
-    if (batch === undefined) this.#batches.set(partition, [report]);
-    else if (batch.push(report) === MAX_BATCH) this.flush();
+    if (batch === undefined) {
+      const reports = [report];
+      this.#batches.set(partition, reports);
+      this.#unconfirmed.add(reports);
+    } else if (batch.push(report) === MAX_BATCH) this.flush();
   }
 
   flush(): void {
     for (const [partition, reports] of this.#batches) {
-      void this.#send(partition, { type: "report", queue: this.#queue, reports }, reports.length);
+      void this.#send(partition, { type: "report", queue: this.#queue, reports }, reports.length)
+        .then(() => this.#unconfirmed.delete(reports));
     }
     this.#batches.clear();
   }

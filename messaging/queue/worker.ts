@@ -23,7 +23,7 @@ import { wordOf } from "../../kit/pure/words.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { Attempt } from "./attempt.ts";
 import { Backlogs } from "./backlogs.ts";
-import { Reports } from "./reports.ts";
+import { Reports, type SharedByWorkers } from "./reports.ts";
 import type { TaskHandler } from "./types.ts";
 
 /** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
@@ -52,7 +52,10 @@ export class TaskWorker {
   readonly #timeouts: Timeouts;
   readonly #running = new Set<Attempt>();
   /** At most one for each partition. */
-  readonly #claims = new Map<number, { slots: number; readonly sentMs: number }>();
+  readonly #claims = new Map<
+    number,
+    { readonly id: number; slots: number; readonly sentMs: number }
+  >();
   readonly #closing = new AbortController();
   readonly #closed = Promise.withResolvers<void>();
   readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
@@ -61,22 +64,26 @@ export class TaskWorker {
   #isShuttingDown = false;
   #cancelCheck: (() => void) | undefined;
 
-  /** @param stopped Aborts when the member has closed. */
-  constructor(
-    context: StoreContext,
-    settings: WorkerSettings,
-    stopped: AbortSignal,
-    nextClaimId: () => number,
-  ) {
+  constructor(context: StoreContext, settings: WorkerSettings, shared: SharedByWorkers) {
     const { queue } = this.#settings = settings;
     this.#context = context;
-    this.#nextClaimId = nextClaimId;
+    this.#nextClaimId = shared.nextClaimId;
     this.#counters = queueCountersOf(context).of(queue);
     this.#counters.workers++;
     this.#backlogs = new Backlogs(context, queue, this.#closing.signal, this.update);
-    this.#reports = new Reports(context, queue, stopped, () => this.#finishClosing());
+    this.#reports = new Reports(context, queue, shared, () => this.#finishClosing());
     this.#timeouts = new Timeouts(context.clock);
     this.#updateSoon();
+  }
+
+  /** The attempts whose handlers have not ended. */
+  get running(): Iterable<Attempt> {
+    return this.#running;
+  }
+
+  /** The ids of the claims that wait for a response. */
+  get claimIds(): Iterable<number> {
+    return this.#claims.values().map(({ id }) => id);
   }
 
   /** Sends reports, and claims for the free slots. */
@@ -138,7 +145,7 @@ export class TaskWorker {
     const context = this.#context;
     const { clock, local: { session } } = context;
     const id = this.#nextClaimId();
-    const claim = { slots: limit, sentMs: clock.now() };
+    const claim = { id, slots: limit, sentMs: clock.now() };
     this.#claims.set(partition, claim);
     this.#claimedSlots += limit;
     this.#scheduleCheck();

@@ -1,8 +1,9 @@
 import { setMaxListeners } from "node:events";
 import { createQueueLeader } from "../../jobs/queue/leader.ts";
-import { queueLeaderOf } from "../../jobs/queue/method.ts";
+import { ENDED_CLAIMS, queueLeaderOf, type TaskClaim } from "../../jobs/queue/method.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { StoreContext } from "../../store/client/member.ts";
+import type { SharedByWorkers } from "./reports.ts";
 import { TaskWorker, type WorkerSettings } from "./worker.ts";
 
 /** The workers of one member, and their part in its shutdown. */
@@ -10,6 +11,11 @@ export class Workers {
   readonly #context: StoreContext;
   readonly #workers = new Set<TaskWorker>();
   readonly #stopped = new AbortController();
+  readonly #shared: SharedByWorkers = {
+    stopped: this.#stopped.signal,
+    nextClaimId: () => ++this.#lastClaimId,
+    unconfirmedReports: new Set(),
+  };
   #lastClaimId = 0;
   #drained: Promise<unknown> | undefined;
   #cancelRelease: (() => void) | undefined;
@@ -18,6 +24,10 @@ export class Workers {
     this.#context = context;
     setMaxListeners(0, this.#stopped.signal);
     queueLeaderOf(context, createQueueLeader);
+    context.rpc.respond(
+      ENDED_CLAIMS,
+      ({ session, claims }) => session === context.local.session ? this.#ended(claims) : [],
+    );
     context.watchers.subscribe(() => this.#workers.forEach(({ update }) => update()), () => {});
     context.shutdownListeners.add((drainTimeoutMs) => this.#drain(drainTimeoutMs));
     context.drains.add(() => this.#drained);
@@ -36,12 +46,7 @@ export class Workers {
     if (this.#drained || this.#stopped.signal.aborted || context.isShutdownPending) {
       return undefined;
     }
-    const worker = new TaskWorker(
-      context,
-      settings,
-      this.#stopped.signal,
-      () => ++this.#lastClaimId,
-    );
+    const worker = new TaskWorker(context, settings, this.#shared);
     this.#workers.add(worker);
     return worker;
   }
@@ -49,6 +54,22 @@ export class Workers {
   async close(worker: TaskWorker): Promise<void> {
     await worker.close();
     this.#workers.delete(worker);
+  }
+
+  /** The claims that are not awaited, running or being reported. */
+  #ended(claims: readonly TaskClaim[]): readonly TaskClaim[] {
+    const awaited = new Set<number>();
+    const attempts = new Set<string>();
+    for (const worker of this.#workers) {
+      for (const id of worker.claimIds) awaited.add(id);
+      for (const { name, token } of worker.running) attempts.add(`${token} ${name}`);
+    }
+    for (const reports of this.#shared.unconfirmedReports) {
+      for (const [name, token] of reports) attempts.add(`${token} ${name}`);
+    }
+    return claims.filter(([name, id, token]) =>
+      !awaited.has(id) && !attempts.has(`${token} ${name}`)
+    );
   }
 
   /** Tasks that outlast the drain are released early enough for that to commit. */

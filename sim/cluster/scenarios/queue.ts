@@ -67,6 +67,11 @@ export const scenario: Scenario = {
       ["jobs/queue/leader.ts", "!hasSessionEnded(context.state, session) || ", ""],
     ),
     bug(
+      "running-claim-disowned",
+      "A member tells a new leader that its running tasks have ended.",
+      ["messaging/queue/workers.ts", "of worker.running)", "of [] as never[])"],
+    ),
+    bug(
       "ended-session-kept",
       "A leader does not notice that a worker's session has ended.",
       ["jobs/queue/leader.ts", "() => this.#checkMembers()", "() => {}"],
