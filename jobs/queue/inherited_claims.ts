@@ -8,10 +8,19 @@
 import { hasSessionEnded } from "../../coordination/core/state.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
+import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { Report } from "./core/commands.ts";
 import type { TaskIndex } from "./core/task_index.ts";
-import { ENDED_CLAIMS, type TaskClaim } from "./method.ts";
 import { sendCommand } from "./send.ts";
+
+/** An attempt, with the id of the request that claimed it. */
+export type TaskClaim = readonly [name: string, id: number, token: number];
+
+/** From a leader to a session with active tasks: which of these claims it will never report. */
+export const ENDED_CLAIMS: Method<
+  { readonly session: number; readonly claims: readonly TaskClaim[] },
+  readonly TaskClaim[]
+> = jsonMethod("queue.endedClaims", "control");
 
 /** The active tasks of one session in one queue of a partition. */
 export interface InheritedClaims {

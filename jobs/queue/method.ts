@@ -30,15 +30,6 @@ export interface Ready {
 /** From a worker to a member that leads. The response waits for a task, at most for a lease. `null`: retry later. */
 export const WATCH: Method<Watch, Ready | null> = jsonMethod("queue.watch", "control");
 
-/** An attempt, with the id of the request that claimed it. */
-export type TaskClaim = readonly [name: string, id: number, token: number];
-
-/** From a leader to a session with active tasks: which of these claims it will never report. */
-export const ENDED_CLAIMS: Method<
-  { readonly session: number; readonly claims: readonly TaskClaim[] },
-  readonly TaskClaim[]
-> = jsonMethod("queue.endedClaims", "control");
-
 /** The tasks of one queue in the partitions that a member leads. */
 export interface LedQueue extends TaskCounts {
   readonly name: string;

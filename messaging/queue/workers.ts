@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
+import { ENDED_CLAIMS, type TaskClaim } from "../../jobs/queue/inherited_claims.ts";
 import { createQueueLeader } from "../../jobs/queue/leader.ts";
-import { ENDED_CLAIMS, queueLeaderOf, type TaskClaim } from "../../jobs/queue/method.ts";
+import { queueLeaderOf } from "../../jobs/queue/method.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import type { SharedByWorkers } from "./reports.ts";
