@@ -9,6 +9,8 @@ export interface Instant {
 
 /** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
 const USABLE_FRACTION = 0.9;
+/** Smaller steps of the wall clock are noise from its resolution. */
+const MIN_STEP_MS = 2;
 
 /** A member's lease. It runs from when the renewal was sent, on whichever clock advances more. */
 export class SessionLease {
@@ -16,6 +18,10 @@ export class SessionLease {
   #session = 0;
   #monotonicMs = -Infinity;
   #wallMs = -Infinity;
+  /** How far the wall clock was ahead of the monotonic clock at the last check. */
+  #offsetMs = -Infinity;
+  /** When the wall clock was seen to step back, within the last lease. */
+  #stepsBack: readonly Instant[] = [];
 
   constructor(leaseMs: number) {
     this.#usableMs = leaseMs * USABLE_FRACTION;
@@ -40,6 +46,9 @@ export class SessionLease {
     this.#session = session;
     this.#monotonicMs = asked.monotonicMs + this.#usableMs;
     this.#wallMs = asked.wallMs + this.#usableMs;
+    for (const step of this.#stepsBack) {
+      if (step.monotonicMs >= asked.monotonicMs) this.#followWallClock(step);
+    }
   }
 
   /** Resets the lease, so that any session number is accepted next. */
@@ -60,9 +69,19 @@ export class SessionLease {
   }
 
   /** Whether the lease is valid. */
-  holds({ monotonicMs, wallMs }: Instant): boolean {
-    // A wall clock that was set back must not hide the next suspend. Its resolution is 1 ms.
-    this.#wallMs = Math.min(this.#wallMs, wallMs + 1 + this.#monotonicMs - monotonicMs);
+  holds(now: Instant): boolean {
+    const { monotonicMs, wallMs } = now;
+    if (wallMs - monotonicMs < this.#offsetMs - MIN_STEP_MS) {
+      const sinceMs = monotonicMs - this.#usableMs;
+      this.#stepsBack = [...this.#stepsBack.filter((step) => step.monotonicMs > sinceMs), now];
+    }
+    this.#offsetMs = wallMs - monotonicMs;
+    this.#followWallClock(now);
     return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;
+  }
+
+  /** A wall clock that was set back must not hide the next suspend. Its resolution is 1 ms. */
+  #followWallClock({ monotonicMs, wallMs }: Instant): void {
+    this.#wallMs = Math.min(this.#wallMs, wallMs + 1 + this.#monotonicMs - monotonicMs);
   }
 }

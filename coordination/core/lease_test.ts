@@ -35,6 +35,19 @@ describe("SessionLease", () => {
     assertEquals(lease.holds(at(10, 40_000)), true);
     assertEquals(lease.holds(at(950, 40_000)), false); // the wall clock was set back
   });
+
+  it("sees a suspend after the wall clock was set back during a renewal", () => {
+    const lease = new SessionLease(1_000);
+    const asked = at(0, 50_000);
+    lease.holds(asked);
+    lease.holds(at(10, 48_010));
+    lease.holds(at(20, 48_420)); // suspended for 400 ms
+    lease.holds(at(30, 48_330)); // set back again
+    lease.renewed(5, asked);
+    assertEquals([lease.holds(at(40, 48_890)), lease.holds(at(40, 48_910))], [true, false]);
+    lease.renewed(5, at(50, 60_000));
+    assertEquals(lease.holds(at(940, 60_890)), true);
+  });
 });
 
 describe("ExpiryTracker", () => {
