@@ -240,13 +240,14 @@ export class MemberRuntime implements DataContext {
 
   /** The cluster's health as this member sees it. */
   get health(): ClusterHealth {
-    const { outage, stalled } = this.strategy;
+    const { refusal, stalled } = this.strategy;
+    const outage = refusal ?? this.strategy.outage;
     return healthOf({
       ...(outage !== undefined && { outage }),
       ...(stalled !== undefined && { stalled }),
       state: this.#localView.state,
       member: this.strategy.member,
-      operational: !this.#closed && this.#current && this.strategy.hasQuorum,
+      operational: !this.#closed && this.#current && this.strategy.hasQuorum && !refusal,
       waiting: this.strategy.waiting,
       dataProblems: [
         ...this.data.healthReasons,

@@ -108,6 +108,8 @@ export interface Strategy {
   readonly waiting: readonly string[];
   /** Describes a loss of quorum, if its cause is not a missing majority of members. */
   readonly outage?: string;
+  /** Why the cluster refuses this member, with the remedy. */
+  readonly refusal?: string | undefined;
   /** Whether commits are blocked although sessions continue; `waiting` says why. */
   readonly stalled?: boolean;
   /**

@@ -53,6 +53,22 @@ describe("the protocol level", () => {
     assert((await machines.time.during(runtimeOf(cluster).propose(configure))).done);
   });
 
+  it("rises without an old member that was paused, whose health then names the remedy", async () => {
+    const machines = new Machines({ evictAfterMs: 20_000 });
+    const warnings = [];
+    const logger = { debug() {}, info() {}, warn: (text) => warnings.push(text), error() {} };
+    for (const name of "ab") machines.start(name);
+    const { cluster, sim } = machines.start("c", { maxProtocol: 1, logger });
+    await machines.advance(10_000);
+    machines.assertOneCluster("abc");
+    sim.pause(40_000);
+    await machines.advance(60_000);
+    const { status, ready, reasons } = cluster.health;
+    assertEquals([status, ready], ["critical", false]);
+    assertMatch(reasons[0], /supports at most 1: upgrade/);
+    assertEquals(warnings.filter((text) => text.startsWith("could not become")).length, 1);
+  });
+
   it("permits a rollback until the last member is upgraded", async () => {
     const machines = await Machines.with("abc", { disk: true, maxProtocol: 1 });
     const restart = async (name: string, maxProtocol: number) => {

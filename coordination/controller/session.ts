@@ -4,6 +4,7 @@
  * @module
  */
 import { Calls } from "../../kit/calls.ts";
+import { LogThrottle } from "../../kit/logger.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { pause } from "../../kit/pause.ts";
 import type { Command, Outcome } from "../core/commands.ts";
@@ -32,6 +33,8 @@ export interface Membership {
 type SessionOptions = StrategyOptions & { readonly leaseMs: number };
 type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 
+const WARN_INTERVAL_MS = 30_000;
+
 /** The successive sessions of one process. */
 export class MemberSession {
   readonly #options: SessionOptions;
@@ -41,6 +44,9 @@ export class MemberSession {
   readonly #started = Promise.withResolvers<void>();
   /** Random id of this process. */
   readonly start: string;
+  /** Why the controller refuses this member, until it admits it. */
+  refusal: string | undefined;
+  readonly #throttle = new LogThrottle(WARN_INTERVAL_MS);
   /** Whether a membership transition is in progress. */
   #busy = false;
   #lastContactMs = -Infinity;
@@ -169,7 +175,9 @@ export class MemberSession {
       // A system error code means that the directory is unusable, which `start()` must report.
       const { code } = error as { readonly code?: string };
       if (error instanceof ClusterError || code) this.#started.reject(error);
-      this.#options.logger.warn("could not become a member; trying again", { error });
+      const heldBack = this.#throttle.pass(String(error), this.#options.clock.now());
+      if (heldBack === undefined) return;
+      this.#options.logger.warn("could not become a member; trying again", { error, heldBack });
     } finally {
       this.#busy = false;
     }
@@ -177,7 +185,7 @@ export class MemberSession {
 
   /** Joins a cluster that has a quorum. */
   async join(addrs: readonly string[]): Promise<void> {
-    const { leaseMs, name } = this.#options;
+    const { leaseMs } = this.#options;
     let tries = [...addrs];
     for (let attempts = 0; attempts < 100 && tries.length > 0 && !this.#closed; attempts++) {
       const response = await this.#controller.requestAt(tries.shift()!, {
@@ -197,7 +205,7 @@ export class MemberSession {
           tries = [...addrs];
           break;
         case "refused":
-          throw joinError(response, name);
+          throw this.#refused(response);
         case "wait":
           await this.#pause(leaseMs / 10);
           tries = [...addrs];
@@ -223,7 +231,7 @@ export class MemberSession {
 
   /** Sends one renewal. */
   async renewOnce(group: { readonly cluster: string }): Promise<void> {
-    const { sessionChanged, name } = this.#options;
+    const { sessionChanged } = this.#options;
     const sentAt = this.#now();
     const { cluster } = group;
     const unreachable = this.#options.unreachable?.() ?? [];
@@ -241,11 +249,22 @@ export class MemberSession {
     if (response.type === "session") {
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
+      this.refusal = undefined;
       this.#lease.renewed(response.number, sentAt);
       if (isChange) sessionChanged();
       this.#started.resolve();
     } else if (response.type === "gone") void this.transition(() => this.#identity.forget(cluster));
-    else if (response.type === "refused") this.#started.reject(joinError(response, name));
+    else if (response.type === "refused") this.#started.reject(this.#refused(response));
+  }
+
+  /** A member that has started can report a refusal only in its health. */
+  #refused(response: Parameters<typeof joinError>[0]): ClusterError {
+    const error = joinError(response, this.#options.name);
+    if (this.refusal !== error.message && !this.holdsLease) {
+      this.refusal = error.message;
+      this.#options.sessionChanged();
+    }
+    return error;
   }
 
   #renewIn(ms: number): void {

@@ -73,10 +73,11 @@ export class ControllerTerm {
     requester: Requester & { readonly start: string; readonly unreachable?: readonly MemberId[] },
     nowMs: number,
   ): Verdict | undefined {
+    const record = memberOf(state, requester.member);
+    // First, since a running member of release 0.1.0 ignores a refusal and would stay ready.
+    if (record === undefined) return { type: "gone" };
     const refusal = otherProtocol(state, requester);
     if (refusal !== undefined) return refusal;
-    const record = memberOf(state, requester.member);
-    if (record === undefined) return { type: "gone" };
     if (record.session === undefined) return otherSettings(state, requester);
     if (record.session.start !== requester.start) {
       return this.#nameConflict(record, requester.start, nowMs);

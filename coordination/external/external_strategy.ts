@@ -91,6 +91,10 @@ export class ExternalStrategy implements Strategy {
     return this.#session.untilMs;
   }
 
+  get refusal(): string | undefined {
+    return this.#session.refusal;
+  }
+
   get hasQuorum(): boolean {
     return this.#options.clock.now() - this.#session.lastContactMs < 0.9 * this.leaseMs;
   }

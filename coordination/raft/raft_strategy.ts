@@ -153,6 +153,10 @@ export class RaftStrategy implements Strategy {
     return this.#session.untilMs;
   }
 
+  get refusal(): string | undefined {
+    return this.#session.refusal;
+  }
+
   get hasQuorum(): boolean {
     return this.#options.clock.now() < this.#quorumExpiresMs &&
       this.#identity.group?.node.failure === undefined;

@@ -6,6 +6,7 @@ import { StoreClients } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
+import type { ClusterWorld } from "../world.ts";
 
 /** Clients of a store on every member, mostly with disks, and now and then beside hooks. */
 export const scenario: Scenario = {
@@ -16,7 +17,10 @@ export const scenario: Scenario = {
     // Some clusters stay at protocol level 1, and some are upgraded by their restarts.
     const upgradeMs = world.chance(0.7) ? -1 : world.chance(0.5) ? 2_000 : Infinity;
     return [
-      { options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? 1 : 2 }) },
+      {
+        options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? 1 : 2 }),
+        calm: () => upgradeRefused(world),
+      },
       ...withHooks ? [new Application(world)] : [],
       faults,
       bursts(world),
@@ -27,3 +31,15 @@ export const scenario: Scenario = {
   },
   bugs: storeBugs,
 };
+
+/** Does what health tells an operator to do: upgrades a member that was evicted before the level rose. */
+function upgradeRefused(world: ClusterWorld): void {
+  for (const process of [...world.living.values()]) {
+    if (!process.cluster.health.reasons.some((reason) => reason.includes("'maxProtocol'"))) {
+      continue;
+    }
+    world.kill(process);
+    world.start(process);
+  }
+  world.time.at(world.time.nowMs + 1_000, () => upgradeRefused(world));
+}
