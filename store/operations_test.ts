@@ -5,6 +5,7 @@ import { clusterOf, range, usageOf } from "./_harness.ts";
 import { StoreClient } from "./client/client.ts";
 import { operation } from "./core/operation.ts";
 import { runtimeOf } from "./wal/_harness.ts";
+import { WALL_TIME } from "./wire/methods.ts";
 
 const storesOf = (members, options?) => members.map((member) => member.store("s", options));
 
@@ -59,6 +60,18 @@ describe("expiry", () => {
     assertMatch(leader.health.reasons.join(), /3600 s ahead/);
     runtime.wallMs = wallMs;
     assertEquals([await store.get("k"), leader.health.status], [undefined, "healthy"]);
+  });
+
+  it("is protected from a jump soon after a peer's clock could not be read", async () => {
+    const { world, members } = await clusterOf("abc");
+    const leader = members.find((member) => member.isLeader("k"));
+    const peer = runtimeOf(members.find((member) => member !== leader));
+    peer.rpc.respond(WALL_TIME, () => Promise.reject(new Error("not now")));
+    await leader.store("s").set("k", 1, { ttlMs: 60_000 });
+    peer.rpc.respond(WALL_TIME, () => peer.wallMs());
+    await world.advance(2_000);
+    runtimeOf(leader).wallMs = () => peer.wallMs() + 3_600_000;
+    assertEquals(await leader.store("s").get("k"), 1);
   });
 });
 

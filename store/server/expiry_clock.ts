@@ -51,7 +51,7 @@ export class ExpiryClock {
     this.check();
   }
 
-  /** Reads the peers' clocks, if that is due. */
+  /** Reads the peers' clocks, if that is due. With one missing, there may be no majority to outvote a jump. */
   check(): void {
     const { clock, state, local } = this.#context;
     const peers = state.members.filter(({ id, session }) =>
@@ -59,7 +59,7 @@ export class ExpiryClock {
     )
       .slice(0, MAX_PEERS).map(({ addr }) => addr);
     const isDue = clock.now() - this.#checkedMs >= CHECK_INTERVAL_MS || this.skewMs !== 0 ||
-      peers.join() !== this.#checkedPeers;
+      peers.join() !== this.#checkedPeers || peers.some((addr) => !this.#offsetsMs.has(addr));
     if (!isDue || this.#cancelCheck !== undefined) return;
     this.#checkedMs = clock.now();
     this.#checkedPeers = peers.join();

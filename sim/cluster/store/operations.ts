@@ -114,6 +114,8 @@ export class Operations implements Workload {
 
 async function checkContention(processes: readonly Process[]): Promise<string | undefined> {
   let [updates, computed] = [0, 0];
+  // Only requests that reach the leader take turns, and a connection may have been dead since a fault.
+  await Promise.all(processes.map(({ cluster }) => cluster.store("last").set("hot", 0)));
   const shares = await Promise.all(processes.map(async ({ cluster }) => {
     let own = 0;
     for (; updates < 8 * processes.length; updates++, own++) {
@@ -121,7 +123,9 @@ async function checkContention(processes: readonly Process[]): Promise<string | 
     }
     return own;
   }));
-  if (Math.min(...shares) < 3) return `contended updates are unfair: ${shares}`;
+  // A leader without followers may finish before any other request arrives.
+  const isReplicated = processes[0]!.cluster.replicas("hot").length > 1;
+  if (isReplicated && Math.min(...shares) < 3) return `contended updates are unfair: ${shares}`;
   await Promise.all(
     processes.map((one) =>
       one.cluster.store("last").getOrSet("page", () => sleep(one, 50).then(() => ++computed))
