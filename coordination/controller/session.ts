@@ -74,7 +74,6 @@ export class MemberSession {
   /** Whether the lease is valid now. */
   get holdsLease(): boolean {
     if (this.#lease.holds(this.#now())) return true;
-    this.#lease.lapsed();
     this.#lapsed = true;
     return false;
   }
@@ -233,6 +232,7 @@ export class MemberSession {
   async renewOnce(group: { readonly cluster: string }): Promise<void> {
     const { sessionChanged } = this.#options;
     const sentAt = this.#now();
+    const leaseStartMs = this.#lease.timeOf(sentAt);
     const { cluster } = group;
     const unreachable = this.#options.unreachable?.() ?? [];
     const response = await this.#controller.request({
@@ -250,7 +250,7 @@ export class MemberSession {
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
       this.refusal = undefined;
-      this.#lease.renewed(response.number, sentAt);
+      this.#lease.renewed(response.number, leaseStartMs);
       if (isChange) sessionChanged();
       this.#started.resolve();
     } else if (response.type === "gone") void this.transition(() => this.#identity.forget(cluster));

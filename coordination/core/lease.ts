@@ -9,19 +9,19 @@ export interface Instant {
 
 /** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
 const USABLE_FRACTION = 0.9;
-/** Smaller steps of the wall clock are noise from its resolution. */
-const MIN_STEP_MS = 2;
+const WALL_RESOLUTION_MS = 1;
 
-/** A member's lease. It runs from when the renewal was sent, on whichever clock advances more. */
+/**
+ * A member's lease, which runs from when the renewal was sent. Its time is the monotonic clock plus
+ * every forward step of the wall clock, since each may have been a suspend.
+ */
 export class SessionLease {
   readonly #usableMs: number;
   #session = 0;
-  #monotonicMs = -Infinity;
-  #wallMs = -Infinity;
-  /** How far the wall clock was ahead of the monotonic clock at the last check. */
-  #offsetMs = -Infinity;
-  /** When the wall clock was seen to step back, within the last lease. */
-  #stepsBack: readonly Instant[] = [];
+  #deadlineMs = -Infinity;
+  /** The wall clock minus the monotonic clock, after the last step. */
+  #offsetMs: number | undefined;
+  #forwardStepsMs = 0;
 
   constructor(leaseMs: number) {
     this.#usableMs = leaseMs * USABLE_FRACTION;
@@ -34,21 +34,26 @@ export class SessionLease {
 
   /** When it expires unless renewed, on the monotonic clock. */
   get untilMs(): number {
-    return this.#monotonicMs;
+    return this.#deadlineMs - this.#forwardStepsMs;
   }
 
-  /** Records an opened or renewed session, given when the request was sent. */
-  renewed(session: number, asked: Instant): void {
-    if (session < this.#session) return;
-    const longer = session > this.#session ||
-      asked.monotonicMs + this.#usableMs > this.#monotonicMs;
-    if (!longer) return;
-    this.#session = session;
-    this.#monotonicMs = asked.monotonicMs + this.#usableMs;
-    this.#wallMs = asked.wallMs + this.#usableMs;
-    for (const step of this.#stepsBack) {
-      if (step.monotonicMs >= asked.monotonicMs) this.#followWallClock(step);
+  /** The lease's time at the present instant. It never decreases. */
+  timeOf({ monotonicMs, wallMs }: Instant): number {
+    const offsetMs = wallMs - monotonicMs;
+    const stepMs = offsetMs - (this.#offsetMs ??= offsetMs);
+    if (Math.abs(stepMs) > WALL_RESOLUTION_MS) {
+      this.#offsetMs = offsetMs;
+      this.#forwardStepsMs += Math.max(0, stepMs);
     }
+    return monotonicMs + this.#forwardStepsMs;
+  }
+
+  /** Records an opened or renewed session. @param sentMs From {@link timeOf}, when the request was sent. */
+  renewed(session: number, sentMs: number): void {
+    if (session < this.#session) return;
+    if (session > this.#session) this.ended();
+    this.#session = session;
+    this.#deadlineMs = Math.max(this.#deadlineMs, sentMs + this.#usableMs);
   }
 
   /** Resets the lease, so that any session number is accepted next. */
@@ -59,29 +64,11 @@ export class SessionLease {
 
   /** Invalidates the lease when its session ends or is abandoned. */
   ended(): void {
-    this.#monotonicMs = -Infinity;
-    this.#wallMs = -Infinity;
-  }
-
-  /** Records an observed expiry, so that setting the wall clock back cannot revive the lease. */
-  lapsed(): void {
-    this.#wallMs = -Infinity;
+    this.#deadlineMs = -Infinity;
   }
 
   /** Whether the lease is valid. */
   holds(now: Instant): boolean {
-    const { monotonicMs, wallMs } = now;
-    if (wallMs - monotonicMs < this.#offsetMs - MIN_STEP_MS) {
-      const sinceMs = monotonicMs - this.#usableMs;
-      this.#stepsBack = [...this.#stepsBack.filter((step) => step.monotonicMs > sinceMs), now];
-    }
-    this.#offsetMs = wallMs - monotonicMs;
-    this.#followWallClock(now);
-    return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;
-  }
-
-  /** A wall clock that was set back must not hide the next suspend. Its resolution is 1 ms. */
-  #followWallClock({ monotonicMs, wallMs }: Instant): void {
-    this.#wallMs = Math.min(this.#wallMs, wallMs + 1 + this.#monotonicMs - monotonicMs);
+    return this.timeOf(now) < this.#deadlineMs;
   }
 }

@@ -9,43 +9,57 @@ describe("SessionLease", () => {
   it("is valid for 90 % of its duration, from when the request was sent", () => {
     const lease = new SessionLease(1_000);
     assertEquals(lease.holds(at(0)), false);
-    lease.renewed(7, at(100));
+    lease.renewed(7, lease.timeOf(at(100)));
     assertEquals([lease.session, lease.untilMs], [7, 1_000]);
     assertEquals([lease.holds(at(999)), lease.holds(at(1_000))], [true, false]);
   });
 
   it("ends during a sleep that follows a step back of the wall clock", () => {
     const lease = new SessionLease(1_000);
-    lease.renewed(7, at(0));
+    lease.renewed(7, lease.timeOf(at(0)));
     assertEquals([lease.holds(at(10, -9_000)), lease.holds(at(10, -7_000))], [true, false]);
   });
 
   it("ignores responses to older requests and for older sessions", () => {
     const lease = new SessionLease(1_000);
-    lease.renewed(7, at(500));
-    lease.renewed(7, at(100));
-    lease.renewed(6, at(900));
+    lease.renewed(7, lease.timeOf(at(500)));
+    lease.renewed(7, lease.timeOf(at(100)));
+    lease.renewed(6, lease.timeOf(at(900)));
     assertEquals([lease.session, lease.untilMs], [7, 1_400]);
   });
 
   it("expires by whichever clock advances more", () => {
     const lease = new SessionLease(1_000);
-    lease.renewed(7, at(0, 50_000));
+    lease.renewed(7, lease.timeOf(at(0, 50_000)));
     assertEquals(lease.holds(at(10, 51_000)), false); // the machine slept
-    assertEquals(lease.holds(at(10, 40_000)), true);
+    lease.renewed(7, lease.timeOf(at(20, 51_010)));
+    assertEquals(lease.holds(at(30, 40_000)), true);
     assertEquals(lease.holds(at(950, 40_000)), false); // the wall clock was set back
+  });
+
+  it("remembers a suspend when the wall clock is set back afterwards", () => {
+    const lease = new SessionLease(1_000);
+    lease.renewed(7, lease.timeOf(at(0)));
+    assertEquals([lease.holds(at(10, 210)), lease.holds(at(20)), lease.untilMs], [true, true, 700]);
+    assertEquals(lease.holds(at(700)), false);
+  });
+
+  it("is not shortened by the wall clock's resolution", () => {
+    const lease = new SessionLease(1_000);
+    lease.renewed(7, lease.timeOf(at(0.5, 0)));
+    for (let ms = 1; ms < 900; ms += 0.3) lease.holds(at(ms, Math.floor(ms)));
+    assertEquals(lease.untilMs, 900.5);
   });
 
   it("sees a suspend after the wall clock was set back during a renewal", () => {
     const lease = new SessionLease(1_000);
-    const asked = at(0, 50_000);
-    lease.holds(asked);
+    const sentMs = lease.timeOf(at(0, 50_000));
     lease.holds(at(10, 48_010));
     lease.holds(at(20, 48_420)); // suspended for 400 ms
     lease.holds(at(30, 48_330)); // set back again
-    lease.renewed(5, asked);
+    lease.renewed(5, sentMs);
     assertEquals([lease.holds(at(40, 48_890)), lease.holds(at(40, 48_910))], [true, false]);
-    lease.renewed(5, at(50, 60_000));
+    lease.renewed(5, lease.timeOf(at(50, 60_000)));
     assertEquals(lease.holds(at(940, 60_890)), true);
   });
 });

@@ -41,8 +41,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A machine that slept keeps an expired lease.",
     patches: [{
       file: "coordination/core/lease.ts",
-      search: "return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;",
-      replace: "return monotonicMs < this.#monotonicMs;",
+      search: "Math.max(0, stepMs)",
+      replace: "0",
     }],
   },
   {
@@ -50,12 +50,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A member whose wall clock was set back keeps an expired lease.",
     patches: [{
       file: "coordination/core/lease.ts",
-      search: "return monotonicMs < this.#monotonicMs && wallMs < this.#wallMs;",
-      replace: "return wallMs < this.#wallMs;",
-    }, {
-      file: "coordination/core/lease.ts",
-      search: "wallMs + 1 + this.#monotonicMs - monotonicMs",
-      replace: "Infinity",
+      search: "Math.max(0, stepMs)",
+      replace: "stepMs",
     }],
   },
   {
