@@ -58,7 +58,7 @@ describe("SessionLease", () => {
     lease.holds(at(20, 48_420)); // suspended for 400 ms
     lease.holds(at(30, 48_330)); // set back again
     lease.renewed(5, sentMs);
-    assertEquals([lease.holds(at(40, 48_890)), lease.holds(at(40, 48_910))], [true, false]);
+    assertEquals([lease.holds(at(40, 48_790)), lease.holds(at(40, 48_810))], [true, false]);
     lease.renewed(5, lease.timeOf(at(50, 60_000)));
     assertEquals(lease.holds(at(940, 60_890)), true);
   });
