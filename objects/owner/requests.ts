@@ -115,6 +115,11 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
   readonly #abort = guardedAbortController((error) =>
     this.warn("a listener of request.signal failed", error)
   );
+  /**
+   * Aborts copies of the request. Node keeps a Request's source signal until the Request is
+   * collected, so one with listeners that reach the Request would keep both for ever.
+   */
+  readonly #source = new AbortController();
   /** Retained, as Node propagates aborts only while the Request is not garbage collected. */
   #userRequest: Request | undefined;
 
@@ -140,7 +145,7 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
       method,
       headers: headersOf(headers),
       body: this.#body(),
-      signal,
+      signal: this.#source.signal,
       duplex: "half",
     };
     // A Request derives a signal of its own, whose listeners would be unguarded.
@@ -215,7 +220,7 @@ class FetchEvent extends RequestEvent<Message<"fetch">> implements ObjectEvent {
 
   #finish(isWhole: boolean): void {
     if (!this.gateway.activeFetches.delete(this.request.id)) return;
-    if (!isWhole) detached(() => this.#abort.abort());
+    if (!isWhole) detached(() => (this.#abort.abort(), this.#source.abort()));
     const { id, body } = this.request;
     this.gateway.bodies.abort(id);
     if (body === "stream" && this.#userRequest === undefined) {

@@ -1,5 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { Client } from "../../sim/objects/client.ts";
 import { never, TestCluster } from "./_harness.ts";
 
@@ -39,6 +41,24 @@ describe("objects: faults in user code", () => {
     client.abort();
     await Promise.all([rejected, env.advance(100)]);
     assertEquals([calls, env.warnings.some((line) => line.includes("request.signal"))], [2, true]);
+  });
+
+  it("a finished request is freed on Node, even if a listener of its signal refers to it", {
+    skip: "Deno" in globalThis || "Bun" in globalThis,
+  }, async () => {
+    const requests = [];
+    const env = await new TestCluster(() => ({
+      fetch(request) {
+        request.signal.addEventListener("abort", () => request.url);
+        requests.push(new WeakRef(request));
+        return new Response("done");
+      },
+    })).start(1);
+    for (let i = 0; i < 20; i++) await (await env.k.fetch(new Request("http://localhost/"))).text();
+    await env.advance(100);
+    setFlagsFromString("--expose-gc");
+    runInNewContext("gc")();
+    assertEquals(requests.slice(0, -1).filter((request) => request.deref()).length, 0);
   });
 
   it("HEAD of a body that never stops producing is answered, and the body cancelled", async () => {
