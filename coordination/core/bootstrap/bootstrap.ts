@@ -217,6 +217,7 @@ export class Bootstrap {
     const working = withQuorum([own, ...hellos], (id) => this.#isLost(id, hellos, nowMs));
     if (cluster !== undefined && this.#isEvicted(cluster)) return [{ type: "out", cluster }];
     const ids = [...new Set(working.map((one) => one.cluster!.id))];
+    if (ids.length > 0) this.#eligibleSinceMs = undefined;
     if (ids.length > 1) {
       this.#waiting = [{
         type: "two",
@@ -265,8 +266,12 @@ export class Bootstrap {
     const isSeed = this.#seeds.some((addr) =>
       addr === own.addr || this.#replies.get(addr)?.hello?.start === own.start
     );
-    const responded = (addr: string) =>
-      addr === own.addr || this.#replies.get(addr)?.hello !== undefined;
+    // An expired response may have named a working cluster.
+    const responded = (addr: string) => {
+      const reply = this.#replies.get(addr);
+      return addr === own.addr ||
+        (reply?.hello !== undefined && reply.sentMs >= nowMs - BOOTSTRAP_TIMES.responseTtlMs);
+    };
     const majorityResponds = !disk && (isSeed || own.cluster !== undefined) &&
       requiredAddrs.filter(responded).length > requiredAddrs.length / 2;
     const unreachable = requiredAddrs.filter((addr) =>

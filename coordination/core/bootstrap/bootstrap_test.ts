@@ -38,6 +38,27 @@ describe("Bootstrap", () => {
     assertLessOrEqual(times.toSorted((a, b) => a - b)[20]!, 8_000);
   });
 
+  it("does not bootstrap on the strength of a response that has expired", () => {
+    const hello = (name) => ({
+      ...{ name, life: 1, start: name, addr: `${name}:1` },
+      ...{ clusterName: "default", minClusterSize: 1, disk: false, seeds: [], askers: [] },
+    });
+    const one = new Bootstrap({ hello: hello("a"), memberAddrs: new Set(), probesSeeds: true }, 0);
+    const cluster = { id: "1.1", voters: [["b~1", "b:1"]], position: [1, 1, 1], works: true };
+    const respond = (round, more, nowMs) =>
+      one.step({ type: "answer", round, addr: "b:1", hello: { ...hello("b"), ...more } }, nowMs);
+    one.step({ type: "seeds", addrs: ["a:1", "b:1"], partial: false }, 0);
+    one.step({ type: "timeout" }, 0);
+    respond(1, {}, 10);
+    const [{ round }] = one.step({ type: "timeout" }, 1_000);
+    assertEquals(respond(round, { cluster }, 1_010).map(({ type }) => type), ["join"]);
+    // The join fails, and b responds no more.
+    for (let nowMs = 1_501; nowMs < 10_000; nowMs += 501) {
+      const types = one.step({ type: "timeout" }, nowMs).map(({ type }) => type);
+      assertEquals(types.includes("found"), false, `at ${nowMs} ms`);
+    }
+  });
+
   it("a member that rejoined ignores responses to its previous incarnation", () => {
     const cluster = { id: "1.1", voters: [], position: [1, 1, 1], works: false } as const;
     const own = (life: number): LocalStatus => ({
