@@ -23,6 +23,8 @@ export interface Whereabouts {
 /** Options of {@link awaitOriginalDown}. */
 export interface OriginalOptions {
   readonly member: MemberId;
+  /** Where this process is. The log may end before the entry that says so. */
+  readonly ownAddr: string;
   /** Where the members were when the directory was last written, this one first. */
   readonly addrs: readonly string[];
   readonly rpc: Pick<JsonRpc, "request">;
@@ -39,14 +41,14 @@ const WARN_AFTER_LEASES = 4;
 
 /** @throws {ClusterError} `nameTaken`, when the original responds. */
 export async function awaitOriginalDown(options: OriginalOptions): Promise<void> {
-  const { member, rpc, clock, logger, leaseMs, isStopped } = options;
+  const { member, ownAddr, rpc, clock, logger, leaseMs, isStopped } = options;
   const addrs = new Set(options.addrs.slice(0, MAX_PEERS));
   const ask = async (addr: string) => {
     // Protocol 1 responds with a string, which has neither field.
     const { isSelf, liveAt } = await rpc.request(addr, { type: "who", member }, {
       timeoutMs: TIMEOUT_MS,
     }).catch(() => undefined) as Partial<Whereabouts> | undefined ?? {};
-    if (isSelf !== true) return typeof liveAt === "string" ? [liveAt] : [];
+    if (isSelf !== true) return typeof liveAt === "string" && liveAt !== ownAddr ? [liveAt] : [];
     throw new ClusterError(
       "nameTaken",
       `Cannot start from a copy of a directory as its member is running at ${addr}: stop that member, ` +

@@ -5,6 +5,7 @@ import { describe, it } from "node:test";
 import { Cluster, ClusterError, raft } from "../../cluster/mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
+import { awaitOriginalDown } from "./original.ts";
 
 describe("a copy of a member's directory", needs("net", "read", "write", "env", "sys"), () => {
   it("starts at another address only when its member is down", { timeout: 90_000 }, async () => {
@@ -32,5 +33,27 @@ describe("a copy of a member's directory", needs("net", "read", "write", "env", 
     } finally {
       await rm(root, { recursive: true, force: true });
     }
+  });
+});
+
+describe("a member whose log does not have its address yet", () => {
+  it("does not wait for a session at its own address", async () => {
+    const start = (liveAt) =>
+      awaitOriginalDown({
+        member: "d~1",
+        ownAddr: "d:1",
+        addrs: ["a:1"],
+        rpc: { request: () => Promise.resolve({ isSelf: false, liveAt }) },
+        clock: {
+          now: () => 0,
+          setTimer() {
+            throw new Error("waits");
+          },
+        },
+        leaseMs: 1_000,
+        isStopped: () => false,
+      });
+    await start("d:1");
+    await assertRejects(() => start("elsewhere:1"), Error, "waits");
   });
 });

@@ -226,6 +226,7 @@ export class RaftStrategy implements Strategy {
         const down = awaitOriginalDown({
           ...this.#options,
           member,
+          ownAddr: profile().addr,
           addrs,
           rpc: this.#rpc,
           isStopped,
