@@ -1,19 +1,24 @@
+import { isAfter } from "../../coordination/core/bootstrap/hello.ts";
 import type { Process } from "./process.ts";
 
 /** How long two clusters may appear active, until members of the lost one notice. */
 const OVERLAP_MS = 3_000;
 /** A member with a fault within this time may have been unreachable during a bootstrap. */
 const STABLE_MS = 6_000;
+/** Peers wait for a member for 5 s after its last probe, which it sent just before its bootstrap. */
+const FORGOTTEN_MS = 4_500;
 
 /** Checks that only one cluster exists. */
 export class BootstrapChecker {
   readonly #known = new Set<string>();
+  /** When each cluster was bootstrapped or re-bootstrapped. */
+  readonly #startedMs = new Map<string, number>();
   readonly #seeds: readonly string[];
   readonly #living: () => readonly Process[];
   /** The incarnation with which each process applied its last state. */
   readonly #incarnations = new Map<Process, string | undefined>();
   #sinceMs: number | undefined;
-  /** All seeds lost their state while the other members were unreachable, so a split brain was unavoidable. */
+  /** One of the two documented split brains occurred: only unreachable members that are no seeds had the latest state. */
   excused = false;
 
   constructor(seeds: readonly string[], living: () => readonly Process[]) {
@@ -30,6 +35,10 @@ export class BootstrapChecker {
   observe(process: Process, cluster: string, nowMs: number): string | undefined {
     const { name, strategy } = process;
     this.#incarnations.set(process, strategy?.member);
+    if (!this.#startedMs.has(cluster)) {
+      this.excused ||= this.#hasHiddenSibling(cluster, nowMs);
+      this.#startedMs.set(cluster, nowMs);
+    }
     const root = rootOf(cluster);
     if (this.#known.has(root)) return undefined;
     this.#known.add(root);
@@ -57,6 +66,16 @@ export class BootstrapChecker {
     return this.#sinceMs !== undefined && nowMs - this.#sinceMs > OVERLAP_MS && !this.excused
       ? `two clusters work: ${[...working].join(" and ")}`
       : undefined;
+  }
+
+  /** Whether a member that is no seed has re-bootstrapped the same cluster, and has been unreachable since. */
+  #hasHiddenSibling(cluster: string, nowMs: number): boolean {
+    const [holder, other] = this.#living().filter(({ state: { cluster: id = "" } = {} }) =>
+      id !== cluster && rootOf(id) === rootOf(cluster) && !isAfter(cluster, id)
+    );
+    return holder !== undefined && other === undefined && !this.#seeds.includes(holder.addr) &&
+      nowMs - holder.calmSinceMs < STABLE_MS &&
+      nowMs - this.#startedMs.get(holder.state!.cluster)! > FORGOTTEN_MS;
   }
 
   /** A member that is evicted from Raft starts a new incarnation without a log, like a new process. */
