@@ -148,12 +148,15 @@ export class StoreClients implements Workload {
     const held = this.#keys.filter((key) => isInSync(process, key));
     const reads = held.map((key) => this.#history.invoke("staleRead", key));
     const found = new Map<string, string>();
+    // An entry is read some microtasks before it arrives, and a state may be applied in between.
+    let heldBefore = held;
     for await (const [key, value] of storeOn(process).entries()) {
       if (found.has(key)) this.#world.fail(`entries() yields ${key} twice on ${process.name}`);
-      if (!isInSync(process, key)) {
+      if (!isInSync(process, key) && !heldBefore.includes(key)) {
         this.#world.fail(`entries() yields ${key} on ${process.name}, which is no in-sync replica`);
       }
       found.set(key, value);
+      heldBefore = this.#keys.filter((key) => isInSync(process, key));
     }
     held.forEach((key, at) => reads[at]!.ok(found.get(key) ?? null));
     this.#count(...held);
