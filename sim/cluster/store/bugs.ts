@@ -139,6 +139,16 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "(data.replica(partition) ?? await",
   ),
   {
+    name: "entries-of-lagging-replica",
+    what: "`entries()` reads a replica that is not in sync.",
+    trips: "no in-sync replica",
+    patches: [{
+      file: "store/client/scans.ts",
+      search: "requests.ownWrites.readable(partition);",
+      replace: "requests.ownWrites.readable(partition) ?? data.replicas.get(partition)?.replica;",
+    }],
+  },
+  {
     name: "survivors-ignored",
     what: "After a re-bootstrap partitions start empty, though replicas are left.",
     trips: "given up after a re-bootstrap",
