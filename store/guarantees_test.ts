@@ -231,6 +231,21 @@ describe("a partition that loses all in-sync replicas", () => {
   });
 });
 
+describe("the minimum of in-sync replicas", () => {
+  it("drops when a member is drained before it has received its replicas", async () => {
+    const { world, join, a } = await clusterOf("ab");
+    await join("c", { weight: 0 });
+    await world.advance(5_000);
+    world.crash("b");
+    await join("b", { weight: 0 });
+    await world.advance(5_000);
+    assertEquals(a.health.status, "critical");
+    await a.drain("b");
+    await store(a).set("key", 2);
+    assertEquals(a.health.status, "healthy");
+  });
+});
+
 describe("a snapshot transfer from a busy member", () => {
   for (
     const [behaviour, event] of [

@@ -88,6 +88,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       const member = draft.named(command.name);
       if (member === undefined) return gone;
       draft.setMember({ ...member, ...command.profile });
+      // A drained member that has no replica yet causes no move, which would lower the minimum.
+      if (command.profile.weight === 0 && levelOf(draft.before) >= 2) lowerMinInSync(draft, true);
       return done;
     }
     case "leave": {
