@@ -128,7 +128,8 @@ export class Rollback implements Workload {
     world.kill(process);
     restore();
     world.restored();
-    this.#rewound = { addr, keys: [...this.#acknowledged] };
+    // The disk may have confirmed writes whose acknowledgement is still on its way.
+    this.#rewound = { addr, keys: Array.from({ length: this.#serial }, (_, i) => `${i + 1}`) };
     world.start(process);
   }
 
