@@ -1,5 +1,6 @@
 import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
-import type { DiskStep } from "./core/step.ts";
+import { MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
+import type { DiskJob, DiskStep } from "./core/step.ts";
 
 /** Zeros are written this many at a time, so that a pool thread is never busy for long. */
 const ZEROS = new Uint8Array(256 * 1024);
@@ -130,4 +131,15 @@ export class DiskDriver {
     this.#open.delete(name);
     await file?.close();
   }
+}
+
+/** How many bytes a job of the log writes to files that it has; `undefined` when it does more than that, or much. */
+export function smallWrite({ lane, steps }: DiskJob): number | undefined {
+  if (lane !== "log") return undefined;
+  let bytes = 0;
+  for (const step of steps) {
+    if (step.type === "write") bytes += step.bytes.length;
+    else if (step.type !== "sync") return undefined;
+  }
+  return bytes <= MAX_INLINE_BYTES ? bytes : undefined;
 }

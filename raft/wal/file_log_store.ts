@@ -19,14 +19,14 @@ import type {
 } from "../log_store.ts";
 import { StoragePoisonedError, StorageUnusableError } from "../storage_error.ts";
 import { WalCore } from "./core/core.ts";
-import { DiskDriver } from "./disk_driver.ts";
+import { DiskDriver, smallWrite } from "./disk_driver.ts";
 import {
   type FileLogStoreOptions,
   type ResolvedFileLogStoreOptions,
   resolveFileLogStoreOptions,
 } from "./file_log_options.ts";
 import { errorCode, writeAtomically } from "../../kit/files/file_system.ts";
-import { InlineSync, MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
+import { InlineSync } from "../../kit/files/inline_sync.ts";
 import { encodeKnownStorages, KNOWN_STORAGES_FILE } from "./known_storages.ts";
 import { openLog, RESERVE_FILE } from "./open_log.ts";
 import { parseSegmentName } from "./core/segment.ts";
@@ -387,15 +387,4 @@ export class FileLogStore implements LogStore {
 
 function markOf(snapshot: SnapshotMeta): Persist {
   return { type: "persist", token: -1, entries: [], snapshot, sync: true };
-}
-
-/** How many bytes a job of the log writes to files that it has; `undefined` when it does more than that, or much. */
-function smallWrite({ lane, steps }: DiskJob): number | undefined {
-  if (lane !== "log") return undefined;
-  let bytes = 0;
-  for (const step of steps) {
-    if (step.type === "write") bytes += step.bytes.length;
-    else if (step.type !== "sync") return undefined;
-  }
-  return bytes <= MAX_INLINE_BYTES ? bytes : undefined;
 }
