@@ -58,6 +58,7 @@ async function play(): Promise<void> {
   await story.heal();
   await story.refresh();
   if (!live) console.log(lines(story.board).slice(1, -story.board.seen.length - 1).join("\n"));
+  if (!live && !once) console.log("The cluster keeps running. Press Ctrl-C to stop it.");
   while (!once) {
     await pause(1000);
     await story.refresh();
