@@ -10,7 +10,6 @@ const FORGOTTEN_MS = 4_500;
 
 /** Checks that only one cluster exists. */
 export class BootstrapChecker {
-  readonly #known = new Set<string>();
   /** When each cluster was bootstrapped or re-bootstrapped. */
   readonly #startedMs = new Map<string, number>();
   readonly #seeds: readonly string[];
@@ -35,13 +34,12 @@ export class BootstrapChecker {
   observe(process: Process, cluster: string, nowMs: number): string | undefined {
     const { name, strategy } = process;
     this.#incarnations.set(process, strategy?.member);
-    if (!this.#startedMs.has(cluster)) {
-      this.excused ||= this.#hasHiddenSibling(cluster, nowMs);
-      this.#startedMs.set(cluster, nowMs);
-    }
+    if (this.#startedMs.has(cluster)) return undefined;
     const root = rootOf(cluster);
-    if (this.#known.has(root)) return undefined;
-    this.#known.add(root);
+    const isKnown = [...this.#startedMs.keys()].some((id) => rootOf(id) === root);
+    this.excused ||= this.#hasHiddenSibling(cluster, nowMs);
+    this.#startedMs.set(cluster, nowMs);
+    if (isKnown) return undefined;
     const others = this.#living().filter((one) =>
       one.state !== undefined && rootOf(one.state.cluster) !== root && !this.#forgot(one)
     );
