@@ -1,4 +1,4 @@
-import { hasSessionEnded } from "../coordination/core/state.ts";
+import { hasSessionEnded, memberWithSession } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import type { JobsRequest, SendRequest } from "./messages.ts";
 import { JOBS } from "./method.ts";
@@ -26,7 +26,7 @@ export class SessionRpc {
   readonly send: SendRequest = <T>(session: number, message: JobsRequest) =>
     new Promise<T | null>((resolve) => {
       const { local, rpc } = this.#context;
-      const addr = this.#addrOf(session);
+      const addr = memberWithSession(this.#context.state, session)?.addr;
       if (addr === undefined) return resolve(null);
       const inFlight = this.#inFlight.get(session) ?? new Set();
       this.#inFlight.set(session, inFlight.add(resolve));
@@ -47,9 +47,5 @@ export class SessionRpc {
       this.#inFlight.delete(session);
       for (const resolve of inFlight) resolve(null);
     }
-  }
-
-  #addrOf(number: number): string | undefined {
-    return this.#context.state.members.find(({ session }) => session?.number === number)?.addr;
   }
 }

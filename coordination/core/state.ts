@@ -222,6 +222,11 @@ export function memberOf(state: State, id: MemberId): MemberRecord | undefined {
   return state.members.find((member) => member.id === id);
 }
 
+/** Finds the member that holds a session. */
+export function memberWithSession(state: State, number: number): MemberRecord | undefined {
+  return state.members.find(({ session }) => session?.number === number);
+}
+
 /** Whether a session has ended for certain. One that is newer than the state has not. */
 export function hasSessionEnded({ version, members }: State, number: number): boolean {
   return number <= version && !members.some(({ session }) => session?.number === number);

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { hasSessionEnded } from "../../coordination/core/state.ts";
+import { hasSessionEnded, memberWithSession } from "../../coordination/core/state.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
@@ -44,13 +44,10 @@ export async function verifyClaims(
     await pauseAtMost(clock, local.leaseMs, signal);
     claims = claims.filter(([name, , token]) => index.tasks.get(name)?.claim?.[2] === token);
     if (claims.length === 0 || !isCurrent() || hasSessionEnded(context.state, session)) return;
-    const holder = context.state.members.find((member) => member.session?.number === session);
+    const holder = memberWithSession(context.state, session);
     if (holder === undefined) continue;
-    const request = { session, claims };
     try {
-      const ended = holder.id === local.member
-        ? await rpc.handle(ENDED_CLAIMS.name, request) as readonly TaskClaim[]
-        : await rpc.request(holder.addr, ENDED_CLAIMS, request);
+      const ended = await rpc.request(holder.addr, ENDED_CLAIMS, { session, claims });
       if (ended.length === 0) continue;
       const reports = ended.map(([name, , token]): Report => [name, token, "released"]);
       await sendCommand(context, partition, { type: "report", queue: index.queue, reports });

@@ -1,7 +1,7 @@
 import { hasSessionEnded, memberOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Backlog } from "../../jobs/queue/core/commands.ts";
-import { type Ready, WATCH } from "../../jobs/queue/method.ts";
+import { WATCH } from "../../jobs/queue/method.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 
 const RETRY_MS = 100;
@@ -83,14 +83,11 @@ export class Backlogs {
   }
 
   async #watch(leader: Watched): Promise<void> {
-    const { rpc, local, clock } = this.#context;
+    const { rpc, clock } = this.#context;
     const { session, version } = leader;
     const request = { queue: this.#queue, session, version };
     leader.isWatching = true;
-    const ready =
-      await (session === local.session
-        ? rpc.handle(WATCH.name, request) as Promise<Ready | null>
-        : rpc.request(leader.addr, WATCH, request)).catch(() => null);
+    const ready = await rpc.request(leader.addr, WATCH, request).catch(() => null);
     if (ready === null) await pauseAtMost(clock, RETRY_MS, this.#signal);
     leader.isWatching = false;
     leader.version = ready?.version ?? version;

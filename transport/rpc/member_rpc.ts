@@ -72,11 +72,14 @@ export class MemberRpc {
   }
 
   /**
-   * Calls a method of the member at an address.
+   * Calls a method of the member at an address. This member's own responders are called directly.
    *
    * @throws {UnreachableError} When the request was not delivered. After any other error it may have been.
    */
   request<Req, Res>(addr: string, method: Method<Req, Res>, request: Req): Promise<Res> {
+    if (addr === this.#options.addr && this.#responders.has(method.name)) {
+      return this.handle(method.name, request) as Promise<Res>;
+    }
     return this.#options.fallback?.(addr, method.name, request) as Promise<Res> | undefined ??
       new Promise((resolve, reject) =>
         this.connect(addr, method.lane).call(method, request, { resolve, reject })

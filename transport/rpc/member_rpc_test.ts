@@ -68,6 +68,11 @@ describe("MemberRpc", () => {
     assertEquals([await Promise.all(calls), a.writes], [[...calls.keys()], 1]);
   });
 
+  it("calls its own responders without a stream", async () => {
+    const { time, a } = pair();
+    assertEquals([await time.during(a.rpc.request("a:1", ECHO, 1)), a.dialled], [1, []]);
+  });
+
   it("shares the data stream between both directions, and no other lane", async () => {
     const { a, b } = pair();
     for (const one of [a, b]) await one.call(ECHO);
