@@ -129,15 +129,17 @@ export class MemoryBudget {
     this.#applyDefault();
     const { replicas } = this;
     this.#incomingBytes.delete(partition);
-    let otherBytes = replicas.usage.pinnedBytes -
-      (replicas.get(partition)?.replica.pinnedBytes ?? 0);
+    const replacedBytes = replicas.get(partition)?.replica.pinnedBytes ?? 0;
+    let otherBytes = replicas.usage.pinnedBytes - replacedBytes;
     for (const [other, incoming] of this.#incomingBytes) {
       const replica = replicas.get(other)?.replica;
       if (replica?.isComplete === false) otherBytes += Math.max(0, incoming - replica.pinnedBytes);
       else this.#incomingBytes.delete(other);
     }
-    const fits = otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
-      (isUrgent || otherBytes < replicas.maxBytes * OVERSHOOT_SHARE);
+    // Deletes reach an outdated replica only by a snapshot, so one that adds nothing always fits.
+    const fits = bytes <= replacedBytes ||
+      (otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
+        (isUrgent || otherBytes < replicas.maxBytes * OVERSHOOT_SHARE));
     if (fits) this.#incomingBytes.set(partition, bytes);
     else this.#refusedUntilMs = this.#context.clock.now() + this.#context.local.leaseMs;
     return fits;

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
 import { exclusive } from "../../objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../_harness.ts";
-import { runtimeOf } from "../wal/_harness.ts";
+import { runtimeOf, withDisks } from "../wal/_harness.ts";
 import { REPORT_PRESSURE } from "../wire/methods.ts";
 
 const PAGE = "x".repeat(20_000);
@@ -74,6 +74,23 @@ describe("the memory budget", () => {
     assert(usageOf(b).entryBytes < usageOf(a).entryBytes);
     await a.close();
     assertEquals((await Array.fromAsync(b.store("s").list())).length, 68);
+  });
+
+  it("lets a member above it replace outdated replicas with smaller ones", async () => {
+    const { world, join } = withDisks({ partitions: 6, maxDataBytes: MIB });
+    const [a] = await Promise.all(["a", "b", "c"].map((name) => join(name)));
+    await world.advance(5_000);
+    const store = a.store("s");
+    await Promise.all(range(30).map((i) => store.set(`${i}`, PAGE)));
+    world.crash("c");
+    // These displace the log, so that only snapshots can bring c up to date.
+    for (const i of range(200)) await store.set(`${i % 30}`, PAGE);
+    await store.clear();
+    await store.set("large", PAGE.repeat(9)); // more than c has of its partition
+    const restarted = await join("c", { maxDataBytes: MIB / 4 });
+    await world.advance(15_000);
+    assertEquals(restarted.health.reasons, []);
+    assertEquals(usageOf(restarted).entryBytes, usageOf(a).entryBytes);
   });
 
   it("keeps a value for a retry only where it is the result, and not on an idle partition", async () => {
