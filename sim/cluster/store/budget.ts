@@ -18,7 +18,8 @@ import type { ClusterWorld } from "../world.ts";
 const BUDGET_BYTES = 65_536;
 const VALUE_BYTES = 4_000;
 /** Repairs may take a member to 150 % of its budget, and writes in flight add to that. */
-const MAX_SHARE = 2;
+const REPAIR_SHARE = 1.5;
+const IN_FLIGHT_SHARE = 0.5;
 const SKEW_MS = 2_000;
 
 const valueOf = (key: string) => key.padEnd(VALUE_BYTES, ".");
@@ -35,7 +36,8 @@ export class Budget implements Workload {
   readonly #kept = new Set<string>();
   /** How often each partition was lost. */
   readonly #lossCounts: number[] = Array(PARTITIONS).fill(0);
-  readonly #running = new Set<Process>();
+  /** How many bytes each running process may hold. */
+  readonly #running = new Map<Process, number>();
   #serial = 0;
   #isCalm = false;
   #isOver = false;
@@ -61,9 +63,9 @@ export class Budget implements Workload {
   }
 
   look(): string | undefined {
-    for (const process of this.#running) {
+    for (const [process, limitBytes] of this.#running) {
       const { usage, maxBytes } = replicasOf(process);
-      if (usage.pinnedBytes > MAX_SHARE * maxBytes) {
+      if (usage.pinnedBytes > limitBytes) {
         return `${process.name} holds ${usage.pinnedBytes} bytes with a budget of ${maxBytes}`;
       }
     }
@@ -71,7 +73,11 @@ export class Budget implements Workload {
   }
 
   async run(process: Process, random: Prng): Promise<void> {
-    this.#running.add(process);
+    const { usage, maxBytes } = replicasOf(process);
+    // A disk is loaded in full, also after a restart with a smaller budget.
+    const loadedBytes = this.#world.disks === undefined ? 0 : usage.pinnedBytes;
+    const limitBytes = Math.max(REPAIR_SHARE * maxBytes, loadedBytes) + IN_FLIGHT_SHARE * maxBytes;
+    this.#running.set(process, limitBytes);
     if (process.sim.awake) process.sim.setWall(-random() * SKEW_MS);
     for (;;) {
       await sleep(process, this.#isCalm ? TIMES.leaseMs : random() ** 2 * 400);
