@@ -188,6 +188,21 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
         "const before = hellos.find((one) => isBefore(one, own) && one.start === own.start);",
     }],
   },
+  {
+    name: "successor-ignored",
+    what: "A survivor re-bootstraps a lost cluster although another one has done so.",
+    patches: [{
+      file: "coordination/core/bootstrap/bootstrap.ts",
+      search: "      .filter(({ start }) => start !== own.start);\n" +
+        "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);",
+      replace: "      .filter(({ start }) => start !== own.start).map(hide);\n" +
+        "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs).map(hide);\n" +
+        "    function hide(one: Hello): Hello {\n" +
+        "      const isNew = one.cluster && own.cluster && isAfter(one.cluster.id, own.cluster.id);\n" +
+        "      return isNew ? { ...one, cluster: undefined } : one;\n" +
+        "    }",
+    }],
+  },
   // Hooks
   {
     name: "hooks-overlap",
