@@ -16,6 +16,15 @@ export const scenario: Scenario = {
       }],
     },
     {
+      name: "rewound-leader-wins",
+      what: "A leader with a rewound disk overwrites followers that have committed more.",
+      patches: [{
+        file: "store/core/replicator.ts",
+        search: 'isAhead ? "yield" : "lost"',
+        replace: '"lost"',
+      }],
+    },
+    {
       name: "epochs-reused",
       what: "A restored cluster issues the epochs again that it has forgotten.",
       patches: [{

@@ -76,9 +76,9 @@ export class Rollback implements Workload {
     const process = this.#world.living.get(addr);
     for (const key of keys) {
       const partition = partitionOf(key);
-      const { leader, synced } = after.partitions[partition]!;
-      const isShrinking = synced.length < before.partitions[partition]!.synced.length;
-      if (!isShrinking || memberOf(after, leader?.member ?? "")?.addr !== addr) continue;
+      const { leader } = after.partitions[partition]!;
+      if (memberOf(after, leader?.member ?? "")?.addr !== addr) continue;
+      if (!dropsUnreachable(before, after, partition)) continue;
       const entries = process && replicaOf(process, partition)?.replica.entries;
       if (entries?.peek(storeNamespace("s") + key).text === null) this.#acknowledged.delete(key);
     }
@@ -149,4 +149,14 @@ export class Rollback implements Workload {
       });
     }
   }
+}
+
+/** Whether an in-sync replica was demoted or lost its member. One that responded is removed instead. */
+function dropsUnreachable(before: State, after: State, partition: number): boolean {
+  const { synced, behind } = after.partitions[partition]!;
+  return before.partitions[partition]!.synced.some((replica) => {
+    const isSame = (other: typeof replica) => replicaId(other) === replicaId(replica);
+    return !synced.some(isSame) &&
+      (behind.some(isSame) || memberOf(after, replica.member)?.session === undefined);
+  });
 }
