@@ -4,6 +4,8 @@
  * @module
  */
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
+import type { NotServedError } from "../../transport/protocols/greeting.ts";
+import { levelOf } from "../../coordination/core/levels.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 
 /** The request lists partitions; the response lists those for which the gateway has sockets. */
@@ -38,15 +40,10 @@ export class SocketQuery {
   }
 
   #send(queries: readonly Query[]): void {
-    const { view, rpc } = this.#context;
-    const question = queries.map(({ partition }) => partition);
-    for (const { name, addr, self } of view.members) {
+    const partitions = queries.map(({ partition }) => partition);
+    for (const { name, addr } of this.#context.view.members) {
       if (!queries.some(({ awaited }) => awaited.has(name))) continue;
-      const request = self
-        ? rpc.handle(SOCKET_QUERY.name, question)
-        : rpc.request(addr, SOCKET_QUERY, question);
-      // A member without objects does not serve the topic.
-      void request.catch(() => []).then((response) => {
+      void this.#ask(addr, partitions).then((response) => {
         const withSockets = new Set(Array.isArray(response) ? response : []);
         for (const { partition, awaited, changed } of queries) {
           if (!withSockets.has(partition) && awaited.delete(name)) changed();
@@ -54,4 +51,26 @@ export class SocketQuery {
       });
     }
   }
+
+  /**
+   * A member that does not respond may have sockets: gateways rely on an owner waiting for them.
+   * The retry tells a broken stream from a process that has ended.
+   */
+  async #ask(addr: string, partitions: readonly number[]): Promise<readonly number[]> {
+    for (let attempt = 0; attempt < 2; attempt++) {
+      try {
+        return await this.#context.rpc.request(addr, SOCKET_QUERY, partitions);
+      } catch (error) {
+        if (hasNoGateway(error)) return [];
+      }
+    }
+    // Protocol 1 reports a member without objects like any other failure.
+    return levelOf(this.#context.state) < 2 ? [] : partitions;
+  }
+}
+
+/** Reads fields, as the error may come from another copy of the package. */
+function hasNoGateway(error: unknown): boolean {
+  const { refused, protocol } = error as Partial<NotServedError>;
+  return refused === true || protocol !== undefined;
 }
