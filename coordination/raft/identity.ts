@@ -245,9 +245,9 @@ export class RaftIdentity {
       if (detail.reason === "beyondLog" && isFollower) this.#options.inconsistent(cluster, false);
     });
     events.addEventListener("halted", ({ detail }) => {
-      if (isResumed && [detail, detail.cause].some((one) => one instanceof InconsistentLogError)) {
-        return this.#options.inconsistent(cluster, true);
-      }
+      const differs = [detail, detail.cause].some((one) => one instanceof InconsistentLogError);
+      // The restored directory may be another member's, so it need not be this one that restarted.
+      if (differs && stores.durable) return this.#options.inconsistent(cluster, true);
       const error = group.failure ?? detail;
       logger.error("this member has halted and must be restarted", { error });
       group.controller.close();

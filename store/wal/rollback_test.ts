@@ -50,6 +50,20 @@ describe("restored disks", () => {
     assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
   });
 
+  it("that outvote an intact member make it rejoin, although it never restarted", async () => {
+    const { world, disks, join, members: [a] } = await started();
+    const restore = disks.get("b").snapshot();
+    world.crash("c");
+    await a.setting("n").set(1); // committed on a and b alone
+    world.pause("a", 20_000);
+    world.crash("b");
+    restore();
+    const others = await Promise.all([join("b"), join("c")]);
+    await world.advance(40_000);
+    assertEquals([a, ...others].map(({ health }) => health.reasons), [[], [], []]);
+    assertEquals(await countsOf([a, ...others]), [30, 30, 30]);
+  });
+
   it("with a Raft log that is ahead of the cluster's rejoin, and tokens keep growing", async () => {
     const { world, disks, join, members } = await started();
     const restores = ["a", "b"].map((name) => disks.get(name).snapshot());
