@@ -23,6 +23,8 @@ export class Rollback implements Workload {
   #serial = 0;
   #latest: State = NO_STATE;
   #rewound: { readonly addr: string; readonly keys: readonly string[] } | undefined;
+  /** The partitions that the rewound member has led, and so may have copied to a later leader. */
+  readonly #ledByRewound = new Set<number>();
   #isOver = false;
 
   constructor(world: ClusterWorld) {
@@ -73,12 +75,14 @@ export class Rollback implements Workload {
   /** Nothing reveals a rewound disk whose member leads while the intact replicas are unreachable. */
   #excuseUnreachable(before: State, after: State): void {
     const { addr = "", keys = [] } = this.#rewound ?? {};
-    const process = this.#world.living.get(addr);
     for (const key of keys) {
       const partition = partitionOf(key);
       const { leader } = after.partitions[partition]!;
-      if (memberOf(after, leader?.member ?? "")?.addr !== addr) continue;
-      if (!dropsUnreachable(before, after, partition)) continue;
+      const leaderAddr = memberOf(after, leader?.member ?? "")?.addr;
+      if (leaderAddr === addr) this.#ledByRewound.add(partition);
+      const mayLose = this.#ledByRewound.has(partition) &&
+        dropsUnreachable(before, after, partition);
+      const process = mayLose ? this.#world.living.get(leaderAddr ?? "") : undefined;
       const entries = process && replicaOf(process, partition)?.replica.entries;
       if (entries?.peek(storeNamespace("s") + key).text === null) this.#acknowledged.delete(key);
     }
