@@ -5,7 +5,14 @@
  */
 import { compareNames } from "../../../kit/pure/names.ts";
 import { BOOTSTRAP_TIMES, type Seeds, type WaitReason } from "./contract.ts";
-import { belongsTo, comparePositions, type Hello, isAfter, NO_POSITION } from "./hello.ts";
+import {
+  belongsTo,
+  type ClusterSummary,
+  comparePositions,
+  type Hello,
+  isAfter,
+  NO_POSITION,
+} from "./hello.ts";
 import { incarnationOf, type MemberId, memberId, nameOf } from "../state.ts";
 
 type Sender = Omit<Hello, "askers" | "seeds">;
@@ -57,8 +64,8 @@ export function isLost(
   hellos: readonly Omit<Hello, "seeds">[],
   isVacant: (addr: string) => boolean,
 ): boolean {
-  const known = newest(id, hellos)?.cluster;
-  if (known === undefined || hellos.some(({ disk }) => disk)) return false;
+  const latest = newest(id, hellos)?.cluster;
+  if (latest === undefined || hellos.some(({ disk }) => disk)) return false;
   const here = hellos.map(({ name, life: incarnation }) => memberId(name, incarnation));
   const incarnations = new Map<string, number>();
   for (const member of [...here, ...hellos.flatMap(({ askers }) => askers.map(([one]) => one))]) {
@@ -70,9 +77,26 @@ export function isLost(
     (incarnations.get(nameOf(member)) ?? 0) > incarnationOf(member) ||
     (!here.includes(member) &&
       (isVacant(addr) || hellos.some((one) => one.addr === addr)));
-  const outgoing = known.outgoing ?? [];
-  if (outgoing.length > 0 && outgoing.filter(isGone).length >= outgoing.length / 2) return true;
-  return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
+  const lacksQuorum = (known: ClusterSummary) => {
+    const outgoing = known.outgoing ?? [];
+    if (outgoing.length > 0 && outgoing.filter(isGone).length >= outgoing.length / 2) return true;
+    return known.voters.filter((voter) => !isGone(voter)).length <= known.voters.length / 2;
+  };
+  if (lacksQuorum(latest)) return true;
+  // The latest configuration may have reached only learners. A candidate counts votes by its own.
+  const ownConfig = ([member]: readonly [MemberId, string]) => {
+    const cluster = hellos[here.indexOf(member)]?.cluster;
+    return cluster?.id === id ? cluster : undefined;
+  };
+  const configs = [latest, ...votersOf(latest).flatMap((voter) => ownConfig(voter) ?? [])];
+  return configs.flatMap(votersOf).every((voter) => {
+    const config = ownConfig(voter);
+    return isGone(voter) || (config !== undefined && lacksQuorum(config));
+  });
+}
+
+function votersOf(cluster: ClusterSummary | undefined): ClusterSummary["voters"] {
+  return [...cluster?.voters ?? [], ...cluster?.outgoing ?? []];
 }
 
 /**
@@ -94,7 +118,7 @@ export function withQuorum(
  */
 export function incarnationToExceed(own: Sender, hellos: readonly Sender[]): number | undefined {
   if (own.cluster !== undefined) return undefined;
-  return hellos.flatMap(({ cluster }) => [...cluster?.voters ?? [], ...cluster?.outgoing ?? []])
+  return hellos.flatMap(({ cluster }) => votersOf(cluster))
     .flatMap(([member]) => nameOf(member) === own.name ? incarnationOf(member) : [])
     .find((incarnation) => incarnation >= own.life && Number.isSafeInteger(incarnation + 1));
 }
