@@ -25,6 +25,10 @@ export class Checker {
   readonly #clusters = new Set<string>();
   /** From this wall time on a new cluster has larger tokens than all before. */
   #safeWallMs = 0;
+  /** The latest version, now and when one disk was rewound. */
+  #version = 0;
+  #rewoundVersion = -1;
+  #hasForgottenCommit = false;
   #changed = false;
   #failure: string | undefined;
 
@@ -35,9 +39,9 @@ export class Checker {
     this.#bootstraps = new BootstrapChecker(options.seeds, options.living);
   }
 
-  /** Whether a split brain was unavoidable because all seeds lost their state. */
+  /** Whether all seeds lost their state, or a rewound disk made a majority forget a commit. */
   get excused(): boolean {
-    return this.#bootstraps.excused;
+    return this.#bootstraps.excused || this.#hasForgottenCommit;
   }
 
   /** The number of bootstraps and re-bootstraps. */
@@ -55,7 +59,7 @@ export class Checker {
     if (abandonedVersion !== undefined) {
       this.#abandonedVersion = abandonedVersion;
       this.#states = new StateChecker(this.#options.living);
-    }
+    } else this.#rewoundVersion = this.#version;
     this.#states.hasRestoredDisks = true;
   }
 
@@ -66,7 +70,12 @@ export class Checker {
 
   /** A member observed a state. */
   committed(process: Process, state: State, nowMs: number): void {
-    if (state.version > this.#abandonedVersion) this.fail(this.#states.committed(process, state));
+    this.#version = Math.max(this.#version, state.version);
+    if (state.version > this.#abandonedVersion) {
+      const violation = this.#states.committed(process, state);
+      if (state.version > this.#rewoundVersion) this.fail(violation);
+      else this.#hasForgottenCommit ||= violation !== undefined;
+    }
     if (!this.#clusters.has(state.cluster)) this.#bootstrapped(process, state);
     process.state = state;
     this.#changed = true;

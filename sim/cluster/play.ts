@@ -64,7 +64,7 @@ async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
   if (!await until(world, () => world.excused || world.unsettled() === undefined)) {
     throw new Error(`not one healthy cluster again: ${world.unsettled()}`);
   }
-  if (world.excused) return world.say("excused: no seed had the latest state");
+  if (world.excused) return world.say("excused: no seed or no majority had the latest state");
   for (const workload of world.workloads) await finish(world, workload);
 }
 
