@@ -16,7 +16,7 @@ import {
   samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
-import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
+import type { MemberId, MemberRecord, Move, PartitionRecord, Replica, State } from "./state.ts";
 import { TransferWindow } from "./transfer_window.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
@@ -24,6 +24,7 @@ export const BALANCE_DELAY_MS = 1_000;
 
 /** Makes the placement decisions of one controller term. */
 export class Rebalancer {
+  readonly #leaseMs: number;
   readonly #leasesExpiredMs: number;
   readonly #delayMs: number;
   readonly #window = new TransferWindow();
@@ -31,6 +32,10 @@ export class Rebalancer {
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
+  /** When this term first saw each open session. */
+  #sessionSeenMs: ReadonlyMap<number, number> = new Map();
+  /** Until then, the passing of time alone may allow a surplus replica to be dropped. */
+  #keptUntilMs = -Infinity;
   /** The last input that needed no command. */
   #idle: { readonly state: State; readonly mayBalance: boolean } | undefined;
   #plan: { readonly state: State; readonly value: Plan } | undefined;
@@ -42,6 +47,7 @@ export class Rebalancer {
    */
   constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
     this.#delayMs = delayMs;
+    this.#leaseMs = leaseMs;
     this.#leasesExpiredMs = nowMs + leaseMs;
   }
 
@@ -78,6 +84,10 @@ export class Rebalancer {
     if (state.members !== this.#members) {
       const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
+      this.#sessionSeenMs = new Map(
+        state.members.flatMap(({ session }) => session?.number ?? [])
+          .map((number) => [number, this.#sessionSeenMs.get(number) ?? nowMs]),
+      );
       if (grew) {
         this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
         this.#backoff.clear();
@@ -107,7 +117,9 @@ export class Rebalancer {
       );
     }
     const moved = this.#moved(state, mayBalance, nowMs, wallMs) ?? this.#placed(state, wallMs);
-    if (moved === undefined && nowMs >= this.#backoff.untilMs) this.#idle = { state, mayBalance };
+    if (moved === undefined && nowMs >= Math.max(this.#backoff.untilMs, this.#keptUntilMs)) {
+      this.#idle = { state, mayBalance };
+    }
     return moved;
   }
 
@@ -128,6 +140,27 @@ export class Rebalancer {
     ]);
     const placed = waiting.map(({ id }) => id).filter((id) => !targets.has(id));
     return placed.length === 0 ? undefined : { ...assign(wallMs, []), placed };
+  }
+
+  /** Whether a member's live replica may be the only one that is left, whatever the table says. */
+  #mayBeLast(
+    { stored, doubt, synced }: PartitionRecord,
+    id: MemberId,
+    members: ReadonlyMap<MemberId, MemberRecord>,
+    nowMs: number,
+  ): boolean {
+    if (stored === undefined || members.get(id)!.session === undefined) return false;
+    if (doubt) return true; // until a recovery has compared the replicas
+    // A member may return with a restored disk. It or its leader reports that within a lease.
+    const trustedMs = synced.flatMap(({ member, added }) => {
+      const { disk, session } = members.get(member)!;
+      if (member === id || session === undefined) return [];
+      const hasReturned = disk !== undefined && added < session.number;
+      return hasReturned ? this.#sessionSeenMs.get(session.number)! + this.#leaseMs : -Infinity;
+    });
+    if (trustedMs.length === 0 || trustedMs.some((atMs) => atMs <= nowMs)) return false;
+    this.#keptUntilMs = Math.max(this.#keptUntilMs, ...trustedMs);
+    return true;
   }
 
   #planOf(state: State): Plan {
@@ -199,8 +232,7 @@ export class Rebalancer {
       // Wait until the new replicas are in sync.
       if (changes.has(partition) || record.behind.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
-      // Until a recovery has compared the replicas, any live one may be the only one that is left.
-      if (record.doubt && members.get(ids.get(member)!)!.session !== undefined) continue;
+      if (this.#mayBeLast(record, ids.get(member)!, members, nowMs)) continue;
       change(partition, {
         synced: without(record.synced, ids.get(member)!),
         behind: without(record.behind, ids.get(member)!),

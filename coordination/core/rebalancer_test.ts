@@ -58,6 +58,36 @@ describe("Rebalancer", () => {
     }
   });
 
+  it("keeps a leaving member's replica for a lease after the others returned with their disks", () => {
+    const log = new Log().bootstrap(1);
+    for (const id of ["a~1", "b~1"]) log.join(id, { disk: "works" });
+    const [a, b] = log.state.members;
+    const stateWith = (added, changes = {}) => ({
+      ...log.state,
+      members: [{ ...a, ...changes }, { ...b, leaving: "for-good" }],
+      partitions: [{
+        number: 2,
+        synced: [a, b].map(({ id }) => ({ member: id, added })),
+        behind: [],
+        leader: { member: a.id, session: a.session.number, token: 2 },
+        data: true,
+        stored: 1,
+      }],
+    });
+    const drops = (control, state, nowMs) =>
+      control.next(state, nowMs, nowMs)?.changes.some(({ synced }) => synced?.length === 1) ===
+        true;
+    const [control, state] = [new Rebalancer(100), stateWith(1)];
+    assertEquals([0, 1, 99, 100].map((nowMs) => drops(control, state, nowMs)), [
+      false,
+      false,
+      false,
+      true,
+    ]);
+    assert(drops(new Rebalancer(100), stateWith(a.session.number + 1), 0));
+    assert(drops(new Rebalancer(100), stateWith(1, { disk: undefined }), 0));
+  });
+
   it("spreads replicas and leaders evenly, a delay after the last join", () => {
     const log = new Log().bootstrap(12);
     const control = new Rebalancer();

@@ -50,6 +50,29 @@ describe("restored disks", () => {
     assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
   });
 
+  for (const [what, before] of [["no replica", 0], ["an older replica", 30]]) {
+    it(`with ${what} get the data of a member that is leaving`, async () => {
+      const { world, disks, join } = withDisks();
+      const b = await join("b");
+      await join("witness", { weight: 0 });
+      await join("a");
+      await world.advance(5_000);
+      if (before > 0) await write(b, "first");
+      await world.advance(2_000);
+      const restore = disks.get("a").snapshot();
+      await write(b, "second");
+      world.crash("a");
+      restore();
+      await world.advance(5_000);
+      await join("other witness", { weight: 0 });
+      const left = b.leave();
+      const a = await join("a");
+      await left;
+      await world.advance(10_000);
+      assertEquals(await countsOf([a]), [before + 30]);
+    });
+  }
+
   it("that outvote an intact member make it rejoin, although it never restarted", async () => {
     const { world, disks, join, members: [a] } = await started();
     const restore = disks.get("b").snapshot();
