@@ -9,7 +9,7 @@ import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
+import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
@@ -91,7 +91,7 @@ export class RaftStrategy implements Strategy {
         void this.#session.transition(() =>
           this.#identity.forget(
             cluster,
-            "this member's directory is from another moment than the cluster's,",
+            "some member's directory was restored: this member has a conflicting Raft log",
           )
         );
       },
@@ -203,6 +203,11 @@ export class RaftStrategy implements Strategy {
     };
   }
 
+  /** What this member tells its peers about its cluster. */
+  get summary(): ClusterSummary | undefined {
+    return this.#identity.summary(this.hasQuorum);
+  }
+
   get waiting(): readonly string[] {
     const failure = this.#identity.group?.failure;
     return failure === undefined
@@ -274,7 +279,7 @@ export class RaftStrategy implements Strategy {
   /** The local part of a hello. */
   #own(): Omit<Hello, "askers" | "seeds" | "knowsYou"> {
     const { name, clusterName, profile, minClusterSize = 1, stores } = this.#options;
-    const cluster = this.#identity.summary(this.hasQuorum);
+    const cluster = this.summary;
     const { addr, protocols } = profile();
     const { only, incarnation: life } = this.#identity;
     return {

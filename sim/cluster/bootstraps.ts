@@ -1,4 +1,5 @@
-import { isAfter } from "../../coordination/core/bootstrap/hello.ts";
+import { type ClusterSummary, isAfter } from "../../coordination/core/bootstrap/hello.ts";
+import type { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
 import type { Process } from "./process.ts";
 
 /** How long two clusters may appear active, until members of the lost one notice. */
@@ -82,6 +83,23 @@ export class BootstrapChecker {
     return strategy?.remembered !== undefined &&
       strategy.member !== this.#incarnations.get(process);
   }
+}
+
+/** A re-bootstrap needs a configuration whose majority is gone. @returns The violation, if any. */
+export function checkMajorityLost(
+  process: Process,
+  living: readonly Process[],
+): string | undefined {
+  const summaryOf = ({ strategy }: Process) => (strategy as RaftStrategy | undefined)?.summary;
+  const { id } = summaryOf(process)!;
+  const members = living.filter((one) => summaryOf(one)?.id === id);
+  const running = new Set(members.flatMap((one) => one.closing ? [] : one.strategy!.member));
+  const hasMajority = (voters: ClusterSummary["voters"]) =>
+    voters.filter(([member]) => running.has(member)).length > voters.length / 2;
+  const canElect = members.map((one) => summaryOf(one)!).every(({ voters, outgoing = [] }) =>
+    hasMajority(voters) && (outgoing.length === 0 || hasMajority(outgoing))
+  );
+  return canElect ? `${process.name} re-bootstraps ${id}, whose majority runs` : undefined;
 }
 
 function rootOf(cluster: string): string {

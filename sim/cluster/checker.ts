@@ -25,10 +25,6 @@ export class Checker {
   readonly #clusters = new Set<string>();
   /** From this wall time on a new cluster has larger tokens than all before. */
   #safeWallMs = 0;
-  /** The latest version, now and when one disk was rewound. */
-  #version = 0;
-  #rewoundVersion = -1;
-  #hasForgottenCommit = false;
   #changed = false;
   #failure: string | undefined;
 
@@ -41,7 +37,7 @@ export class Checker {
 
   /** Whether all seeds lost their state, or a rewound disk made a majority forget a commit. */
   get excused(): boolean {
-    return this.#bootstraps.excused || this.#hasForgottenCommit;
+    return this.#bootstraps.excused || this.#states.hasForgottenCommit;
   }
 
   /** The number of bootstraps and re-bootstraps. */
@@ -59,8 +55,8 @@ export class Checker {
     if (abandonedVersion !== undefined) {
       this.#abandonedVersion = abandonedVersion;
       this.#states = new StateChecker(this.#options.living);
-    } else this.#rewoundVersion = this.#version;
-    this.#states.hasRestoredDisks = true;
+    }
+    this.#states.restored();
   }
 
   /** Starts checking a process. */
@@ -70,12 +66,7 @@ export class Checker {
 
   /** A member observed a state. */
   committed(process: Process, state: State, nowMs: number): void {
-    this.#version = Math.max(this.#version, state.version);
-    if (state.version > this.#abandonedVersion) {
-      const violation = this.#states.committed(process, state);
-      if (state.version > this.#rewoundVersion) this.fail(violation);
-      else this.#hasForgottenCommit ||= violation !== undefined;
-    }
+    if (state.version > this.#abandonedVersion) this.fail(this.#states.committed(process, state));
     if (!this.#clusters.has(state.cluster)) this.#bootstrapped(process, state);
     process.state = state;
     this.#changed = true;

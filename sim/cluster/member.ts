@@ -83,7 +83,7 @@ function strategyOf(world: ClusterWorld, process: Process, baseOptions: Strategy
       ...options,
       leaseMs: TIMES.leaseMs,
       snapshotEntries: 32,
-      stores: diskOf(world, process.addr) ?? new MemoryStorage(),
+      stores: diskOf(world, process.addr) ?? new ObservedStorage(() => world.rebootstraps(process)),
     });
 }
 
@@ -92,4 +92,19 @@ function diskOf({ disks }: ClusterWorld, addr: string): PersistentStorage | unde
   const stores = disks.get(addr) ?? new PersistentStorage();
   disks.set(addr, stores);
   return stores;
+}
+
+/** Only a re-bootstrap reopens the Raft stores of a member without a disk. */
+class ObservedStorage extends MemoryStorage {
+  readonly #onRebootstrap: () => void;
+
+  constructor(onRebootstrap: () => void) {
+    super();
+    this.#onRebootstrap = onRebootstrap;
+  }
+
+  override reopen(): ReturnType<MemoryStorage["reopen"]> {
+    this.#onRebootstrap();
+    return super.reopen();
+  }
 }

@@ -15,12 +15,19 @@ export class StateChecker {
   /** Of which partitions members had a complete replica while the table was in doubt. */
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
+  /** The latest version when disks were restored, if any were. */
+  #restoredVersion: number | undefined;
 
-  /** Whether disks may lack replicas that the state lists, or hold earlier ones in their place. */
-  hasRestoredDisks: boolean = false;
+  /** Whether a restored disk made a majority forget a commit, so that its version was issued again. */
+  hasForgottenCommit: boolean = false;
 
   constructor(living: () => readonly Process[]) {
     this.#living = living;
+  }
+
+  /** From now on disks may lack replicas that the state lists, or hold earlier ones in their place. */
+  restored(): void {
+    this.#restoredVersion = Math.max(-1, ...this.#latest.values().map(({ version }) => version));
   }
 
   /** A member observed a state. @returns The violation, if any. */
@@ -32,6 +39,7 @@ export class StateChecker {
     this.#twins.set(process, known ?? state);
     if (known !== undefined) {
       if (isEqual(state, known, process.state, twin)) return undefined;
+      this.hasForgottenCommit ||= state.version <= (this.#restoredVersion ?? -1);
       return `${process.name} has another state ${key}: ${JSON.stringify(state)}, not ${
         JSON.stringify(known)
       }`;
@@ -126,7 +134,7 @@ export class StateChecker {
     );
     const whole = before.synced.filter((place) =>
       live.has(place.member) &&
-      !(this.hasRestoredDisks && this.#living().some((process) =>
+      !(this.#restoredVersion !== undefined && this.#living().some((process) =>
         process.strategy?.member === place.member &&
         replicaOf(process, partition)?.id !== replicaId(place)
       ))

@@ -4,6 +4,7 @@ import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
+import { checkMajorityLost } from "./bootstraps.ts";
 import { Checker } from "./checker.ts";
 import type { PersistentStorage } from "./persistent_storage.ts";
 import { memberIn } from "./member.ts";
@@ -85,6 +86,11 @@ export class ClusterWorld {
   committed(process: Process, state: State): void {
     this.#checker.committed(process, state, this.time.nowMs);
     for (const workload of this.workloads) workload.committed?.(state, process);
+  }
+
+  /** A member has decided to re-bootstrap its cluster. */
+  rebootstraps(process: Process): void {
+    this.fail(checkMajorityLost(process, [...this.living.values()]));
   }
 
   /** Disks went back in time: one, or all of them from a version. */

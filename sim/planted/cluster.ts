@@ -163,6 +163,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "lost-with-one-voter",
     what: "A cluster counts as lost as soon as one voter is gone.",
+    trips: "whose majority runs",
     patches: [{
       file: "coordination/core/bootstrap/evidence.ts",
       search: "!isGone(voter)).length <= known.voters.length / 2",

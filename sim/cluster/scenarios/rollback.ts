@@ -34,6 +34,17 @@ export const scenario: Scenario = {
       }],
     },
     {
+      name: "resumed-state-diverges",
+      what: "A member that resumed from its disk computes another state than the rest.",
+      trips: "has another state",
+      patches: [{
+        file: "coordination/raft/group.ts",
+        search: "strategyOptions.changed(state);",
+        replace: "strategyOptions.changed(options.isResumed && state.version > state.base + 60\n" +
+          "        ? { ...state, pausedUntilMs: 0 } : state);",
+      }],
+    },
+    {
       name: "stale-raft-log-kept",
       what: "A member keeps a Raft log from another moment than the cluster's.",
       patches: [{
