@@ -77,7 +77,7 @@ export class JobService {
   constructor(context: DataContext) {
     this.#context = context;
     setMaxListeners(0, this.#closed.signal);
-    this.#sessions = new SessionRpc(context, (message) => this.handle(message));
+    this.#sessions = new SessionRpc(context);
     this.#timeouts = new Timeouts(context.clock);
     this.#grants = new Grants(context, this.#timeouts, this.#warn);
     this.#lockWaits = new LockWaits({ context, warn: this.#warn, signal: this.#closed.signal });

@@ -1,4 +1,5 @@
 import { backendOf } from "../coordination/coordination.ts";
+import { memberWithSession } from "../coordination/core/state.ts";
 import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { DeadlineTimer } from "../kit/deadline.ts";
@@ -55,8 +56,7 @@ export class Scheduler {
     const canAskHolders = backendOf(options.context.coordination)!.servers === undefined;
     this.#locks = new Locks(saved, { epoch, canAskHolders });
     this.#singletons = new Singletons(saved, epoch, local.session);
-    const memberNameOf = (number: number) =>
-      options.context.state.members.find(({ session }) => session?.number === number)?.name;
+    const memberNameOf = (number: number) => memberWithSession(options.context.state, number)?.name;
     const graceMs = 2 * local.leaseMs;
     this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, memberNameOf });
     this.#claims = new Claims(saved, clock.now());

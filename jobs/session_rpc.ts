@@ -9,13 +9,10 @@ import { JOBS } from "./method.ts";
  */
 export class SessionRpc {
   readonly #context: MemberContext;
-  readonly #handle: (message: JobsRequest) => Promise<unknown>;
   readonly #inFlight = new Map<number, Set<(response: null) => void>>();
 
-  /** @param handle Handles the requests that this member sends to itself. */
-  constructor(context: MemberContext, handle: (message: JobsRequest) => Promise<unknown>) {
+  constructor(context: MemberContext) {
     this.#context = context;
-    this.#handle = handle;
   }
 
   /** Whether a session has ended for certain. One that is newer than the state here has not. */
@@ -25,8 +22,8 @@ export class SessionRpc {
 
   readonly send: SendRequest = <T>(session: number, message: JobsRequest) =>
     new Promise<T | null>((resolve) => {
-      const { local, rpc } = this.#context;
-      const addr = memberWithSession(this.#context.state, session)?.addr;
+      const { state, rpc } = this.#context;
+      const addr = memberWithSession(state, session)?.addr;
       if (addr === undefined) return resolve(null);
       const inFlight = this.#inFlight.get(session) ?? new Set();
       this.#inFlight.set(session, inFlight.add(resolve));
@@ -34,10 +31,7 @@ export class SessionRpc {
         inFlight.delete(resolve);
         resolve(response as T | null);
       };
-      const pending = session === local.session
-        ? this.#handle(message)
-        : rpc.request(addr, JOBS, message);
-      pending.then(settle, () => settle(null));
+      rpc.request(addr, JOBS, message).then(settle, () => settle(null));
     });
 
   /** Call when the cluster state has changed. */

@@ -228,8 +228,8 @@ export function memberWithSession(state: State, number: number): MemberRecord | 
 }
 
 /** Whether a session has ended for certain. One that is newer than the state has not. */
-export function hasSessionEnded({ version, members }: State, number: number): boolean {
-  return number <= version && !members.some(({ session }) => session?.number === number);
+export function hasSessionEnded(state: State, number: number): boolean {
+  return number <= state.version && memberWithSession(state, number) === undefined;
 }
 
 /**

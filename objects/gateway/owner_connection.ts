@@ -1,3 +1,4 @@
+import { isNotServed } from "../../transport/protocols/greeting.ts";
 import type { Failure } from "../failures.ts";
 import { Bodies } from "../wire/bodies.ts";
 import type { Link, Receiver } from "../wire/link.ts";
@@ -100,10 +101,8 @@ export class OwnerConnection implements Receiver {
 
   ended(cause: unknown): void {
     this.bodies.close();
-    // Recognizes a `NotServedError` by its field: it may come from another copy of the package.
-    const isNotServed = cause instanceof Error && "protocol" in cause;
     for (const route of this.#gateway.routes.values()) {
-      if (route.owner === this) route.disconnected(isNotServed);
+      if (route.owner === this) route.disconnected(isNotServed(cause));
     }
   }
 

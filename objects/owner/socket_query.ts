@@ -4,7 +4,8 @@
  * @module
  */
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
-import type { NotServedError } from "../../transport/protocols/greeting.ts";
+import { isNotServed } from "../../transport/protocols/greeting.ts";
+import type { UnreachableError } from "../../transport/transport.ts";
 import { levelOf } from "../../coordination/core/levels.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 
@@ -61,16 +62,10 @@ export class SocketQuery {
       try {
         return await this.#context.rpc.request(addr, SOCKET_QUERY, partitions);
       } catch (error) {
-        if (hasNoGateway(error)) return [];
+        if (isNotServed(error) || (error as Partial<UnreachableError>).refused) return [];
       }
     }
     // Protocol 1 reports a member without objects like any other failure.
     return levelOf(this.#context.state) < 2 ? [] : partitions;
   }
-}
-
-/** Reads fields, as the error may come from another copy of the package. */
-function hasNoGateway(error: unknown): boolean {
-  const { refused, protocol } = error as Partial<NotServedError>;
-  return refused === true || protocol !== undefined;
 }

@@ -33,6 +33,11 @@ export class NotServedError extends UnreachableError {
   }
 }
 
+/** Recognizes a {@link NotServedError} by its field, as it may come from another copy of the package. */
+export function isNotServed(error: unknown): boolean {
+  return error instanceof Error && "protocol" in error;
+}
+
 /** What arrived: its protocol, `undefined` if it names none, and the protocol's own bytes. */
 export interface Begun<Bytes> {
   readonly protocol: string | undefined;

@@ -20,6 +20,7 @@ import {
   incarnationToExceed,
   isBefore,
   isLost,
+  votersOf,
   waitingFor,
   withQuorum,
 } from "./evidence.ts";
@@ -154,13 +155,12 @@ export class Bootstrap {
     );
     const { hello, memberAddrs, probesSeeds } = this.#local;
     const works = hello.cluster?.works === true;
-    const voters = [...hello.cluster?.voters ?? [], ...hello.cluster?.outgoing ?? []];
     const addrs = works
       ? probesSeeds ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
       : [
         ...new Set([
           ...this.#relevantAddrs(nowMs),
-          ...voters.map(([, addr]) => addr),
+          ...votersOf(hello.cluster).map(([, addr]) => addr),
         ]),
       ];
     this.#rounds.set(++this.#round, nowMs);

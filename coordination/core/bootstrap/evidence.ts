@@ -95,7 +95,8 @@ export function isLost(
   });
 }
 
-function votersOf(cluster: ClusterSummary | undefined): ClusterSummary["voters"] {
+/** Includes the previous voters during joint consensus. */
+export function votersOf(cluster: ClusterSummary | undefined): ClusterSummary["voters"] {
   return [...cluster?.voters ?? [], ...cluster?.outgoing ?? []];
 }
 
