@@ -227,20 +227,22 @@ async function completeBootstrap(
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {
     await node.barrier();
-    const base = Math.max(
-      secondsOf(wallMs()) * 2 ** 20,
-      machine.state.version + 2 ** 20,
-    );
+    const base = Math.max(versionAt(wallMs()), machine.state.version + 2 ** 20);
     await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
   }
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
   }
   // Restored disks have forgotten the numbers that were issued after their snapshots.
-  const past = secondsOf(wallMs()) * 2 ** 20;
+  const past = versionAt(wallMs());
   if (isResumed && levelOf(machine.state) >= 2 && past > machine.state.version) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }
+}
+
+/** The state version from which a cluster continues if it is bootstrapped or restored at a wall time. */
+export function versionAt(wallMs: number): number {
+  return secondsOf(wallMs) * 2 ** 20;
 }
 
 function secondsOf(wallMs: number): number {

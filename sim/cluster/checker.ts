@@ -1,4 +1,5 @@
 import type { State } from "../../coordination/core/state.ts";
+import { versionAt } from "../../coordination/raft/group.ts";
 import { BootstrapChecker } from "./bootstraps.ts";
 import { PARTITIONS, type Process } from "./process.ts";
 import { StateChecker } from "./states.ts";
@@ -67,6 +68,8 @@ export class Checker {
   /** A member observed a state. */
   committed(process: Process, state: State, nowMs: number): void {
     if (state.version > this.#abandonedVersion) this.fail(this.#states.committed(process, state));
+    // After a restore, only a wall clock that has passed the abandoned versions keeps tokens increasing.
+    else if (versionAt(process.sim.wallMs()) <= this.#abandonedVersion) this.#forgetTokens();
     if (!this.#clusters.has(state.cluster)) this.#bootstrapped(process, state);
     process.state = state;
     this.#changed = true;
@@ -99,10 +102,12 @@ export class Checker {
       }
     }
     // Once the last bootstrap is forgotten, only the wall clock keeps tokens increasing, and it may have been set back.
-    if (!isUnbroken && wallMs < this.#safeWallMs) {
-      this.#latest.fill({ token: 0, holder: undefined });
-    }
+    if (!isUnbroken && wallMs < this.#safeWallMs) this.#forgetTokens();
     this.#safeWallMs = Math.max(this.#safeWallMs, wallMs) + 1_000;
+  }
+
+  #forgetTokens(): void {
+    this.#latest.fill({ token: 0, holder: undefined });
   }
 
   #checkAll(nowMs: number): void {
