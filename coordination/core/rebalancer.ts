@@ -32,6 +32,8 @@ export class Rebalancer {
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
+  /** The first state version of this term. */
+  #firstVersion: number | undefined;
   /** When this term first saw each open session. */
   #sessionSeenMs: ReadonlyMap<number, number> = new Map();
   /** Until then, the passing of time alone may allow a surplus replica to be dropped. */
@@ -74,6 +76,7 @@ export class Rebalancer {
    * @param wallMs Wall time, for the record.
    */
   next(state: State, nowMs: number, wallMs: number): Assign | undefined {
+    this.#firstVersion ??= state.version;
     if (state.anew === true) {
       return nowMs < this.#leasesExpiredMs ? undefined : { ...assign(wallMs, []), calm: true };
     }
@@ -151,12 +154,14 @@ export class Rebalancer {
   ): boolean {
     if (stored === undefined || members.get(id)!.session === undefined) return false;
     if (doubt) return true; // until a recovery has compared the replicas
-    // A member may return with a restored disk. It or its leader reports that within a lease.
+    // A member may return with a restored disk. It or its leader reports that within a lease, in
+    // which a session from before a restart of all members expires too.
     const trustedMs = synced.flatMap(({ member, added }) => {
       const { disk, session } = members.get(member)!;
       if (member === id || session === undefined) return [];
-      const hasReturned = disk !== undefined && added < session.number;
-      return hasReturned ? this.#sessionSeenMs.get(session.number)! + this.#leaseMs : -Infinity;
+      const mayBeRestored = disk !== undefined &&
+        added <= Math.max(session.number, this.#firstVersion!);
+      return mayBeRestored ? this.#sessionSeenMs.get(session.number)! + this.#leaseMs : -Infinity;
     });
     if (trustedMs.length === 0 || trustedMs.some((atMs) => atMs <= nowMs)) return false;
     this.#keptUntilMs = Math.max(this.#keptUntilMs, ...trustedMs);

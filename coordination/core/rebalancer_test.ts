@@ -84,7 +84,8 @@ describe("Rebalancer", () => {
       false,
       true,
     ]);
-    assert(drops(new Rebalancer(100), stateWith(a.session.number + 1), 0));
+    assert(!drops(new Rebalancer(100), stateWith(a.session.number + 1), 0)); // an earlier term's
+    assert(drops(new Rebalancer(100), stateWith(log.state.version + 1), 0));
     assert(drops(new Rebalancer(100), stateWith(1, { disk: undefined }), 0));
   });
 
