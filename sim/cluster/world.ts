@@ -280,7 +280,9 @@ export class ClusterWorld {
     }, (error) => {
       this.log(`start of ${name} failed: ${error}`);
       if (this.living.get(addr) === process) this.living.delete(addr);
-      if (!process.closing && error?.name !== "StoppedError") {
+      // An old release that was never a member is refused by a cluster of new ones.
+      const isOutdated = process.state === undefined && `${error}`.includes("supports at most 1:");
+      if (!process.closing && error?.name !== "StoppedError" && !isOutdated) {
         this.#checker.fail(`${name} could not start: ${error}`);
       }
     });

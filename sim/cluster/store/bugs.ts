@@ -12,6 +12,17 @@ function bug(
 
 /** The bugs of replication and persistence that the simulator must find. */
 export const storeBugs: readonly ClusterBug[] = Object.freeze([
+  {
+    name: "upgraded-member-refused",
+    what: "A cluster at protocol level 1 refuses a member that also speaks level 2.",
+    trips: "could not start",
+    patches: [{
+      file: "coordination/core/controller_term.ts",
+      search: "const detail = incompatibility(state, profile);",
+      replace: "const isNewer = levelOf(state) < (profile.protocols?.[1] ?? 1);\n" +
+        '  const detail = isNewer && state.version > state.base + 20 ? "newer" : undefined;',
+    }],
+  },
   bug(
     "follower-acks-unsynced",
     "A follower acknowledges before its disk has the change.",
