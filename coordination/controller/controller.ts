@@ -229,7 +229,7 @@ export class Controller {
   async #depart({ member, session, returns }: DepartRequest): Promise<ControllerResponse> {
     const { clock, wallMs, state } = this.#options;
     const ended = await this.#propose(
-      this.#term!.end(state(), { member, session, atMs: wallMs() }, clock.now()),
+      this.#term!.depart(state(), { member, session, atMs: wallMs() }, clock.now()),
     );
     if (ended === undefined) return this.#redirect();
     if (returns) return { type: "outcome", outcome: ended };

@@ -14,6 +14,7 @@ import {
   memberNamed,
   memberOf,
   type MemberRecord,
+  memberWithSession,
   nameOf,
   type Profile,
   type Quarantine,
@@ -49,6 +50,8 @@ export class ControllerTerm {
   readonly #quarantines: Quarantines;
   /** When each contender first asked for a name that has a session. */
   readonly #contenders = new Map<string, number>();
+  /** The processes that have closed most recently. */
+  readonly #departed = new Set<string>();
 
   constructor(
     state: State,
@@ -78,6 +81,7 @@ export class ControllerTerm {
     if (record === undefined) return { type: "gone" };
     const refusal = otherProtocol(state, requester);
     if (refusal !== undefined) return refusal;
+    if (this.#departed.has(requester.start)) return { type: "wait" };
     if (record.session === undefined) return otherSettings(state, requester);
     if (record.session.start !== requester.start) {
       return this.#nameConflict(record, requester.start, nowMs);
@@ -113,8 +117,17 @@ export class ControllerTerm {
       : this.#nameConflict(known, member, nowMs);
   }
 
+  /** Ends a closing member's session. A renewal that is still under way must not open another. */
+  depart(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
+    const start = memberWithSession(state, what.session)?.session!.start;
+    if (start !== undefined && this.#departed.add(start).size > MAX_REMEMBERED) {
+      this.#departed.delete(this.#departed.values().next().value!);
+    }
+    return this.#end(state, what, nowMs);
+  }
+
   /** Stops renewing a session, and returns the command that ends it. */
-  end(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
+  #end(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
     this.#sessions.end(what.session, nowMs);
     return { type: "end", ...what, leads: this.#rebalancer.successors(state, what.session) };
   }
@@ -134,7 +147,7 @@ export class ControllerTerm {
       const { name, leaving } = live.get(session)!;
       if (leaving === undefined) this.#quarantines.expired(name, nowMs);
       const atMs = wallMs - Math.round(nowMs - this.#sessions.lastContactMs(session)!);
-      return this.end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
+      return this.#end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
     if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
     const level = dueUpgrade(state);
@@ -155,7 +168,7 @@ export class ControllerTerm {
     const key = `${session!.number} ${requester}`;
     const sinceMs = this.#contenders.get(key) ?? nowMs;
     this.#contenders.set(key, sinceMs);
-    if (this.#contenders.size > MAX_CONTENDERS) {
+    if (this.#contenders.size > MAX_REMEMBERED) {
       this.#contenders.delete(this.#contenders.keys().next().value!);
     }
     const lastContactMs = this.#sessions.lastContactMs(session!.number) ?? 0;
@@ -165,7 +178,7 @@ export class ControllerTerm {
   }
 }
 
-const MAX_CONTENDERS = 1_024;
+const MAX_REMEMBERED = 1_024;
 
 function otherSettings(state: State, { partitions, hash }: Requester): Verdict | undefined {
   const { length } = state.partitions;

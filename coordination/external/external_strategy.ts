@@ -155,11 +155,10 @@ export class ExternalStrategy implements Strategy {
 
   async #close(returns: boolean): Promise<void> {
     const { clock, leaseMs } = this.#options;
-    const untilMs = clock.now() + leaseMs / 2;
     this.#session.abandon();
     // A session left in the service delays the next start, so even the last member ends its own. It
-    // retries, since the controller may be closing too.
-    while (this.hasQuorum && !this.stalled && clock.now() < untilMs) {
+    // retries until its last renewal is too old, since the controller may be closing too.
+    while (this.hasQuorum) {
       if (await this.#session.depart(returns)) break;
       await pause(clock, leaseMs / 100);
     }
