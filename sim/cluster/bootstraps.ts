@@ -69,8 +69,12 @@ export class BootstrapChecker {
 
   /** Whether a member that is no seed has re-bootstrapped the same cluster, and has been unreachable since. */
   #hasHiddenSibling(cluster: string, nowMs: number): boolean {
+    // A member that was admitted to it, but never got its state, counts on from its id.
+    const latest = [...this.#startedMs.keys()].at(-1);
+    const isRival = (id: string) =>
+      !isAfter(cluster, id) || (id === latest && isAfter(id, `${rootOf(id)}.1`));
     const [holder, other] = this.#living().filter(({ state: { cluster: id = "" } = {} }) =>
-      id !== cluster && rootOf(id) === rootOf(cluster) && !isAfter(cluster, id)
+      id !== cluster && rootOf(id) === rootOf(cluster) && isRival(id)
     );
     return holder !== undefined && other === undefined && !this.#seeds.includes(holder.addr) &&
       nowMs - holder.calmSinceMs < STABLE_MS &&
