@@ -119,7 +119,7 @@ export class ControllerTerm {
 
   /** Ends a closing member's session. A renewal that is still under way must not open another. */
   depart(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
-    const start = memberWithSession(state, what.session)?.session!.start;
+    const start = memberWithSession(state, what.session)?.session?.start;
     if (start !== undefined && this.#departed.add(start).size > MAX_REMEMBERED) {
       this.#departed.delete(this.#departed.values().next().value!);
     }
