@@ -51,7 +51,7 @@ describe("restored disks", () => {
   });
 
   for (const [what, before] of [["no replica", 0], ["an older replica", 30]]) {
-    it(`with ${what} get the data of a member that is leaving`, async () => {
+    it(`with ${what} get the data of a member that is drained`, async () => {
       const { world, disks, join } = withDisks();
       const b = await join("b");
       await join("witness", { weight: 0 });
@@ -64,11 +64,12 @@ describe("restored disks", () => {
       world.crash("a");
       restore();
       await world.advance(5_000);
-      await join("other witness", { weight: 0 });
-      const left = b.leave();
+      const drained = b.drain("b").catch(() => {}); // it has no target yet
+      await world.advance(500);
       const a = await join("a");
-      await left;
+      await drained;
       await world.advance(10_000);
+      assertEquals(b.partitions.flatMap(({ replicas }) => replicas.filter(({ self }) => self)), []);
       assertEquals(await countsOf([a]), [before + 30]);
     });
   }
