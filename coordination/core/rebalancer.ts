@@ -16,7 +16,8 @@ import {
   samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
-import type { MemberId, MemberRecord, Move, PartitionRecord, Replica, State } from "./state.ts";
+import { ReplicaRetention } from "./replica_retention.ts";
+import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
 import { TransferWindow } from "./transfer_window.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
@@ -24,20 +25,14 @@ export const BALANCE_DELAY_MS = 1_000;
 
 /** Makes the placement decisions of one controller term. */
 export class Rebalancer {
-  readonly #leaseMs: number;
   readonly #leasesExpiredMs: number;
   readonly #delayMs: number;
   readonly #window = new TransferWindow();
   readonly #backoff = new HandoffBackoff();
+  readonly #retention: ReplicaRetention;
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
-  /** The first state version of this term. */
-  #firstVersion: number | undefined;
-  /** When this term first saw each open session. */
-  #sessionSeenMs: ReadonlyMap<number, number> = new Map();
-  /** Until then, the passing of time alone may allow a surplus replica to be dropped. */
-  #keptUntilMs = -Infinity;
   /** The last input that needed no command. */
   #idle: { readonly state: State; readonly mayBalance: boolean } | undefined;
   #plan: { readonly state: State; readonly value: Plan } | undefined;
@@ -49,7 +44,7 @@ export class Rebalancer {
    */
   constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
     this.#delayMs = delayMs;
-    this.#leaseMs = leaseMs;
+    this.#retention = new ReplicaRetention(leaseMs);
     this.#leasesExpiredMs = nowMs + leaseMs;
   }
 
@@ -76,7 +71,7 @@ export class Rebalancer {
    * @param wallMs Wall time, for the record.
    */
   next(state: State, nowMs: number, wallMs: number): Assign | undefined {
-    this.#firstVersion ??= state.version;
+    this.#retention.observe(state, nowMs);
     if (state.anew === true) {
       return nowMs < this.#leasesExpiredMs ? undefined : { ...assign(wallMs, []), calm: true };
     }
@@ -87,10 +82,6 @@ export class Rebalancer {
     if (state.members !== this.#members) {
       const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
-      this.#sessionSeenMs = new Map(
-        state.members.flatMap(({ session }) => session?.number ?? [])
-          .map((number) => [number, this.#sessionSeenMs.get(number) ?? nowMs]),
-      );
       if (grew) {
         this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
         this.#backoff.clear();
@@ -120,7 +111,7 @@ export class Rebalancer {
       );
     }
     const moved = this.#moved(state, mayBalance, nowMs, wallMs) ?? this.#placed(state, wallMs);
-    if (moved === undefined && nowMs >= Math.max(this.#backoff.untilMs, this.#keptUntilMs)) {
+    if (moved === undefined && nowMs >= Math.max(this.#backoff.untilMs, this.#retention.untilMs)) {
       this.#idle = { state, mayBalance };
     }
     return moved;
@@ -143,29 +134,6 @@ export class Rebalancer {
     ]);
     const placed = waiting.map(({ id }) => id).filter((id) => !targets.has(id));
     return placed.length === 0 ? undefined : { ...assign(wallMs, []), placed };
-  }
-
-  /** Whether a member's live replica may be the only one that is left, whatever the table says. */
-  #mayBeLast(
-    { stored, doubt, synced }: PartitionRecord,
-    id: MemberId,
-    members: ReadonlyMap<MemberId, MemberRecord>,
-    nowMs: number,
-  ): boolean {
-    if (stored === undefined || members.get(id)!.session === undefined) return false;
-    if (doubt) return true; // until a recovery has compared the replicas
-    // A member may return with a restored disk. It or its leader reports that within a lease, in
-    // which a session from before a restart of all members expires too.
-    const trustedMs = synced.flatMap(({ member, added }) => {
-      const { disk, session } = members.get(member)!;
-      if (member === id || session === undefined) return [];
-      const mayBeRestored = disk !== undefined &&
-        added <= Math.max(session.number, this.#firstVersion!);
-      return mayBeRestored ? this.#sessionSeenMs.get(session.number)! + this.#leaseMs : -Infinity;
-    });
-    if (trustedMs.length === 0 || trustedMs.some((atMs) => atMs <= nowMs)) return false;
-    this.#keptUntilMs = Math.max(this.#keptUntilMs, ...trustedMs);
-    return true;
   }
 
   #planOf(state: State): Plan {
@@ -237,7 +205,7 @@ export class Rebalancer {
       // Wait until the new replicas are in sync.
       if (changes.has(partition) || record.behind.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
-      if (this.#mayBeLast(record, ids.get(member)!, members, nowMs)) continue;
+      if (!this.#retention.admit(record, ids.get(member)!, members, nowMs)) continue;
       change(partition, {
         synced: without(record.synced, ids.get(member)!),
         behind: without(record.behind, ids.get(member)!),
