@@ -120,9 +120,7 @@ export class ControllerTerm {
   /** Ends a closing member's session. A renewal that is still under way must not open another. */
   depart(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
     const start = memberWithSession(state, what.session)?.session?.start;
-    if (start !== undefined && this.#departed.add(start).size > MAX_REMEMBERED) {
-      this.#departed.delete(this.#departed.values().next().value!);
-    }
+    if (start !== undefined) trimOldest(this.#departed.add(start));
     return this.#end(state, what, nowMs);
   }
 
@@ -167,10 +165,7 @@ export class ControllerTerm {
   ): Verdict {
     const key = `${session!.number} ${requester}`;
     const sinceMs = this.#contenders.get(key) ?? nowMs;
-    this.#contenders.set(key, sinceMs);
-    if (this.#contenders.size > MAX_REMEMBERED) {
-      this.#contenders.delete(this.#contenders.keys().next().value!);
-    }
+    trimOldest(this.#contenders.set(key, sinceMs));
     const lastContactMs = this.#sessions.lastContactMs(session!.number) ?? 0;
     return lastContactMs <= sinceMs + leaseMs
       ? { type: "wait" }
@@ -179,6 +174,10 @@ export class ControllerTerm {
 }
 
 const MAX_REMEMBERED = 1_024;
+
+function trimOldest(table: Set<string> | Map<string, unknown>): void {
+  if (table.size > MAX_REMEMBERED) table.delete(table.keys().next().value!);
+}
 
 function otherSettings(state: State, { partitions, hash }: Requester): Verdict | undefined {
   const { length } = state.partitions;
