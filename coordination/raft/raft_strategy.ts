@@ -91,7 +91,7 @@ export class RaftStrategy implements Strategy {
         void this.#session.transition(() =>
           this.#identity.forget(
             cluster,
-            "some member's directory was restored: this member has a conflicting Raft log",
+            "a member's directory may have been restored: this member has a conflicting Raft log",
           )
         );
       },
