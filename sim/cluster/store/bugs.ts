@@ -1,4 +1,4 @@
-import type { ClusterBug } from "../../planted/cluster.ts";
+import { type ClusterBug, clusterBugs } from "../../planted/cluster.ts";
 
 function bug(
   name: string,
@@ -23,6 +23,8 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
         '  const detail = isNewer && state.version > state.base + 20 ? "newer" : undefined;',
     }],
   },
+  // Leaders wait for replica recovery here, so two clusters can be active without leading one partition.
+  { ...clusterBugs.find(({ name }) => name === "successor-ignored")!, trips: "two clusters work" },
   bug(
     "follower-acks-unsynced",
     "A follower acknowledges before its disk has the change.",
