@@ -280,9 +280,8 @@ export class ClusterWorld {
     }, (error) => {
       this.log(`start of ${name} failed: ${error}`);
       if (this.living.get(addr) === process) this.living.delete(addr);
-      // An old release that was never a member is refused by a cluster of new ones.
-      const isOutdated = process.state === undefined && `${error}`.includes("supports at most 1:");
-      if (!process.closing && error?.name !== "StoppedError" && !isOutdated) {
+      const isExpected = this.workloads.some((one) => one.expectsRefusal?.(process, error));
+      if (!process.closing && error?.name !== "StoppedError" && !isExpected) {
         this.#checker.fail(`${name} could not start: ${error}`);
       }
     });

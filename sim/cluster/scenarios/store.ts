@@ -19,6 +19,9 @@ export const scenario: Scenario = {
     return [
       {
         options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? 1 : 2 }),
+        // An old release that was never a member is refused by a cluster of new ones.
+        expectsRefusal: ({ state }, error) =>
+          state === undefined && `${error}`.includes("supports at most 1:"),
         calm: () => upgradeRefused(world),
       },
       ...withHooks ? [new Application(world)] : [],
