@@ -5,7 +5,7 @@
  * @module
  */
 import type { ClusterOptions } from "../../cluster/options.ts";
-import { keyIn, PARTITIONS, type Process, TIMES } from "./process.ts";
+import { keyIn, PARTITIONS, type Process, runtimeOf, TIMES } from "./process.ts";
 import type { Workload } from "./scenario.ts";
 import type { ClusterWorld } from "./world.ts";
 
@@ -75,6 +75,9 @@ export class LastingFaults implements Workload {
       await process.cluster.updateSelf({ weight: process.weight });
     }
     await Promise.all(KEYS.map((key) => this.#all[0]!.cluster.store(STORE).set(key, key)));
+    // A link that has just healed is reported as broken until its next probe, and may still cause a quarantine.
+    const reportsLink = (one: Process) => runtimeOf(one)!.monitor.unreachable.length > 0;
+    await this.#until(() => !this.#all.some(reportsLink), "a healed link still counts as broken");
     await this.#settle("from the random faults");
   }
 
