@@ -327,7 +327,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     }, signal));
   }
 
-  /** Sets a member's `weight` to 0 and resolves once it has no replicas. A restart restores its weight. */
+  /** Sets a member's `weight` to 0 and resolves once it has no replicas. A restart or removal restores its weight. */
   async drain(member: string, { signal }: CallOptions = {}): Promise<void> {
     if (member !== this.self.name) this.#lifecycle.assertConsensus("drain another member");
     await this.#lifecycle.waiting(drain(this.#lifecycle.running("drain a member"), member, signal));

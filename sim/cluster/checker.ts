@@ -1,4 +1,4 @@
-import type { State } from "../../coordination/core/state.ts";
+import { memberOf, type State } from "../../coordination/core/state.ts";
 import { versionAt } from "../../coordination/raft/group.ts";
 import { BootstrapChecker } from "./bootstraps.ts";
 import { PARTITIONS, type Process } from "./process.ts";
@@ -71,6 +71,7 @@ export class Checker {
     // After a restore, only a wall clock that has passed the abandoned versions keeps tokens increasing.
     else if (versionAt(process.sim.wallMs()) <= this.#abandonedVersion) this.#forgetTokens();
     if (!this.#clusters.has(state.cluster)) this.#bootstrapped(process, state);
+    else if (process.state?.cluster === state.cluster) this.#forgetRemoved(process.state, state);
     process.state = state;
     this.#changed = true;
     if (state.cluster !== "") this.fail(this.#bootstraps.observe(process, state.cluster, nowMs));
@@ -104,6 +105,16 @@ export class Checker {
     // Once the last bootstrap is forgotten, only the wall clock keeps tokens increasing, and it may have been set back.
     if (!isUnbroken && wallMs < this.#safeWallMs) this.#forgetTokens();
     this.#safeWallMs = Math.max(this.#safeWallMs, wallMs) + 1_000;
+  }
+
+  /** A drain ends with the member's record, even if it joins a successor cluster as the same incarnation. */
+  #forgetRemoved(before: State, state: State): void {
+    if (state.members === before.members) return;
+    for (const one of this.#options.living()) {
+      if (one.drained && memberOf(before, one.drained) && !memberOf(state, one.drained)) {
+        one.drained = undefined;
+      }
+    }
   }
 
   #forgetTokens(): void {

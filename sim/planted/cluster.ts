@@ -269,6 +269,16 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   {
+    name: "drain-forgotten",
+    what: "A drained member regains its weight with its next session.",
+    trips: "was drained",
+    patches: [{
+      file: "coordination/core/reduce_members.ts",
+      search: "(before.lastStart ?? start) === start && { weight }",
+      replace: "before.lastStart === undefined && { weight }",
+    }],
+  },
+  {
     name: "lost-while-one-is-left",
     what: "A partition is declared lost while an in-sync replica is only unreachable.",
     trips: "it is given up though",
