@@ -20,9 +20,9 @@ export class ReplicaRetention {
   }
 
   /** Records the sessions of a state. */
-  observe({ version, members }: State, nowMs: number): void {
+  observe({ version, members, anew }: State, nowMs: number): void {
     this.#firstVersion ??= version;
-    if (members === this.#members) return;
+    if (anew === true || members === this.#members) return; // no replica can report before leaders exist
     this.#members = members;
     this.#sessionSeenMs = new Map(
       members.flatMap(({ session }) => session?.number ?? [])
