@@ -116,6 +116,8 @@ async function checkContention(processes: readonly Process[]): Promise<string | 
   let [updates, computed] = [0, 0];
   // Only requests that reach the leader take turns, and a connection may have been dead since a fault.
   await Promise.all(processes.map(({ cluster }) => cluster.store("last").set("hot", 0)));
+  const { clock } = processes[0]!.sim;
+  const startedMs = clock.now();
   const shares = await Promise.all(processes.map(async ({ cluster }) => {
     let own = 0;
     for (; updates < 8 * processes.length; updates++, own++) {
@@ -125,7 +127,11 @@ async function checkContention(processes: readonly Process[]): Promise<string | 
   }));
   // A leader without followers may finish before any other request arrives.
   const isReplicated = processes[0]!.cluster.replicas("hot").length > 1;
-  if (isReplicated && Math.min(...shares) < 3) return `contended updates are unfair: ${shares}`;
+  // A request that has waited for a lease loses its place in the queue.
+  const roundMs = (clock.now() - startedMs) / updates * processes.length;
+  if (isReplicated && roundMs < TIMES.leaseMs && Math.min(...shares) < 3) {
+    return `contended updates are unfair: ${shares}`;
+  }
   await Promise.all(
     processes.map((one) =>
       one.cluster.store("last").getOrSet("page", () => sleep(one, 50).then(() => ++computed))
