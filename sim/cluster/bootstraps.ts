@@ -38,7 +38,8 @@ export class BootstrapChecker {
     if (this.#startedMs.has(cluster)) return undefined;
     const root = rootOf(cluster);
     const isKnown = [...this.#startedMs.keys()].some((id) => rootOf(id) === root);
-    this.excused ||= this.#hasHiddenSibling(cluster, nowMs);
+    this.excused ||= this.#hasHiddenSibling(cluster, nowMs) ||
+      this.#hasHiddenQuorum(cluster, nowMs);
     this.#startedMs.set(cluster, nowMs);
     if (isKnown) return undefined;
     const others = this.#living().filter((one) =>
@@ -81,6 +82,16 @@ export class BootstrapChecker {
       nowMs - this.#startedMs.get(holder.state!.cluster)! > FORGOTTEN_MS;
   }
 
+  /** Whether all seeds lost their state, and an outdated member re-bootstraps while the remaining voters are unreachable. */
+  #hasHiddenQuorum(cluster: string, nowMs: number): boolean {
+    const holders = this.#living().filter(({ state }) => state?.cluster);
+    if (holders.some(({ addr }) => this.#seeds.includes(addr))) return false;
+    const hidden = holders.filter(({ state, calmSinceMs }) =>
+      isAfter(cluster, state!.cluster) && nowMs - calmSinceMs < STABLE_MS
+    );
+    return hidden.length > 0 && canElect(hidden);
+  }
+
   /** A member that is evicted from Raft starts a new incarnation without a log, like a new process. */
   #forgot(process: Process): boolean {
     const { strategy } = process;
@@ -94,16 +105,25 @@ export function checkMajorityLost(
   process: Process,
   living: readonly Process[],
 ): string | undefined {
-  const summaryOf = ({ strategy }: Process) => (strategy as RaftStrategy | undefined)?.summary;
   const { id } = summaryOf(process)!;
-  const members = living.filter((one) => summaryOf(one)?.id === id);
+  return canElect(living.filter((one) => summaryOf(one)?.id === id))
+    ? `${process.name} re-bootstraps ${id}, whose majority runs`
+    : undefined;
+}
+
+/** Whether these members are a majority in the configuration of each. */
+function canElect(members: readonly Process[]): boolean {
   const running = new Set(members.flatMap((one) => one.closing ? [] : one.strategy!.member));
   const hasMajority = (voters: ClusterSummary["voters"]) =>
     voters.filter(([member]) => running.has(member)).length > voters.length / 2;
-  const canElect = members.map((one) => summaryOf(one)!).every(({ voters, outgoing = [] }) =>
-    hasMajority(voters) && (outgoing.length === 0 || hasMajority(outgoing))
-  );
-  return canElect ? `${process.name} re-bootstraps ${id}, whose majority runs` : undefined;
+  return members.every((one) => {
+    const { voters = [], outgoing = [] } = summaryOf(one) ?? {};
+    return hasMajority(voters) && (outgoing.length === 0 || hasMajority(outgoing));
+  });
+}
+
+function summaryOf({ strategy }: Process): ClusterSummary | undefined {
+  return (strategy as RaftStrategy | undefined)?.summary;
 }
 
 function rootOf(cluster: string): string {
