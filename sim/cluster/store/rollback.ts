@@ -38,11 +38,13 @@ export class Rollback implements Workload {
       this.#excuseUnreachable(this.#latest, state);
       this.#latest = state;
     }
-    for (const partition of this.#losses.committed(state)) {
-      this.#era++;
-      for (const key of this.#acknowledged) {
-        if (partitionOf(key) === partition) this.#acknowledged.delete(key);
-      }
+    for (const partition of this.#losses.committed(state)) this.#forget(partition);
+  }
+
+  #forget(partition: number): void {
+    this.#era++;
+    for (const key of this.#acknowledged) {
+      if (partitionOf(key) === partition) this.#acknowledged.delete(key);
     }
   }
 
@@ -129,6 +131,11 @@ export class Rollback implements Workload {
     const process = world.living.get(addr);
     if (process === undefined) return;
     world.say(`rewinds the disk of ${process.name}`);
+    // A partition's only replica takes its latest writes with it.
+    for (const [partition, { synced }] of this.#latest.partitions.entries()) {
+      const [only, other] = synced.map(({ member }) => member);
+      if (only === process.strategy?.member && other === undefined) this.#forget(partition);
+    }
     world.kill(process);
     restore();
     world.restored();
