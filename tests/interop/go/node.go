@@ -16,7 +16,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-const leaveTimeout = 5 * time.Second
+const (
+	leaveTimeout   = 5 * time.Second
+	maxGossipBytes = 10 << 20
+)
 
 type nodeOptions struct {
 	name, label string
@@ -71,7 +74,7 @@ func newNode(o nodeOptions) (*node, error) {
 	config.ProbeTimeout = 2 * time.Second
 	config.ProbeInterval = 5 * time.Second
 	config.DisableTcpPings = true
-	config.UDPBufferSize = 10 << 20
+	config.UDPBufferSize = maxGossipBytes
 	config.LogOutput = o.logOutput
 	if n.members, err = memberlist.Create(config); err != nil {
 		n.server.Close()

@@ -43,6 +43,8 @@ type localState struct {
 
 var stateMagic = []byte{0x12, 0x01, 0x01} // two bytes of magic, one of type: State
 
+var oversized = make([]byte, maxGossipBytes+1)
+
 func encode(v any) []byte {
 	var b []byte
 	if err := codec.NewEncoderBytes(&b, &codec.MsgpackHandle{}).Encode(v); err != nil {
@@ -94,6 +96,10 @@ func newStateTable(self string) *stateTable {
 	t := &stateTable{self: self, changed: make(chan struct{}, 1), addrs: map[string]string{}, states: map[string]stateMessage{}}
 	t.outgoing.RetransmitMult = 4
 	t.outgoing.NumNodes = t.size
+	// memberlist restarts its broadcast ids whenever the queue is empty, even in the middle of a
+	// replacement. A later broadcast with the same id and length then drops the earlier one, which
+	// never finishes. A broadcast that fits no packet keeps the queue from ever being empty.
+	t.outgoing.QueueBroadcast(&stateBroadcast{name: "\x00", bytes: oversized, finished: make(chan struct{})})
 	return t
 }
 

@@ -137,3 +137,24 @@ func TestChange(t *testing.T) {
 	}
 	<-told
 }
+
+func TestReplacedBroadcastIsNotLost(t *testing.T) {
+	table := newStateTable("a")
+	table.NotifyJoin(member("a"))
+	table.NotifyJoin(member("b"))
+	table.NotifyMsg(encodeState(stateMessage{viewer, "a", 1}))
+	table.GetBroadcasts(0, 1<<20)
+	told, err := table.change(participant)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table.NotifyMsg(encodeState(stateMessage{participant, "b", 1}))
+	for range 10 {
+		table.GetBroadcasts(0, 1<<20)
+	}
+	select {
+	case <-told:
+	default:
+		t.Error("the state change was dropped from the queue")
+	}
+}
