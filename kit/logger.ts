@@ -4,6 +4,7 @@
  * @module
  */
 import { callGuarded } from "./guard.ts";
+import { trimOldest } from "./pure/trim_oldest.ts";
 
 /** Facts that belong to a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
@@ -108,12 +109,9 @@ export class LogThrottle {
       last.held += 1;
       return undefined;
     }
-    // A peer can make up subjects (names in conflict): forget the oldest rather than grow.
-    if (last === undefined && this.#subjects.size >= 256) {
-      this.#subjects.delete(this.#subjects.keys().next().value!);
-    }
     this.#subjects.delete(subject);
     this.#subjects.set(subject, { at: now, held: 0 });
+    trimOldest(this.#subjects, 256); // a peer can make up subjects (names in conflict)
     return last?.held ?? 0;
   }
 }

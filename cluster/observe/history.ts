@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import {
   departureOf,
@@ -124,9 +125,7 @@ export class EventHistory {
       name,
       Object.freeze({ led: Object.freeze(led), held: Object.freeze(held) }),
     );
-    if (this.#partitions.size > MAX_REMEMBERED_MEMBERS) {
-      this.#partitions.delete(this.#partitions.keys().next().value!);
-    }
+    trimOldest(this.#partitions, MAX_REMEMBERED_MEMBERS);
   }
 }
 

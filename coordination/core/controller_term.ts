@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
 import { Quarantines } from "./quarantines.ts";
 import { Rebalancer } from "./rebalancer.ts";
@@ -120,7 +121,7 @@ export class ControllerTerm {
   /** Ends a closing member's session. A renewal that is still under way must not open another. */
   depart(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
     const start = memberWithSession(state, what.session)?.session?.start;
-    if (start !== undefined) trimOldest(this.#departed.add(start));
+    if (start !== undefined) trimOldest(this.#departed.add(start), MAX_REMEMBERED);
     return this.#end(state, what, nowMs);
   }
 
@@ -165,7 +166,7 @@ export class ControllerTerm {
   ): Verdict {
     const key = `${session!.number} ${requester}`;
     const sinceMs = this.#contenders.get(key) ?? nowMs;
-    trimOldest(this.#contenders.set(key, sinceMs));
+    trimOldest(this.#contenders.set(key, sinceMs), MAX_REMEMBERED);
     const lastContactMs = this.#sessions.lastContactMs(session!.number) ?? 0;
     return lastContactMs <= sinceMs + leaseMs
       ? { type: "wait" }
@@ -174,10 +175,6 @@ export class ControllerTerm {
 }
 
 const MAX_REMEMBERED = 1_024;
-
-function trimOldest(table: Set<string> | Map<string, unknown>): void {
-  if (table.size > MAX_REMEMBERED) table.delete(table.keys().next().value!);
-}
 
 function otherSettings(state: State, { partitions, hash }: Requester): Verdict | undefined {
   const { length } = state.partitions;

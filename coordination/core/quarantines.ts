@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { type BrokenLink, BrokenLinks } from "./broken_links.ts";
 import type { SetQuarantine } from "./commands.ts";
 import { canHostReplicas } from "./planning.ts";
@@ -127,7 +128,7 @@ export class Quarantines {
     const count = before === undefined || this.#isStable(before, nowMs) ? 1 : before.count + 1;
     histories.delete(name);
     histories.set(name, { count, servesFromMs: Infinity });
-    if (histories.size > MAX_HISTORIES) histories.delete(histories.keys().next().value!);
+    trimOldest(histories, MAX_HISTORIES);
   }
 
   #isStable({ servesFromMs }: History, nowMs: number): boolean {

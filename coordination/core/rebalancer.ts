@@ -71,7 +71,6 @@ export class Rebalancer {
    * @param wallMs Wall time, for the record.
    */
   next(state: State, nowMs: number, wallMs: number): Assign | undefined {
-    this.#retention.observe(state, nowMs);
     if (state.anew === true) {
       return nowMs < this.#leasesExpiredMs ? undefined : { ...assign(wallMs, []), calm: true };
     }
@@ -82,6 +81,7 @@ export class Rebalancer {
     if (state.members !== this.#members) {
       const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
+      this.#retention.observe(state, nowMs);
       if (grew) {
         this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
         this.#backoff.clear();

@@ -7,8 +7,7 @@ import type { MemberId, MemberRecord, PartitionRecord, State } from "./state.ts"
  */
 export class ReplicaRetention {
   readonly #leaseMs: number;
-  #members: readonly MemberRecord[] = [];
-  /** The first state version of this controller term. */
+  /** The first state version that this controller term observed. */
   #firstVersion: number | undefined;
   /** When this term first saw each open session. */
   #sessionSeenMs: ReadonlyMap<number, number> = new Map();
@@ -19,11 +18,9 @@ export class ReplicaRetention {
     this.#leaseMs = leaseMs;
   }
 
-  /** Records the sessions of a state. */
-  observe({ version, members, anew }: State, nowMs: number): void {
+  /** Records the sessions of a state that permits leaders: no replica can report before that. */
+  observe({ version, members }: State, nowMs: number): void {
     this.#firstVersion ??= version;
-    if (anew === true || members === this.#members) return; // no replica can report before leaders exist
-    this.#members = members;
     this.#sessionSeenMs = new Map(
       members.flatMap(({ session }) => session?.number ?? [])
         .map((number) => [number, this.#sessionSeenMs.get(number) ?? nowMs]),

@@ -46,9 +46,7 @@ export class BootstrapChecker {
       one.state !== undefined && rootOf(one.state.cluster) !== root && !this.#forgot(one)
     );
     if (others.length === 0) return undefined;
-    const within = others.find(({ addr, calmSinceMs }) =>
-      this.#seeds.includes(addr) || nowMs - calmSinceMs >= STABLE_MS
-    );
+    const within = others.find((one) => !this.#isHidden(one, nowMs));
     this.excused ||= within === undefined;
     return within &&
       `${name} bootstraps ${cluster} beside ${within.state!.cluster} of ${within.name}`;
@@ -68,6 +66,11 @@ export class BootstrapChecker {
       : undefined;
   }
 
+  /** Whether a bootstrap may miss this member: it is no seed, and may have been unreachable. */
+  #isHidden({ addr, calmSinceMs }: Process, nowMs: number): boolean {
+    return !this.#seeds.includes(addr) && nowMs - calmSinceMs < STABLE_MS;
+  }
+
   /** Whether a member that is no seed has re-bootstrapped the same cluster, and has been unreachable since. */
   #hasHiddenSibling(cluster: string, nowMs: number): boolean {
     // A member that was admitted to it, but never got its state, counts on from its id.
@@ -77,8 +80,7 @@ export class BootstrapChecker {
     const [holder, other] = this.#living().filter(({ state: { cluster: id = "" } = {} }) =>
       id !== cluster && rootOf(id) === rootOf(cluster) && isRival(id)
     );
-    return holder !== undefined && other === undefined && !this.#seeds.includes(holder.addr) &&
-      nowMs - holder.calmSinceMs < STABLE_MS &&
+    return holder !== undefined && other === undefined && this.#isHidden(holder, nowMs) &&
       nowMs - this.#startedMs.get(holder.state!.cluster)! > FORGOTTEN_MS;
   }
 
@@ -86,8 +88,8 @@ export class BootstrapChecker {
   #hasHiddenQuorum(cluster: string, nowMs: number): boolean {
     const holders = this.#living().filter(({ state }) => state?.cluster);
     if (holders.some(({ addr }) => this.#seeds.includes(addr))) return false;
-    const hidden = holders.filter(({ state, calmSinceMs }) =>
-      isAfter(cluster, state!.cluster) && nowMs - calmSinceMs < STABLE_MS
+    const hidden = holders.filter((one) =>
+      isAfter(cluster, one.state!.cluster) && this.#isHidden(one, nowMs)
     );
     return hidden.length > 0 && canElect(hidden);
   }
