@@ -341,7 +341,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     );
   }
 
-  /** Transfers a partition's leadership to another in-sync replica. @throws {ClusterError} `notReplica` */
+  /** Transfers a partition's leadership to an in-sync replica, after any pending handoff. @throws {ClusterError} `notReplica` */
   async transferLeadership(
     of: string | PartitionId,
     to: string,

@@ -145,6 +145,40 @@ describe("Cluster", () => {
     assert(a!.partitions.some((one) => namesOf(one.replicas).includes("e")));
   });
 
+  for (const second of ["another replica", "the old leader"]) {
+    it(`finishes a pending handoff before a transfer to ${second}`, async () => {
+      const drained = Promise.withResolvers<void>();
+      let isDraining = false;
+      const leaderElected = async ({ signal }: { signal: AbortSignal }) => {
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
+        if (isDraining) await drained.promise;
+      };
+      const { coordination, members: [a, b] } = await cluster(["a", "b", "c"], {
+        hooks: { leaderElected },
+      });
+      const [old, first, other] = namesOf(a!.replicas("key"));
+      const last = second === "the old leader" ? old! : other!;
+      const leaders: string[] = [];
+      const transfer = async (caller: Cluster, to: string) => {
+        await caller.transferLeadership("key", to);
+        leaders.push(caller.leader("key")!.name);
+      };
+      isDraining = true;
+      const calls = [transfer(a!, first!)];
+      await coordination.advance(10);
+      const { version } = a!;
+      calls.push(transfer(b!, last));
+      await coordination.advance(100);
+      assertEquals(leaders, []);
+      assertEquals(a!.version, version, "the second transfer commits nothing while it waits");
+      drained.resolve();
+      await Promise.all(calls);
+      await coordination.advance(10_000);
+      assertEquals(leaders, [first, last]);
+      assertEquals(a!.leader("key")!.name, last);
+    });
+  }
+
   it("advertises its attributes and their updates", async () => {
     const { coordination, members: [a, b] } = await cluster(["a", "b"], {
       services: { http: ":3000", grpc: "10.9.9.9:9000" },

@@ -6,7 +6,12 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import { isMoving, Rebalancer } from "../coordination/core/rebalancer.ts";
 import { canHostReplicas } from "../coordination/core/planning.ts";
-import { memberNamed, nameOf, type State } from "../coordination/core/state.ts";
+import {
+  memberNamed,
+  nameOf,
+  type PartitionRecord,
+  type State,
+} from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
@@ -60,13 +65,19 @@ export async function remove(
     : noMember(name);
 }
 
-/** Transfers a leadership to the given replica. */
+/** Transfers a leadership to the given replica, after any pending handoff. */
 export async function transfer(
   runtime: MemberContext,
   { partition, to }: { readonly partition: number; readonly to: string },
   signal?: AbortSignal,
 ): Promise<void> {
   const isLeader = () => runtime.view.partitions[partition]?.leader?.name === to;
+  const changed = (before: PartitionRecord, accepts: (now: PartitionRecord) => boolean) =>
+    runtime.until(
+      ({ partitions: { [partition]: now } }) => now !== before && accepts(now!),
+      "transfer a leadership",
+      signal,
+    );
   for (let isPinned = false; !isPinned || !isLeader();) {
     const { members, partitions } = runtime.state;
     const record = partitions[partition]!;
@@ -85,6 +96,11 @@ export async function transfer(
         `Cannot transfer partition ${partition} as ${to} is draining or leaving`,
       );
     }
+    if (record.next !== undefined && record.next !== target.id) {
+      // Two transfers that replaced each other's successor would never end.
+      await changed(record, () => true);
+      continue;
+    }
     const change = { partition, on: record.number, next: target.id, lead: target.id };
     const pin = [partition, target.id] as const;
     const { done } = await runtime.propose(
@@ -92,12 +108,7 @@ export async function transfer(
       signal,
     );
     isPinned = done;
-    await runtime.until(
-      ({ partitions: { [partition]: now } }) =>
-        now !== record && (!done || now!.next !== target.id),
-      "transfer a leadership",
-      signal,
-    );
+    await changed(record, ({ next }) => !done || next !== target.id);
   }
 }
 

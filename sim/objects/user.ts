@@ -166,9 +166,7 @@ export class User implements LedgerHost {
       world.say(`moves ${key} to ${to}`);
       const hasSocket = audit.kind === "close" && this.#subscriberOf(audit) !== undefined;
       if (to !== name && this.#random() < (hasSocket ? 0.6 : 0.1)) this.#delayAttach(audit, to);
-      const giveUp = new AbortController(); // competing transfers would never end
-      void this.sleep(200).then(() => giveUp.abort());
-      cluster.transferLeadership(key, to, { signal: giveUp.signal }).catch(() => {});
+      cluster.transferLeadership(key, to).catch(() => {});
     }
   }
 
