@@ -84,14 +84,14 @@ export class BootstrapChecker {
       nowMs - this.#startedMs.get(holder.state!.cluster)! > FORGOTTEN_MS;
   }
 
-  /** Whether all seeds lost their state, and an outdated member re-bootstraps while the remaining voters are unreachable. */
+  /** Whether an outdated member re-bootstraps while the remaining voters are unreachable, and no seed knows that they suffice. */
   #hasHiddenQuorum(cluster: string, nowMs: number): boolean {
-    const holders = this.#living().filter(({ state }) => state?.cluster);
-    if (holders.some(({ addr }) => this.#seeds.includes(addr))) return false;
-    const hidden = holders.filter((one) =>
-      isAfter(cluster, one.state!.cluster) && this.#isHidden(one, nowMs)
+    const holders = this.#living().filter(({ state }) =>
+      state?.cluster && isAfter(cluster, state.cluster)
     );
-    return hidden.length > 0 && canElect(hidden);
+    const hidden = holders.filter((one) => this.#isHidden(one, nowMs));
+    return hidden.length > 0 && canElect(hidden) &&
+      !holders.some((one) => this.#seeds.includes(one.addr) && canElect([...hidden, one]));
   }
 
   /** A member that is evicted from Raft starts a new incarnation without a log, like a new process. */
