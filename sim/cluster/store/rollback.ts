@@ -1,4 +1,9 @@
-import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
+import {
+  memberOf,
+  memberWithSession,
+  NO_STATE,
+  type State,
+} from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import { replicaId } from "../../../store/server/assignments.ts";
@@ -25,6 +30,8 @@ export class Rollback implements Workload {
   #rewound: { readonly addr: string; readonly keys: readonly string[] } | undefined;
   /** The partitions that the rewound member has led, and so may have copied to a later leader. */
   readonly #ledByRewound = new Set<number>();
+  /** The rewound member's last session. Until it expires, the controller cannot know of the crash. */
+  #crashedSession: number | undefined;
   #isOver = false;
 
   constructor(world: ClusterWorld) {
@@ -37,8 +44,16 @@ export class Rollback implements Workload {
     if (state.version > this.#latest.version) {
       this.#excuseUnreachable(this.#latest, state);
       this.#latest = state;
+      this.#forgetOnlyReplicas(memberWithSession(state, this.#crashedSession ?? -1)?.id);
     }
     for (const partition of this.#losses.committed(state)) this.#forget(partition);
+  }
+
+  /** A partition's only replica takes its latest writes with it when it is rewound. */
+  #forgetOnlyReplicas(member: string | undefined): void {
+    for (const [partition, { synced }] of this.#latest.partitions.entries()) {
+      if (synced.length === 1 && synced[0]!.member === member) this.#forget(partition);
+    }
   }
 
   #forget(partition: number): void {
@@ -131,11 +146,9 @@ export class Rollback implements Workload {
     const process = world.living.get(addr);
     if (process === undefined) return;
     world.say(`rewinds the disk of ${process.name}`);
-    // A partition's only replica takes its latest writes with it.
-    for (const [partition, { synced }] of this.#latest.partitions.entries()) {
-      const [only, other] = synced.map(({ member }) => member);
-      if (only === process.strategy?.member && other === undefined) this.#forget(partition);
-    }
+    const record = memberOf(this.#latest, process.strategy?.member ?? "");
+    this.#forgetOnlyReplicas(record?.id);
+    this.#crashedSession = record?.session?.number;
     world.kill(process);
     restore();
     world.restored();
