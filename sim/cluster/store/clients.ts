@@ -168,8 +168,11 @@ export class StoreClients implements Workload {
     const startMs = time.nowMs;
     const led = this.#keys.filter((key) => process.cluster.isLeader(key));
     const reads = new Map(this.#keys.map((key) => [key, this.#history.invoke("leaseRead", key)]));
+    const leads = (key: string) =>
+      runtimeOf(process)?.leaderships.tokenOf(partitionOf(key)) !== undefined;
+    let ledBefore = led; // as above: a state may be applied while an entry is on its way
     for await (const [key, value] of storeOn(process).entries({ led: true })) {
-      if (runtimeOf(process)?.leaderships.tokenOf(partitionOf(key)) === undefined) {
+      if (!leads(key) && !ledBefore.includes(key)) {
         this.#world.fail(
           `entries({ led }) yields ${key} on ${process.name}, which is not its leader`,
         );
@@ -177,6 +180,7 @@ export class StoreClients implements Workload {
       reads.get(key)?.ok(value);
       reads.delete(key);
       if (workMs > 0) await sleep(process, workMs);
+      ledBefore = this.#keys.filter(leads);
     }
     if (time.nowMs === startMs) { for (const key of led) reads.get(key)?.ok(null); }
     this.#count(...led);
