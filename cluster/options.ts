@@ -65,11 +65,11 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly maxDataBytes?: number;
   /**
-   * The highest protocol version that this member announces: 1 or 2. With 1 the cluster stays at
-   * level 1, so that an upgrade can be rolled back. A cluster that is already at a higher level
-   * refuses the member with `otherSettings`.
+   * The highest protocol version that this member announces: 1, 2 or 3. The cluster stays at or
+   * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
+   * level refuses the member with `otherSettings`.
    *
-   * @default {2}
+   * @default {3}
    */
   readonly maxProtocol?: number;
   /** How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period. @default {25000} */

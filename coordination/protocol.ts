@@ -11,12 +11,12 @@ import { ClusterError } from "./errors.ts";
 export { levelOf };
 
 /**
- * The error for an operation that needs the next protocol level. It names the members that lack it.
+ * The error for an operation that needs a higher protocol level. It names the members that lack it.
  *
  * @param action The operation, such as `increment a key`.
+ * @param level The level that the operation needs.
  */
-export function upgradePending(state: State, action: string): ClusterError {
-  const level = levelOf(state) + 1;
+export function upgradePending(state: State, action: string, level: number = 2): ClusterError {
   const old = state.members.filter((member) => !supports(member, level))
     .map(({ name, session }) => session === undefined ? `${name} (down)` : name);
   const remedy = old.length === 0

@@ -14,17 +14,17 @@ const levels = ({ all }: Machines) => all.map(({ cluster }) => level(cluster));
 const configure = { type: "configureStore", name: "pages", evict: true } as const;
 
 describe("the protocol level", () => {
-  it("is 2 when a new cluster's join resolves, and older members are refused", async () => {
+  it("is 3 when a new cluster's join resolves, and older members are refused", async () => {
     const coordination = memory();
     await using cluster = await Cluster.join({ coordination });
-    assertEquals(level(cluster), 2);
+    assertEquals(level(cluster), 3);
     await assertRejects(
       () => Cluster.join({ coordination, maxProtocol: 1 }),
       ClusterError,
-      "uses protocol version 2, and this member supports at most 1",
+      "uses protocol version 3, and this member supports at most 1",
     );
     assertThrows(
-      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 3 }),
+      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 4 }),
       RangeError,
       "maxProtocol",
     );
@@ -87,8 +87,8 @@ describe("the protocol level", () => {
     const machines = await Machines.with("abc");
     machines.kill("ab");
     const { started } = machines.start("a", { maxProtocol: 1 });
-    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 2");
-    assertEquals(level(machines.of("c").cluster), 2);
+    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 3");
+    assertEquals(level(machines.of("c").cluster), 3);
   });
 
   it("halts a member that finds an unknown command in the log", async () => {
@@ -115,7 +115,7 @@ describe("the protocol level", () => {
     assertEquals(level(cluster), 1);
     await old.close();
     await coordination.advance(3_000);
-    assertEquals(level(cluster), 2);
+    assertEquals(level(cluster), 3);
   });
 });
 
