@@ -10,6 +10,7 @@ import { upgradePending } from "../coordination/protocol.ts";
 import { captureContext } from "../kit/context.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import {
+  AWAIT_PENDING_WRITES,
   checkedTtlMs,
   checkKey,
   checkName,
@@ -25,7 +26,14 @@ import { declarePolicy } from "./client/policy.ts";
 import { clearEntries, listEntries, localEntries } from "./client/scans.ts";
 import { namedRequest } from "./core/deduplication.ts";
 import { storeNamespace } from "./core/keys.ts";
-import { ABSENT, type Done, type Operation, operation, type Value } from "./core/operation.ts";
+import {
+  ABSENT,
+  AWAIT_COMMIT,
+  type Done,
+  type Operation,
+  operation,
+  type Value,
+} from "./core/operation.ts";
 import type { StoreCounters } from "./stats.ts";
 import type { ReadOptions, Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
 import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "./values.ts";
@@ -105,27 +113,43 @@ export function storeOf<V>(
   function read(
     context: StoreContext,
     key: string,
-    { from = "leader", signal }: ReadOptions,
+    options: ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boolean },
   ): Value | Promise<Value> {
+    const { from = "leader", signal } = options;
     if (from !== "leader" && from !== "nearest") invalid("'from' must be leader or nearest", from);
     checkKey(key);
-    const { requests, data } = context;
+    const { requests } = context;
     const [partition, fullKey] = [host.partition(key), namespace + key];
-    const replica = from === "nearest" ? requests.ownWrites.readable(partition) : undefined;
     const stats = counters.reads;
     stats.count++;
-    if (replica === undefined) {
-      return host.waiting(
-        requests.run(partition, operation("get", fullKey), { signal, stats }, countHit),
-      );
+    if (from === "nearest" && !requests.hasPendingWrites(partition, fullKey)) {
+      signal?.throwIfAborted();
+      const value = readReplica(context, partition, fullKey);
+      if (value !== undefined) return countHit(value);
     }
-    signal?.throwIfAborted();
+    const readLocally = from === "nearest"
+      ? () => readReplica(context, partition, fullKey)
+      : undefined;
+    const get = operation("get", fullKey, null, options[AWAIT_PENDING_WRITES] ? AWAIT_COMMIT : 0);
+    return host.waiting(
+      requests.run(partition, get, { signal, stats, isOrdered: true, readLocally }, countHit),
+    );
+  }
+
+  function readReplica(
+    context: StoreContext,
+    partition: number,
+    fullKey: string,
+  ): Value | undefined {
+    const { requests, data } = context;
+    const replica = requests.ownWrites.readable(partition);
+    if (replica === undefined) return undefined;
     const value = replica.entries.get(fullKey);
     if (value !== ABSENT && data.replicas.usage.isEvictable(namespace)) {
       data.evictor.noteRead(partition, fullKey);
     }
     const isExpired = value.expiresAtMs < Infinity && value.expiresAtMs <= context.wallMs();
-    return isExpired ? ABSENT : countHit(value);
+    return isExpired ? ABSENT : value;
   }
 
   /** Not `async`: a write has one promise. */
@@ -160,9 +184,8 @@ export function storeOf<V>(
       );
       const stats = counters.writes;
       stats.count++;
-      return host.waiting(
-        context.requests.run(host.partition(key), first, { signal, request, stats }, handle),
-      );
+      const settings = { signal, request, stats, isOrdered: true };
+      return host.waiting(context.requests.run(host.partition(key), first, settings, handle));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -236,15 +259,15 @@ export function storeOf<V>(
       if (text !== null) return decode<V>(text)!;
       const loading = context.service(
         "store flights",
-        () => new SingleFlight(context, context.requests, host.waiting),
+        () => new SingleFlight(context, host.waiting),
       ).load({
         partition: host.partition(key),
         key: namespace + key,
         ttlMs,
         signal: options.signal,
-        compute: async () => encode(context, await compute()),
+        compute,
       });
-      return decode<V>(await loading)!;
+      return await loading as V;
     },
     async *list(options = NO_OPTIONS) {
       const prefix = prefixOf(options, "list");

@@ -19,7 +19,7 @@ export interface StoreOptions {
 export interface WriteOptions extends CallOptions {
   /** An idempotency key of 1 to 200 characters. For 5 minutes, the same call with the same key and id returns the first result and writes nothing. */
   readonly id?: string;
-  /** `leader` resolves before the write is replicated and visible to reads; it may be lost if the leader fails. @default {"all"} */
+  /** `leader` resolves before the write is replicated and visible to other members; it may be lost if the leader fails. @default {"all"} */
   readonly confirm?: "all" | "leader";
   /** The time to live, in ms above 0; `Infinity` never expires. The default is the handle's `ttlMs`. */
   readonly ttlMs?: number;
@@ -59,6 +59,7 @@ export interface StoreEntry<V> {
 
 /**
  * A replicated map. Every method works on every member, and operations on one key are linearizable.
+ * One member's calls on one key take effect in the order in which they were made, awaited or not.
  * A value is JSON data, which may contain `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` and `bigint`,
  * of at most 1 MiB when encoded. A key is a string of at most 4,096 characters.
  *
@@ -120,7 +121,9 @@ export interface Store<V> {
   ): Promise<V | undefined>;
   /**
    * Reads a value, or computes and stores it. Concurrent misses in the whole cluster call `compute`
-   * once, unless it throws, takes over 60 s, or its member fails. `undefined` is not stored.
+   * once, unless it throws, takes over 60 s, or its member fails. The value is returned without being
+   * stored if it is `undefined` or too large, if the store is full, or if the key was deleted or
+   * cleared meanwhile.
    */
   getOrSet(key: string, compute: () => V | PromiseLike<V>, options?: GetOrSetOptions): Promise<V>;
   /** Yields the entries of the whole cluster in no order: exactly once each key that exists throughout. */

@@ -35,6 +35,9 @@ export function checkedTtlMs(ttlMs: unknown): number {
   return ttlMs > MAX_TTL_MS ? 0 : Math.ceil(ttlMs);
 }
 
+/** An internal option of `get`: the leader waits for the key's uncommitted writes, of any member. */
+export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
+
 /** Logs a message once for each member. */
 export function warnOnce(context: MemberContext, message: string): void {
   const logged = context.service("store warnings", () => new Set<string>());

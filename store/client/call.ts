@@ -1,6 +1,7 @@
 import type { RequestId } from "../core/change.ts";
-import type { Operation, Refused, Result } from "../core/operation.ts";
+import type { Operation, Refused, Result, Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";
+import type { KeyCalls } from "./call_order.ts";
 
 /** The heap of a waiting call beside its key and value. */
 const CALL_OVERHEAD_BYTES = 400;
@@ -16,8 +17,10 @@ export interface CallSettings {
   readonly signal?: AbortSignal | undefined;
   /** Made from the user's `id`. Other writes get a sequence number. */
   readonly request?: RequestId | undefined;
-  /** Whether it waits for the earlier such calls with the same key. */
+  /** Whether it takes effect after the earlier such calls with the same key. */
   readonly isOrdered?: boolean | undefined;
+  /** Serves a read from the local replica when its turn has come, if it can. */
+  readonly readLocally?: (() => Value | undefined) | undefined;
   /** Where its latency and failure are counted. */
   readonly stats?: CallStats | undefined;
 }
@@ -34,6 +37,7 @@ export class Call {
   readonly stats: CallStats | undefined;
   /** Its weight in the latency histogram; 0 if it is not timed. */
   readonly weight: number;
+  readonly readLocally: CallSettings["readLocally"];
   operation: Operation;
   request: RequestId | undefined;
   /** Within its partition and window; 0 until it is admitted. */
@@ -46,6 +50,16 @@ export class Call {
   /** Its neighbours among the unfinished calls, by age. */
   older: Call | undefined;
   newer: Call | undefined;
+  /** For an ordered call: the unfinished calls of its key, and its neighbours among them. */
+  keyCalls: KeyCalls | undefined;
+  previous: Call | undefined;
+  next: Call | undefined;
+  /** Whether it waits for earlier calls. */
+  isHeld: boolean = false;
+  /** The number of earlier `clear` calls that it waits for. */
+  clearings: number = 0;
+  onFinish: (() => void)[] | undefined;
+  isInWindow: boolean = false;
 
   constructor(
     partition: number,
@@ -60,6 +74,7 @@ export class Call {
     this.handle = handle;
     this.signal = settings.signal;
     this.request = settings.request;
+    this.readLocally = settings.readLocally;
     this.stats = settings.stats;
     this.weight = settings.stats?.sample(nowMs) ?? 0;
     this.startedMs = nowMs;

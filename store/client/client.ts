@@ -10,19 +10,22 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Callback } from "../../transport/rpc/method.ts";
 import {
+  AWAIT_COMMIT,
   isRead,
   type Operation,
   operation,
   REFUSED,
   type Refused,
   type Result,
+  valueOfRead,
 } from "../core/operation.ts";
-import { Queue } from "../../kit/pure/queue.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
+import { CallOrder } from "./call_order.ts";
 import { failureOf } from "./failures.ts";
 import { OwnWrites } from "./own_writes.ts";
+import { UnreplicatedWrites } from "./unreplicated_writes.ts";
 import { SendWindow } from "./window.ts";
 
 /** How long a call is retried. */
@@ -41,6 +44,11 @@ const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 /** See the module. One timer serves all calls. */
 export class StoreClient {
   readonly ownWrites: OwnWrites;
+  readonly order: CallOrder = new CallOrder({
+    start: (call) => this.#start(call),
+    canLogReads: () => this.#data.level >= 3,
+  });
+  readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites((id) => this.barrier(id));
   readonly #context: MemberContext;
   readonly #data: Pick<DataPlane, "route" | "replica" | "level">;
   readonly #id: string;
@@ -52,8 +60,8 @@ export class StoreClient {
     call.request ??= [this.#id, call.sequence, this.#writes.oldest(call.partition)];
     this.#attempt(call);
   });
-  /** The updates and ordered calls of each key. Only the first is sent, so that members take turns. */
-  readonly #updates = new Map<string, Queue<Call>>();
+  /** The generation of each partition's stamps, where it is above 0. */
+  readonly #generations = new Map<number, number>();
   /** When to retry each refused call. */
   readonly #retries = new Map<Call, number>();
   /** The sequence number of each partition's last large result. */
@@ -117,9 +125,19 @@ export class StoreClient {
     const call = new Call(partition, first, settings, handle, clock.now(), wallMs());
     this.#calls.add(call);
     this.#cancelTick ??= clock.setTimer(TICK_MS, this.#tick);
-    const isOrdered = first.type === "reserve" || settings.isOrdered === true;
-    if (!isOrdered || this.#queueUpdate(call)) this.#windowOf(first).add(call);
+    if (settings.isOrdered) this.order.add(call);
+    else this.#start(call);
     return call.outcome.promise as Promise<T>;
+  }
+
+  /** Whether a read of the key must wait for a write of this member. */
+  hasPendingWrites(partition: number, key: string): boolean {
+    return this.order.hasWrites(partition, key) || this.unreplicated.has(partition, key);
+  }
+
+  /** Commits an empty change, and so all that the partition's leader has accepted before. */
+  async barrier(partition: number, signal?: AbortSignal): Promise<void> {
+    await this.run(partition, operation("acknowledge", ""), { signal }, () => {});
   }
 
   /** Applies a new state. A call whose partition has a new leader does not wait for the old one. */
@@ -160,16 +178,33 @@ export class StoreClient {
     return type === "claim" || type === "unclaim" ? this.#claims : this.#writes;
   }
 
-  /** Returns whether the call is the first of its key. */
-  #queueUpdate(call: Call): boolean {
-    const queue = this.#updates.get(call.operation.key) ?? new Queue();
-    this.#updates.set(call.operation.key, queue);
-    queue.push(call);
-    return queue.size === 1;
+  /** Sends a call whose turn has come, for the first time or after it was out of order. */
+  #start(call: Call): void {
+    if (this.#isClosed) return;
+    if (call.isInWindow) return call.sequence > 0 ? this.#attempt(call) : undefined;
+    const { type, key } = call.operation;
+    if (type === "get" && this.unreplicated.has(call.partition, key)) {
+      call.operation = operation(type, key, null, AWAIT_COMMIT);
+    } else if (type === "get") {
+      const value = call.readLocally?.();
+      if (value !== undefined) return this.#served(call, value);
+    }
+    call.isInWindow = true;
+    this.#windowOf(call.operation).add(call);
+  }
+
+  #stampOf({ partition, sequence, previous }: Call): Operation["stamp"] {
+    return {
+      client: this.#id,
+      epoch: this.#state.partitions[partition]?.leader?.token ?? 0,
+      generation: this.#generations.get(partition) ?? 0,
+      sequence,
+      after: previous?.sequence ?? 0,
+    };
   }
 
   #attempt(call: Call): void {
-    if (call.isFinished || this.#isClosed || call.signal?.aborted) return;
+    if (call.isFinished || call.isHeld || this.#isClosed || call.signal?.aborted) return;
     const { operation } = call;
     if (call.attempts > 0) {
       const { clock, wallMs } = this.#context;
@@ -181,11 +216,16 @@ export class StoreClient {
       }
     }
     if (writes(operation)) call.openWrites++;
+    const isOrdered = call.keyCalls === undefined
+      ? operation.type === "clear"
+      : operation.type !== "get";
+    if (isOrdered && this.#data.level >= 3) operation.stamp = this.#stampOf(call);
     operation.request = call.request;
     this.#data.route(call.partition, operation, new Attempt(this, call));
   }
 
   #refused(call: Call, reason: Refused["reason"]): void {
+    if (reason === "outOfOrder") return this.order.rewind(call);
     const { clock, local } = this.#context;
     const ageMs = clock.now() - call.startedMs;
     call.refusal = reason;
@@ -203,6 +243,9 @@ export class StoreClient {
     const { operation, partition } = call;
     if (result.type === "done" && call.request !== undefined) {
       if (!operation.leaderOnly) this.ownWrites.add(partition, result);
+      else if (this.#data.level >= 3) {
+        this.unreplicated.add(partition, operation.key, call.startedMs);
+      }
       if (this.#timeout?.partition === partition) this.#timeout = undefined;
       const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
       // A call's response is mostly data that its stored result lacks.
@@ -210,6 +253,7 @@ export class StoreClient {
         this.#unacknowledged.set(partition, call.sequence);
       }
     }
+    if (operation.type === "read" && result.type === "done") result = valueOfRead(result);
     let value: unknown;
     try {
       value = call.handle(result, call);
@@ -218,7 +262,7 @@ export class StoreClient {
     }
     if (call.operation !== operation) return this.#attempt(call);
     call.outcome.resolve(value);
-    this.#finish(call);
+    this.#finish(call, true);
   }
 
   #fail(call: Call, error: unknown): void {
@@ -233,11 +277,15 @@ export class StoreClient {
       });
     }
     if (!call.isFinished) call.stats?.addFailure(error);
+    // An attempt may still be on its way, and must not take effect after later writes.
+    if (call.openWrites > 0) {
+      this.#generations.set(partition, (this.#generations.get(partition) ?? 0) + 1);
+    }
     call.outcome.reject(error);
-    this.#finish(call);
+    this.#finish(call, false);
   }
 
-  #finish(call: Call): void {
+  #finish(call: Call, hasSucceeded: boolean): void {
     if (call.isFinished) return;
     call.isFinished = true;
     this.#calls.delete(call);
@@ -245,19 +293,8 @@ export class StoreClient {
       call.stats!.latency.add(this.#context.clock.now() - call.startedMs, call.weight);
     }
     if (call.refusal !== undefined) this.#retries.delete(call);
+    this.order.delete(call, hasSucceeded);
     this.#windowOf(call.operation).release(call);
-    if (this.#updates.size > 0) this.#nextUpdate(call);
-  }
-
-  #nextUpdate(finished: Call): void {
-    const { key } = finished.operation;
-    const queue = this.#updates.get(key);
-    if (queue?.at(0) !== finished) return;
-    while (queue.at(0)?.isFinished) queue.shift();
-    const next = queue.at(0);
-    if (next === undefined) this.#updates.delete(key);
-    // Not at once: a long line of updates that fail locally would overflow the stack.
-    else void Promise.resolve().then(() => next.isFinished || this.#writes.add(next));
   }
 
   readonly #tick = (): void => {
@@ -294,9 +331,11 @@ export class StoreClient {
         this.#isClosed
       ) continue;
       this.#unacknowledged.delete(partition);
-      this.run(partition, operation("acknowledge", ""), {}, () => {}).catch(() => {});
+      this.barrier(partition).catch(() => {});
     }
-    this.#cancelTick = this.size > 0 ? clock.setTimer(TICK_MS, this.#tick) : undefined;
+    this.unreplicated.tick(nowMs);
+    const isIdle = this.#isClosed || (this.size === 0 && this.unreplicated.isEmpty);
+    this.#cancelTick = isIdle ? undefined : clock.setTimer(TICK_MS, this.#tick);
   };
 }
 

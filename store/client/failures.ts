@@ -16,8 +16,10 @@ export function restoring(action: string): ClusterError {
 /** Explains why a call was refused or has timed out. */
 export function failureOf(call: Call, context: MemberContext): ClusterError {
   const { partition, refusal, operation: { type } } = call;
-  const subject = `${isRead(type) ? "Read from" : "Write to"} partition ${partition}`;
-  const outcome = call.openWrites > 0 ? "unknown" : "not-done";
+  const subject = `${
+    isRead(type) || type === "read" ? "Read from" : "Write to"
+  } partition ${partition}`;
+  const outcome = call.openWrites > 0 && type !== "read" ? "unknown" : "not-done";
   const fail = (reason: string, text: string) =>
     new ClusterError(reason, `${subject} ${text}`, { outcome });
   if (refusal === "full" || refusal === "followerFull") {

@@ -1,9 +1,11 @@
 import { abortable } from "@std/async";
-import type { MemberContext } from "../../coordination/member_context.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { NEW_TOKEN, NO_TOKEN } from "../core/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
+import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../values.ts";
+import { warnOnce } from "./arguments.ts";
 import type { Served } from "./call.ts";
-import type { StoreClient } from "./client.ts";
-import type { StoreHost } from "./member.ts";
+import type { StoreContext, StoreHost } from "./member.ts";
 
 /** After this long another caller may compute the value, so that one that hangs does not block its key. */
 const MAX_CLAIM_MS = 60_000;
@@ -14,97 +16,181 @@ export interface Miss {
   readonly key: string;
   readonly ttlMs: number;
   readonly signal: AbortSignal | undefined;
-  /** Computes the encoded value; `null` stores nothing. */
-  readonly compute: () => Promise<string | null>;
+  readonly compute: () => unknown;
+}
+
+interface Loaded {
+  /** Returns the value, as a copy if it could be encoded. */
+  readonly value: () => unknown;
+  /** The tick at which the value was last known to be valid. A later caller may have seen it invalidated. */
+  readonly validAt: number;
 }
 
 interface Flight {
   /** `undefined`: its callers must ask again. */
-  readonly shared: PromiseWithResolvers<string | null | undefined>;
-  /** Counts its requests. A caller that joins after the last was sent may have seen a later state. */
-  requests: number;
+  readonly shared: Promise<Loaded | undefined>;
+  /** Releases the callers that have joined. The one that started it still gets its value. */
+  readonly giveUp: () => void;
+  /** While it computes: gives up if its claim has been revoked. */
+  verify?: (() => void) | undefined;
 }
+
+/** A response, and the tick at which its request was sent. */
+type Exchange = readonly [result: Served, sentAt: number];
 
 /** Lets one caller in the cluster compute a missing value: one per member asks the leader for the claim. */
 export class SingleFlight {
-  readonly #context: MemberContext;
-  readonly #client: StoreClient;
+  readonly #context: StoreContext;
   readonly #waiting: StoreHost["waiting"];
   readonly #flights = new Map<string, Flight>();
+  /** A logical clock that orders calls and requests. */
+  #tick = 0;
 
-  constructor(context: MemberContext, client: StoreClient, waiting: StoreHost["waiting"]) {
+  constructor(context: StoreContext, waiting: StoreHost["waiting"]) {
     this.#waiting = waiting;
     this.#context = context;
-    this.#client = client;
   }
 
-  async load(miss: Miss): Promise<string | null> {
+  async load(miss: Miss): Promise<unknown> {
     const { key, signal } = miss;
+    const calledAt = ++this.#tick;
     // An aborted caller stops waiting. Its flight goes on for the others.
-    const wait = <T>(promise: Promise<T>) => signal ? abortable(promise, signal) : promise;
     for (;;) {
       signal?.throwIfAborted();
       const flight = this.#flights.get(key);
-      if (flight === undefined) return await wait(this.#start(miss));
-      const { requests } = flight;
-      const text = await wait(flight.shared.promise);
-      if (text === null || (text !== undefined && flight.requests > requests)) return text;
+      flight?.verify?.();
+      const loading = flight?.shared ?? this.#start(miss);
+      const loaded = await (signal ? abortable(loading, signal) : loading);
+      if (loaded !== undefined && loaded.validAt > calledAt) return loaded.value();
     }
   }
 
-  #start(miss: Miss): Promise<string | null> {
-    const flight: Flight = { shared: Promise.withResolvers(), requests: 0 };
-    const end = (text?: string | null | Promise<never>) => {
+  #start(miss: Miss): Promise<Loaded> {
+    const { promise, resolve } = Promise.withResolvers<Loaded | undefined>();
+    const end = (loaded?: Loaded | Promise<Loaded>) => {
       if (this.#flights.get(miss.key) === flight) this.#flights.delete(miss.key);
-      flight.shared.resolve(text);
+      resolve(loaded);
     };
+    const flight: Flight = { shared: promise, giveUp: () => end() };
     this.#flights.set(miss.key, flight);
-    flight.shared.promise.catch(() => {});
-    const result = this.#fly(miss, flight, end);
+    promise.catch(() => {});
+    const result = this.#fly(miss, flight);
     // A failure that the starter's own abort has caused is no failure of the others.
-    result.then(end, () => end(miss.signal?.aborted ? undefined : result as Promise<never>));
+    result.then(end, () => end(miss.signal?.aborted ? undefined : result));
     return result;
   }
 
-  async #fly(
-    { partition, key, ttlMs, compute }: Miss,
-    flight: Flight,
-    giveUp: () => void,
-  ): Promise<string | null> {
-    const { clock, local: { leaseMs } } = this.#context;
-    const owner = JSON.stringify(this.#client.uniqueName());
-    const send = async (next: Operation): Promise<Served> =>
-      await this.#client.run(partition, next, {}, (result) => result);
-    const request = (next: Operation) => (flight.requests++, this.#waiting(send(next)));
-    // A claim outlasts a failover, during which it cannot be renewed.
-    const claim = () => operation("claim", key, owner, 0, 4 * leaseMs);
-    for (
-      let result = await request(claim());
-      result.type === "value";
-      result = await request(claim())
-    ) {
-      if (result.text !== null) return result.text;
-    }
-    const untilMs = clock.now() + MAX_CLAIM_MS;
-    const renew = () => {
-      if (clock.now() >= untilMs) return giveUp();
-      cancel = clock.setTimer(leaseMs / 2, renew);
-      send(claim()).catch(() => (cancel(), giveUp()));
-    };
-    let cancel = clock.setTimer(leaseMs / 2, renew);
-    let isFilled = false;
-    try {
-      const text = await compute().finally(() => cancel());
-      while (text !== null) {
-        const filled = await request(operation("fill", key, text, 0, ttlMs));
-        isFilled = true;
-        if (filled.type === "done" && filled.result === "true") break;
-        const other = await request(operation("get", key));
-        if (other.type === "value" && other.text !== null) return other.text;
+  async #fly(miss: Miss, flight: Flight): Promise<Loaded> {
+    const { local: { leaseMs }, data, requests } = this.#context;
+    const owner = JSON.stringify(requests.uniqueName());
+    const wanted = data.level >= 3 ? NEW_TOKEN : NO_TOKEN;
+    for (;;) {
+      // A claim outlasts a failover, during which it cannot be renewed.
+      const claim = operation("claim", miss.key, owner, wanted, 4 * leaseMs);
+      const [result, validAt] = await this.#request(miss, claim).catch(this.#notStored) ??
+        [undefined, ++this.#tick];
+      if (result === undefined) {
+        flight.giveUp();
+        return { value: (await this.#compute(miss)).value, validAt };
       }
-      return text;
-    } finally {
-      if (!isFilled) send(operation("unclaim", key, owner)).catch(() => {});
+      if (result.type === "done") {
+        const argument = Number(result.result ?? NO_TOKEN);
+        return await this.#fill(miss, { ...claim, argument }, validAt, flight);
+      }
+      const loaded = loadedOf([result, validAt]);
+      if (loaded !== undefined) return loaded;
     }
   }
+
+  /** Computes under a claim, and stores the value unless the claim has been revoked. */
+  async #fill(
+    miss: Miss,
+    claim: Operation,
+    claimedAt: number,
+    flight: Flight,
+  ): Promise<Loaded> {
+    const { key, text: owner, argument: token } = claim;
+    const release = () =>
+      this.#send(miss, operation("unclaim", key, owner, token)).catch(() => undefined);
+    const stopRenewing = this.#renew(miss, claim, flight);
+    try {
+      const { text, value } = await this.#compute(miss).finally(stopRenewing);
+      const filled = text === undefined
+        ? undefined
+        : await this.#request(miss, operation("fill", key, text, token, miss.ttlMs))
+          .catch(this.#notStored);
+      if (filled === undefined) {
+        const releasedAt = ++this.#tick;
+        const isValid = isTrue(await this.#waiting(release())) || token === NO_TOKEN;
+        return { value, validAt: isValid ? releasedAt : claimedAt };
+      }
+      if (isTrue(filled[0])) return { value, validAt: filled[1] };
+      return loadedOf(await this.#request(miss, operation("get", key))) ??
+        { value, validAt: claimedAt };
+    } catch (error) {
+      void release();
+      throw error;
+    }
+  }
+
+  /** Renews a claim until the returned function is called. The flight gives up if it ends before that. */
+  #renew(miss: Miss, claim: Operation, flight: Flight): () => void {
+    const { clock, local: { leaseMs } } = this.#context;
+    const untilMs = clock.now() + MAX_CLAIM_MS;
+    const stop = () => (cancel(), flight.verify = undefined);
+    const end = () => (stop(), flight.giveUp());
+    let renewal: Promise<unknown> | undefined;
+    const renew = () =>
+      renewal ??= this.#send(miss, { ...claim })
+        .then(({ type }) => type === "done" ? renewal = undefined : end(), end);
+    const onTimer = () => {
+      if (clock.now() >= untilMs) return end();
+      cancel = clock.setTimer(leaseMs / 2, onTimer);
+      void renew();
+    };
+    let cancel = clock.setTimer(leaseMs / 2, onTimer);
+    if (claim.argument !== NO_TOKEN) flight.verify = () => void this.#waiting(renew());
+    return stop;
+  }
+
+  /** `text` is absent if the value cannot be stored. */
+  async #compute({ compute }: Miss): Promise<Pick<Loaded, "value"> & { readonly text?: string }> {
+    const computed = await compute();
+    if (computed === undefined) return { value: () => undefined };
+    try {
+      const text = encodeValue(computed, this.#context, MAX_VALUE_LENGTH);
+      return { text, value: () => decodeValue(text) };
+    } catch (error) {
+      this.#notStored(error);
+      return { value: () => computed };
+    }
+  }
+
+  /** Rethrows any error other than a lack of space. */
+  readonly #notStored = (error: unknown): undefined => {
+    const reason = error instanceof ClusterError ? error.reason : undefined;
+    if (reason !== "tooLarge" && reason !== "full") throw error;
+    const cause = reason === "full"
+      ? "the store or a member is full: see cluster.health"
+      : `it has more than ${MAX_VALUE_LENGTH} characters as JSON: cache smaller parts`;
+    warnOnce(this.#context, `getOrSet returned a value without storing it, as ${cause}`);
+  };
+
+  async #request(miss: Miss, next: Operation): Promise<Exchange> {
+    const sentAt = ++this.#tick;
+    return [await this.#waiting(this.#send(miss, next)), sentAt];
+  }
+
+  async #send({ partition }: Miss, next: Operation): Promise<Served> {
+    return await this.#context.requests.run(partition, next, {}, (result) => result);
+  }
+}
+
+function isTrue(result: Served | undefined): boolean {
+  return result?.type === "done" && result.result === "true";
+}
+
+function loadedOf([result, validAt]: Exchange): Loaded | undefined {
+  const text = result.type === "value" ? result.text : null;
+  return text === null ? undefined : { value: () => decodeValue(text), validAt };
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abortable } from "@std/async";
 import { ClusterError } from "../../coordination/errors.ts";
 import { type Done, operation, type Page } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
@@ -47,42 +48,68 @@ function nextTurn(host: ScanHost): Promise<void> {
   return new Promise((resolve) => host.running("read").defer(resolve));
 }
 
-/** Yields the entries with a prefix from the leaders. */
+function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<unknown> {
+  return signal ? abortable(Promise.all(ends), signal) : Promise.all(ends);
+}
+
+/** Yields the entries with a prefix from the leaders, after this member's earlier writes. */
 export async function* listEntries(
   host: ScanHost,
   prefix: string,
   signal: Signal,
 ): AsyncGenerator<readonly Entry[]> {
-  const fetch = (partition: number, cursor: number) =>
-    host.running("read").requests.run(partition, operation("scan", prefix, null, cursor), {
-      signal,
-    }, (page) => page as Page);
+  const earlier = host.running("read").requests.order.pending(prefix, "writes");
+  const fetch = async (partition: number, cursor: number) => {
+    const { requests } = host.running("read");
+    if (cursor === 0) {
+      await allEnded(earlier.get(partition), signal);
+      if (requests.unreplicated.hasPrefix(partition, prefix)) {
+        await requests.barrier(partition, signal);
+      }
+    }
+    const scan = operation("scan", prefix, null, cursor);
+    return await requests.run(partition, scan, { signal }, (page) => page as Page);
+  };
   for await (const { entries } of pages(host, fetch)) yield entries;
 }
 
-/** Deletes the entries with a prefix, and returns how many. */
+/**
+ * Deletes the entries with a prefix, and returns how many. In each partition it follows this
+ * member's earlier calls and precedes its later ones.
+ */
 export async function clearEntries(
   host: StoreHost,
   prefix: string,
   signal: Signal,
 ): Promise<number> {
-  const fetch = (partition: number, from: number) =>
-    host.running("write").requests.run(partition, operation("clear", prefix, null, from), {
-      signal,
-    }, (result) => {
-      const [count, cursor] = JSON.parse((result as Done).result!) as [number, number];
-      return { count, cursor };
-    });
+  const { requests, state } = host.running("write");
+  const remaining = state.partitions.map((_, partition) => partition);
+  const earlier = requests.order.pending(prefix, "all");
+  const release = requests.order.hold(prefix, remaining);
   let total = 0;
-  try {
-    for await (const { count } of pages(host, fetch)) total += count;
-  } catch (error) {
-    // Other partitions may have been cleared.
-    throw error instanceof ClusterError
-      ? new ClusterError(error.reason, error.message, { outcome: "unknown" })
-      : error;
-  }
-  return total;
+  const clearPartition = async (partition: number) => {
+    await allEnded(earlier.get(partition), signal);
+    for (let cursor = 0; cursor < END_CURSOR;) {
+      const clear = operation("clear", prefix, null, cursor);
+      const { result } = await requests.run(partition, clear, { signal }, (done) => done as Done);
+      const [count, next] = JSON.parse(result!) as [number, number];
+      total += count;
+      cursor = next;
+    }
+  };
+  const errors: unknown[] = [];
+  const work = async () => {
+    for (let partition; (partition = remaining.shift()) !== undefined; release(partition)) {
+      if (errors.length === 0) await clearPartition(partition).catch((error) => errors.push(error));
+    }
+  };
+  await host.waiting(Promise.all(Array.from({ length: CONCURRENT_PARTITIONS }, work)));
+  if (errors.length === 0) return total;
+  const [error] = errors;
+  // Other partitions may have been cleared.
+  throw error instanceof ClusterError
+    ? new ClusterError(error.reason, error.message, { outcome: "unknown" })
+    : error;
 }
 
 /** Yields the entries of a namespace from this member's replicas, or from those that it leads. */

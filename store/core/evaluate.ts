@@ -6,13 +6,12 @@
  */
 import { END_CURSOR } from "../table/table.ts";
 import { KEEP_VALUE, type Write, writeOf } from "./change.ts";
-import { groupOf } from "./keys.ts";
+import { claimOf, isRevoked, revokeAll } from "./claims.ts";
+import { CLAIMS } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
-import { ABSENT, type Operation, type Value } from "./operation.ts";
+import { ABSENT, type Operation, readResultOf, type Value } from "./operation.ts";
 
 const PAGE_BYTES = 128 * 1024;
-/** `getOrSet` claims are replicated entries, so that they survive a change of leader. */
-export const CLAIMS: string = groupOf("claims");
 
 /** The clocks of a member. */
 export interface Now {
@@ -57,17 +56,33 @@ export function pageOf(
 
 /** Evaluates a write whose conditions hold. */
 export function evaluate(tail: LogTail, operation: Operation, now: Now): Outcome {
+  const { type, key, argument } = operation;
+  if (type === "acknowledge") return { writes: [], result: null };
+  if (type === "read") return { writes: [], result: readResultOf(current(tail, key, now)) };
+  if (type === "clear") return evaluateClear(tail, operation, now);
+  const claim = claimOf(tail, key);
+  if (type === "fill" && isRevoked(claim, argument)) return { writes: [], result: "false" };
+  const outcome = evaluateOnKey(tail, operation, now);
+  if (claim === undefined || type === "touch") return outcome;
+  return { writes: [...outcome.writes, [CLAIMS + key, null]], result: outcome.result };
+}
+
+/** The first page also takes the claims and the uncommitted keys, which no page would visit. */
+function evaluateClear(tail: LogTail, operation: Operation, now: Now): Outcome {
+  const { keys, cursor } = pageOf(tail, operation);
+  const isFirstPage = operation.argument === 0;
+  const writes = [...new Set([...keys, ...isFirstPage ? tail.pendingKeys(operation.key) : []])]
+    .filter((key) => current(tail, key, now).text !== null).map((key): Write => [key, null]);
+  return {
+    writes: isFirstPage ? [...writes, ...revokeAll(tail, operation.key)] : writes,
+    result: JSON.stringify([writes.length, cursor]),
+  };
+}
+
+function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
   const { type, key, text, argument, ttlMs } = operation;
   const expiresAtMs = ttlMs === 0 ? Infinity : now.wallMs + ttlMs;
   if (type === "set") return { writes: [writeOf(key, text, expiresAtMs)], result: null };
-  if (type === "acknowledge") return { writes: [], result: null };
-  if (type === "clear") {
-    const { keys, cursor } = pageOf(tail, operation);
-    const writes = keys.filter((key) => current(tail, key, now).text !== null).map((
-      key,
-    ): Write => [key, null]);
-    return { writes, result: JSON.stringify([writes.length, cursor]) };
-  }
   const old = current(tail, key, now);
   const exists = old.text !== null;
   const keptExpiryMs = exists ? old.expiresAtMs : expiresAtMs;
@@ -75,11 +90,8 @@ export function evaluate(tail: LogTail, operation: Operation, now: Now): Outcome
     case "swap":
       return { writes: [writeOf(key, text, keptExpiryMs)], result: undefined };
     case "add":
-    case "fill": {
-      const writes = exists ? [] : [writeOf(key, text, expiresAtMs)];
-      if (type === "fill") writes.push([CLAIMS + key, null]);
-      return { writes, result: String(!exists) };
-    }
+    case "fill":
+      return { writes: exists ? [] : [writeOf(key, text, expiresAtMs)], result: String(!exists) };
     case "take":
       return { writes: exists ? [[key, null]] : [], result: old.text };
     case "touch":
@@ -103,7 +115,9 @@ export function grows(tail: LogTail, writes: readonly Write[]): boolean {
   const sizeOf = (key: string, text: string | null) => text === null ? 0 : key.length + text.length;
   let growth = 0;
   for (const [key, text] of writes) {
-    if (text !== KEEP_VALUE) growth += sizeOf(key, text) - sizeOf(key, tail.get(key).text);
+    // The end of a claim makes no room for the value.
+    if (text === KEEP_VALUE || (text === null && key.startsWith(CLAIMS))) continue;
+    growth += sizeOf(key, text) - sizeOf(key, tail.get(key).text);
   }
   return growth > 0;
 }

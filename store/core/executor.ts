@@ -1,9 +1,12 @@
 import { bytesOfChange, type Change, type RequestId, resultOf } from "./change.ts";
-import { CLAIMS, current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
+import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
+import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
+import { CLAIMS } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import {
   ABSENT,
+  AWAIT_COMMIT,
   done,
   type Operation,
   REFUSED,
@@ -12,6 +15,10 @@ import {
   type Value,
 } from "./operation.ts";
 import { NEEDS_BUDGET, type Procedure } from "./procedure.ts";
+import type { WriteOrder } from "./write_order.ts";
+
+/** A longer value is not copied into the log by `read`. The writes behind that read wait for it. */
+const MAX_LOGGED_READ_LENGTH = 16 * 1024;
 
 /** A client's operation. `caller` is opaque: it comes back with the response. */
 export interface ClientRequest<Caller> {
@@ -50,6 +57,7 @@ export class Executor<Caller> {
   procedure: Procedure | undefined;
   readonly #options: ExecutorOptions<Caller>;
   readonly #tail: LogTail;
+  readonly #order: WriteOrder;
   readonly #respond: ExecutorOptions<Caller>["respond"];
   /** Until this position is committed, earlier leaders may have committed more than is known. */
   readonly #readyIndex: number;
@@ -59,6 +67,7 @@ export class Executor<Caller> {
   constructor(options: ExecutorOptions<Caller>) {
     this.#options = options;
     this.#tail = options.tail;
+    this.#order = options.tail.replica.followers!.writeOrder;
     this.#respond = options.respond;
     this.#readyIndex = options.tail.replica.followers!.firstIndex ??= options.firstIndex;
   }
@@ -68,10 +77,11 @@ export class Executor<Caller> {
   }
 
   execute(input: ClientRequest<Caller>, now: Now): void {
-    const { operation: { type, key, request, argument }, caller } = input;
-    if (type === "get") return this.#get(key, caller, now);
+    const { operation: { type, key, request, argument, stamp }, caller } = input;
+    if (type === "get") return this.#get(input, now);
     if (type === "scan") return this.#scan(input, now);
-    if (type === "claim" || type === "unclaim") return this.#claim(input, now);
+    if (type === "claim") return this.#claim(input, now);
+    if (type === "unclaim") return this.#unclaim(input, now);
     if (type === "call" || type === "query") {
       if (this.procedure === undefined) return this.#refuseUntilReady(caller);
       if (type === "query") {
@@ -80,9 +90,20 @@ export class Executor<Caller> {
       }
     }
     if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);
-    if (!this.#tail.isFirstSeen(request) && this.#respondToRetry(request, input)) return;
+    if (stamp !== undefined && !this.#order.admit(stamp, now.monotonicMs)) {
+      return this.#respond(caller, REFUSED.notLeader, 0);
+    }
+    if (!this.#tail.isFirstSeen(request) && this.#respondToRetry(request, input)) {
+      return stamp && this.#order.markAppended(stamp);
+    }
     if (type === "call") return this.#call(input, now);
     if (this.queues.blocks(key, request)) return this.#enqueue(key, input);
+    if (stamp !== undefined && !this.#order.isNext(stamp)) {
+      return this.#respond(caller, REFUSED.outOfOrder, 0);
+    }
+    if (type === "read" && (this.#tail.get(key).text?.length ?? 0) > MAX_LOGGED_READ_LENGTH) {
+      return this.#reveal(key, current(this.#tail, key, now), caller);
+    }
     if (type === "reserve") {
       if (argument > 0) this.queues.reserve(key, request, argument, now.monotonicMs);
       return this.#reveal(key, current(this.#tail, key, now), caller);
@@ -91,9 +112,8 @@ export class Executor<Caller> {
     else if (type === "swap" && current(this.#tail, key, now).position !== argument) {
       this.#reveal(key, this.#tail.get(key), caller);
     } else this.#write(input, now);
-    if (this.queues.size > 0) {
-      this.resume(this.queues.release(type === "fill" ? CLAIMS + key : key), now);
-    }
+    if (this.queues.size === 0) return;
+    this.resume([...this.queues.release(key), ...this.queues.release(CLAIMS + key)], now);
   }
 
   /** Executes requests that waited. An old one is refused, as its deduplication record may be gone. */
@@ -121,10 +141,10 @@ export class Executor<Caller> {
   }
 
   /** A new leader has every committed change in its log, so it can serve the keys that the log's tail leaves alone. */
-  #get(key: string, caller: Caller, now: Now): void {
+  #get({ operation: { key, argument }, caller }: ClientRequest<Caller>, now: Now): void {
     const tail = this.#tail;
     const committed = tail.replica.entries.get(key);
-    const isCertain = this.isReady || tail.pendingIndex(key) === 0;
+    const isCertain = argument !== AWAIT_COMMIT && (this.isReady || tail.pendingIndex(key) === 0);
     if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, 0);
     else this.#reveal(key, current(tail, key, now), caller);
   }
@@ -173,30 +193,35 @@ export class Executor<Caller> {
 
   /** Responds with the key's value, with `done` to the owner of the claim, or as absent to a caller that should ask again. */
   #claim(input: ClientRequest<Caller>, now: Now): void {
-    const { operation: { type, key, text: owner, ttlMs }, caller, receivedMs } = input;
+    const { operation: { key, text: owner, argument, ttlMs }, caller, receivedMs } = input;
     const claimKey = CLAIMS + key;
-    const claim = this.#tail.get(claimKey);
-    if (type === "unclaim") {
-      this.#respond(caller, ABSENT, 0);
-      if (claim.text !== owner) return;
-      this.#tail.append([[claimKey, null]], now.monotonicMs);
-      return this.resume(this.queues.release(claimKey), now);
-    }
+    const claim = claimOf(this.#tail, key);
     const value = current(this.#tail, key, now);
     if (value.text !== null) return this.#reveal(key, value, caller);
-    if (claim.text !== null && claim.text !== owner && claim.expiresAtMs > now.wallMs) {
+    if (isRevoked(claim, argument)) return this.#respond(caller, ABSENT, 0);
+    if (claim !== undefined && claim.owner !== owner && claim.untilMs > now.wallMs) {
       const pollMs = this.#options.leaseMs / 4;
       if (now.monotonicMs - receivedMs >= pollMs) return this.#respond(caller, ABSENT, 0);
       this.queues.reserve(claimKey, undefined, pollMs, now.monotonicMs);
       return this.#enqueue(claimKey, input);
     }
-    const change = this.append(
-      { writes: [[claimKey, owner, now.wallMs + ttlMs]], result: null },
-      undefined,
-      now,
-    );
-    if ("reason" in change) this.#respond(caller, change, 0);
-    else this.#respond(caller, done(null), change.position);
+    const position = this.#tail.replica.log.lastIndex + 1;
+    const token = argument === NEW_TOKEN ? claim?.token || position : argument;
+    const write = claimWrite(key, { token, owner: owner!, untilMs: now.wallMs + ttlMs });
+    const change = this.append({ writes: [write], result: null }, undefined, now);
+    if ("reason" in change) return this.#respond(caller, change, 0);
+    this.#tail.lastClaimIndex = position;
+    this.#respond(caller, done(String(token)), position);
+  }
+
+  /** Responds whether the token was still valid. */
+  #unclaim({ operation, caller }: ClientRequest<Caller>, now: Now): void {
+    const { key, text: owner, argument } = operation;
+    const claim = claimOf(this.#tail, key);
+    this.#respond(caller, done(String(!isRevoked(claim, argument))), 0);
+    if (claim?.owner !== owner) return;
+    this.#tail.append([[CLAIMS + key, null]], now.monotonicMs);
+    this.resume(this.queues.release(CLAIMS + key), now);
   }
 
   #uncommitted(index: number): number {
@@ -247,14 +272,11 @@ export class Executor<Caller> {
     }
     const outcome = evaluate(this.#tail, operation, now);
     const change = this.append(outcome, operation.request, now);
-    if ("reason" in change) this.#respond(caller, change, 0);
-    else if (operation.leaderOnly) {
-      this.#respond(caller, done(outcome.result), this.#options.firstIndex);
-    } else {this.#respond(
-        caller,
-        done(outcome.result, change.position, change.epoch),
-        change.position,
-      );}
+    if ("reason" in change) return this.#respond(caller, change, 0);
+    if (operation.stamp !== undefined) this.#order.markAppended(operation.stamp);
+    const { position, epoch } = change;
+    if (operation.leaderOnly) this.#respond(caller, done(outcome.result), this.#options.firstIndex);
+    else this.#respond(caller, done(outcome.result, position, epoch), position);
   }
 
   #enqueue(key: string, input: ClientRequest<Caller>): void {

@@ -15,6 +15,9 @@ export const TASKS: string = groupOf("tasks");
 /** The group of the states of those tasks that were claimed before. */
 export const TASK_STATES: string = groupOf("task states");
 
+/** The group of the claims of `getOrSet`. */
+export const CLAIMS: string = groupOf("claims");
+
 /** Whether a key belongs to a group, not to a store. */
 export function isGrouped(key: string): boolean {
   return key.charCodeAt(0) === 0;

@@ -1,6 +1,7 @@
 import { assert } from "@std/assert";
 import { type Change, KEEP_VALUE, type RequestId } from "./change.ts";
 import { isNamed } from "./deduplication.ts";
+import { CLAIMS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import type { Replica } from "./replica.ts";
 
@@ -16,6 +17,8 @@ interface PendingKey {
  */
 export class LogTail {
   readonly replica: Replica;
+  /** No later change adds a claim. */
+  lastClaimIndex: number;
   readonly #epoch: number;
   readonly #keys = new Map<string, PendingKey>();
   readonly #requests = new Map<string, Change>();
@@ -30,6 +33,7 @@ export class LogTail {
   constructor(replica: Replica, epoch: number, nowMs: number) {
     const { log } = replica;
     this.replica = replica;
+    this.lastClaimIndex = log.lastIndex;
     this.#epoch = epoch;
     this.#timeOffsetMs = (log.at(log.lastIndex)?.timeMs ?? replica.timeMs) - Math.floor(nowMs);
     for (const { request } of log.after(log.commitIndex, Infinity)) {
@@ -40,6 +44,18 @@ export class LogTail {
   get hasPendingKeys(): boolean {
     this.#indexKeys();
     return this.#keys.size > 0;
+  }
+
+  /** False if no key has a claim, which spares plain writes the lookup. */
+  get mayHaveClaims(): boolean {
+    const { log, entries } = this.replica;
+    return this.lastClaimIndex > log.commitIndex || entries.groups.has(CLAIMS);
+  }
+
+  /** The keys with a prefix that have an uncommitted change. */
+  pendingKeys(prefix: string): string[] {
+    this.#indexKeys();
+    return [...this.#keys.keys()].filter((key) => key.startsWith(prefix));
   }
 
   logicalTimeMs(nowMs: number): number {

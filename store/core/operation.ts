@@ -7,6 +7,7 @@ import type { Mark, RequestId } from "./change.ts";
 
 /** The index is the code on the wire: add new operations at the end. */
 export const OPERATIONS = [
+  /** `argument` is 0 or {@link AWAIT_COMMIT}. */
   "get",
   /** `text: null` deletes. */
   "set",
@@ -25,9 +26,9 @@ export const OPERATIONS = [
   "scan",
   /** Deletes such a page. */
   "clear",
-  /** Reads a key or, if it is absent, lets the owner `text` compute it for `ttlMs`. */
+  /** Reads a key or, if it is absent, lets the owner `text` compute it for `ttlMs`. A renewal has its token in `argument`. */
   "claim",
-  /** Adds a computed value, and ends the claim. */
+  /** Adds a computed value if the token `argument` is valid, and ends the claim. */
   "fill",
   /** Ends the claim of the owner `text`. */
   "unclaim",
@@ -37,7 +38,24 @@ export const OPERATIONS = [
   "call",
   /** A read that the leader's `Procedure` evaluates. */
   "query",
+  /** A `get` that is logged like a write, so that a retry does not see the writes pipelined behind it. */
+  "read",
 ] as const;
+
+/** Makes a `get` wait for its key's uncommitted changes. */
+export const AWAIT_COMMIT = 1;
+
+/** The place of an attempt among its member's writes to a partition, from protocol 3 on. */
+export interface OrderStamp {
+  readonly client: string;
+  /** The epoch of the leader that may execute it. */
+  readonly epoch: number;
+  /** Counts the writes on which the client gave up without knowing their outcome. */
+  readonly generation: number;
+  readonly sequence: number;
+  /** The sequence number of the previous unfinished write of the same key, or 0. */
+  readonly after: number;
+}
 
 /** One shape serves all operations, which keeps the hot path monomorphic. */
 export interface Operation {
@@ -51,6 +69,8 @@ export interface Operation {
   readonly leaderOnly: boolean;
   /** The client sets it before the first attempt of a write. */
   request: RequestId | undefined;
+  /** The client sets it before each attempt of an ordered write. */
+  stamp: OrderStamp | undefined;
 }
 
 /** Whether an operation only reads. */
@@ -67,7 +87,7 @@ export function operation(
   ttlMs: number = 0,
   leaderOnly: boolean = false,
 ): Operation {
-  return { type, key, text, argument, ttlMs, leaderOnly, request: undefined };
+  return { type, key, text, argument, ttlMs, leaderOnly, request: undefined, stamp: undefined };
 }
 
 /** The state of a key. In response to `swap`: another write came first. */
@@ -106,6 +126,8 @@ export const REFUSALS = [
   "diskFailed",
   "unsupported",
   "restoring",
+  /** The write that its stamp names as predecessor is not in the log. */
+  "outOfOrder",
 ] as const;
 
 /** The request was not served. */
@@ -124,6 +146,18 @@ export const REFUSED = Object.fromEntries(
 
 /** The state of an absent key. */
 export const ABSENT: Value = { type: "value", text: null, position: 0, expiresAtMs: Infinity };
+
+/** The result of a `read` that found this value. */
+export function readResultOf({ text, expiresAtMs }: Value): string | null {
+  return text === null ? null : `${expiresAtMs} ${text}`;
+}
+
+/** The inverse of {@link readResultOf}, without the position. */
+export function valueOfRead({ result }: Done): Value {
+  if (typeof result !== "string") return ABSENT;
+  const space = result.indexOf(" ");
+  return { ...ABSENT, text: result.slice(space + 1), expiresAtMs: Number(result.slice(0, space)) };
+}
 
 /** Creates a {@link Done}. */
 export function done(result: Done["result"], position: number = 0, epoch: number = 0): Done {

@@ -1,4 +1,5 @@
 import type { Assignment, ReplicaId, SnapshotId } from "./messages.ts";
+import { WriteOrder } from "./write_order.ts";
 
 /** What a leader knows about one follower. */
 export class Progress {
@@ -32,6 +33,7 @@ export class Progress {
  */
 export class Followers {
   readonly epoch: number;
+  readonly writeOrder: WriteOrder;
   all: readonly Progress[] = [];
   /** The epoch's first change. Once it is committed, the leader knows of every commit. */
   firstIndex: number | undefined;
@@ -39,6 +41,7 @@ export class Followers {
   #snapshots = 0;
 
   constructor(epoch: number) {
+    this.writeOrder = new WriteOrder(epoch);
     this.epoch = epoch;
   }
 

@@ -100,6 +100,15 @@ const CODECS = {
         ttlMs: nat,
         leaderOnly: flag,
         request,
+        stamp: optional(
+          record("", {
+            client: fc.constantFrom("a 1", "b 2"),
+            epoch: nat,
+            generation: nat,
+            sequence: nat,
+            after: nat,
+          }),
+        ),
       }),
     ),
   ],

@@ -6,12 +6,14 @@ import {
   type Operation,
   operation,
   OPERATIONS,
+  type OrderStamp,
   REFUSALS,
   REFUSED,
   type Result,
 } from "../core/operation.ts";
 
-const LEADER_ONLY = 1, HAS_NUMBERS = 2;
+/** The flags of a header. The six bits between them hold the code of the operation. */
+const LEADER_ONLY = 1, HAS_NUMBERS = 2, HAS_STAMP = 256;
 const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3;
 
 export const requestIdCodec: Codec<RequestId | undefined> = {
@@ -32,15 +34,33 @@ export const requestIdCodec: Codec<RequestId | undefined> = {
   },
 };
 
+const stampCodec: Codec<OrderStamp> = {
+  write(writer, { client, epoch, generation, sequence, after }) {
+    writer.symbol(client);
+    writer.float(epoch);
+    writer.uint(generation);
+    writer.uint(sequence);
+    writer.uint(after);
+  },
+  read: (reader) => ({
+    client: reader.symbol(),
+    epoch: reader.float(),
+    generation: reader.uint(),
+    sequence: reader.uint(),
+    after: reader.uint(),
+  }),
+};
+
 export const operationCodec: Codec<Operation | undefined> = {
   write(writer, sent) {
-    const { type, key, text, argument, ttlMs, leaderOnly, request } = sent!;
+    const { type, key, text, argument, ttlMs, leaderOnly, request, stamp } = sent!;
     const hasNumbers = argument !== 0 || ttlMs !== 0;
     writer.uint(
       OPERATIONS.indexOf(type) << 2 | (hasNumbers ? HAS_NUMBERS : 0) |
-        (leaderOnly ? LEADER_ONLY : 0),
+        (leaderOnly ? LEADER_ONLY : 0) | (stamp === undefined ? 0 : HAS_STAMP),
     );
     requestIdCodec.write(writer, request);
+    if (stamp !== undefined) stampCodec.write(writer, stamp);
     writer.string(key);
     writer.string(text);
     if (!hasNumbers) return;
@@ -50,7 +70,8 @@ export const operationCodec: Codec<Operation | undefined> = {
   read(reader) {
     const header = reader.uint();
     const request = requestIdCodec.read(reader);
-    const type = OPERATIONS[header >> 2];
+    const stamp = header & HAS_STAMP ? stampCodec.read(reader) : undefined;
+    const type = OPERATIONS[(header & ~HAS_STAMP) >> 2];
     if (type === undefined) return undefined;
     const key = reader.string();
     const text = reader.optionalString() ?? null;
@@ -58,6 +79,7 @@ export const operationCodec: Codec<Operation | undefined> = {
     const ttlMs = header & HAS_NUMBERS ? reader.float() : 0;
     const read = operation(type, key, text, argument, ttlMs, (header & LEADER_ONLY) !== 0);
     read.request = request;
+    read.stamp = stamp;
     return read;
   },
 };

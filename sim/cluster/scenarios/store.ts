@@ -14,14 +14,15 @@ export const scenario: Scenario = {
   workloads(world) {
     const withHooks = world.chance(0.15);
     const faults = new DiskFaults(world, withHooks);
-    // Some clusters stay at protocol level 1, and some are upgraded by their restarts.
+    // Some clusters stay at an older protocol level, and some are upgraded by their restarts.
     const upgradeMs = world.chance(0.7) ? -1 : world.chance(0.5) ? 2_000 : Infinity;
+    const oldLevel = world.chance(0.5) ? 1 : 2;
     return [
       {
-        options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? 1 : 2 }),
+        options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? oldLevel : 3 }),
         // An old release that was never a member is refused by a cluster of new ones.
         expectsRefusal: ({ state }, error) =>
-          state === undefined && `${error}`.includes("supports at most 1:"),
+          state === undefined && `${error}`.includes(`supports at most ${oldLevel}:`),
         calm: () => upgradeRefused(world),
       },
       ...withHooks ? [new Application(world)] : [],

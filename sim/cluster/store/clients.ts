@@ -80,6 +80,7 @@ export class StoreClients implements Workload {
     const draw = random();
     const text = `<${++this.#texts}>`;
     if (draw < 0.02) return this.#getAfterPause(process, key);
+    if (draw < 0.07) return this.#getBehindWrite(process, key, text);
     if (draw < 0.22) return this.#get(process, key);
     if (draw < 0.29) return this.#get(process, key, "nearest");
     if (draw < 0.31) return this.#entries(process);
@@ -100,6 +101,17 @@ export class StoreClients implements Workload {
     const mayLag = from === "nearest" && isInSync(process, key);
     const invocation = this.#history.invoke(mayLag ? "staleRead" : "leaseRead", key);
     invocation.ok(await storeOn(process).get(key, { from }) ?? null);
+    this.#count(key);
+  }
+
+  /** Call order lets the checker treat the read as invoked after the unawaited write has returned. */
+  async #getBehindWrite(process: Process, key: string, text: string): Promise<void> {
+    const written = this.#write(process, "write", key, text);
+    const [invocation, value] = await Promise.all([
+      written.then(() => this.#history.invoke("leaseRead", key)),
+      storeOn(process).get(key),
+    ]);
+    invocation.ok(value ?? null);
     this.#count(key);
   }
 

@@ -1,5 +1,5 @@
 /**
- * A model for each operation of protocol 2: what one client does, and what it must then see while
+ * A model for each operation from protocol 2 on: what one client does, and what it must then see while
  * other clients do the same under faults.
  *
  * @module
@@ -138,6 +138,57 @@ const computing: Model = (keyOf) => {
   };
 };
 
+/** No caller gets a value that was computed before an invalidation that it has seen acknowledged. */
+const invalidation: Model = (keyOf) => {
+  let [source, invalidated] = [0, 0];
+  return async ({ cluster, expect, random, sleep }) => {
+    const [store, key] = [cluster.store<number>("invalidated"), keyOf(0)];
+    const load = async () => {
+      const minimum = invalidated;
+      const value = await store.getOrSet(key, async () => {
+        const read = source;
+        await sleep(600 * random());
+        return read;
+      });
+      expect(value >= minimum, "getOrSet returned an invalidated value");
+    };
+    const invalidate = async () => {
+      await sleep(300 * random());
+      const version = ++source;
+      await (random() < 0.7 ? store.delete(key) : store.clear({ prefix: key }));
+      invalidated = Math.max(invalidated, version);
+    };
+    await Promise.all([load(), invalidate()]);
+  };
+};
+
+/** Each write of an unawaited series adds its own bit, so every result shows which writes preceded it. */
+const callOrder: Model = (keyOf) => async ({ cluster, expect, random, serial, sleep }) => {
+  const [store, key] = [cluster.store<number>("ordered"), keyOf(serial)];
+  const calls: { readonly bit: number; readonly seen: Promise<number | undefined> }[] = [];
+  const mayRead = random() < 0.5;
+  for (let at = 0; at < 24; at++) {
+    const bit = mayRead && at % 2 === 1 ? 0 : 1 << at;
+    const options = random() < 0.1 ? { id: `${at}` } : {};
+    const result = bit === 0
+      ? store.get(key, { from: random() < 0.5 ? "nearest" : "leader" })
+      : random() < 0.05
+      ? store.update(key, (sum = 0) => sum + bit, options)
+      : store.increment(key, bit, options).then(({ value }) => value);
+    calls.push({ bit, seen: result.then((sum = 0) => sum, () => undefined) });
+    if (!mayRead) await sleep(40 * random());
+  }
+  let [called, acknowledged] = [0, 0];
+  for (const { bit, seen } of calls) {
+    const sum = await seen;
+    called |= bit;
+    if (sum === undefined) continue;
+    acknowledged |= bit;
+    expect((sum & ~called) === 0, "a call saw a later write of its member");
+    expect((sum & acknowledged) === acknowledged, "a call missed an earlier write of its member");
+  }
+};
+
 /** A cache may lose an entry. A full store refuses it, and keeps the others. */
 const limits: Model = (keyOf) => {
   const kept: string[] = [];
@@ -197,6 +248,8 @@ export const MODELS: readonly Model[] = [
   expiry,
   listing,
   computing,
+  invalidation,
+  callOrder,
   limits,
   values,
 ];

@@ -1,0 +1,197 @@
+/**
+ * The client's half of call order: it starts the calls of each key so that they take effect in the
+ * order in which they were made.
+ *
+ * Consecutive reads run together. Consecutive writes are pipelined, and each names its predecessor
+ * for the leader to check. Any other call waits until the earlier ones have finished.
+ *
+ * @module
+ */
+import { operation } from "../core/operation.ts";
+import type { Call } from "./call.ts";
+
+/** With this many writes held back, the reads among them go through the log, and so are pipelined too. */
+const BACKLOG_WRITES = 8;
+
+/** The unfinished calls of one key, linked by `previous` and `next`. */
+export class KeyCalls {
+  last: Call | undefined;
+  /** The oldest call that is held back. All later ones are too. */
+  firstHeld: Call | undefined;
+  writes: number = 0;
+  started: number = 0;
+  startedWrites: number = 0;
+  /** Falls to 1 when a write is out of order and grows with each success, as in TCP's slow start. */
+  maxStarted: number = Infinity;
+  isAdvancing: boolean = false;
+}
+
+/** A running `clear`. */
+interface Clearing {
+  readonly prefix: string;
+  /** The partitions that it has not finished, each with the callbacks that wait for that. */
+  readonly remaining: Map<number, (() => void)[]>;
+}
+
+/** Options of {@link CallOrder}. */
+export interface CallOrderOptions {
+  /** Sends a call, which may finish at once. */
+  readonly start: (call: Call) => void;
+  /** Whether leaders know the operation `read`. */
+  readonly canLogReads: () => boolean;
+}
+
+/** See the module. */
+export class CallOrder {
+  readonly #options: CallOrderOptions;
+  readonly #keys = new Map<string, KeyCalls>();
+  readonly #clearings = new Set<Clearing>();
+
+  constructor(options: CallOrderOptions) {
+    this.#options = options;
+  }
+
+  /** Whether an unfinished call may change the key. */
+  hasWrites(partition: number, key: string): boolean {
+    if (this.#keys.size > 0 && this.#keys.get(key)?.writes) return true;
+    return this.#clearings.size > 0 && this.#clearingsOf(partition, key).length > 0;
+  }
+
+  /** Queues a call behind those of its key, and starts it if it need not wait. */
+  add(call: Call): void {
+    const { key } = call.operation;
+    let calls = this.#keys.get(key);
+    if (calls === undefined) this.#keys.set(key, calls = new KeyCalls());
+    call.keyCalls = calls;
+    call.isHeld = true;
+    call.previous = calls.last;
+    if (calls.last !== undefined) calls.last.next = call;
+    calls.last = call;
+    calls.firstHeld ??= call;
+    if (isWrite(call)) calls.writes++;
+    if (this.#clearings.size > 0) this.#awaitClearings(call, calls);
+    this.#advance(calls);
+  }
+
+  /** Removes a finished call, and starts those that waited for it. */
+  delete(call: Call, hasSucceeded: boolean): void {
+    const { previous, next, keyCalls: calls } = call;
+    if (calls === undefined) return;
+    if (previous !== undefined) previous.next = next;
+    if (next === undefined) calls.last = previous;
+    else next.previous = previous;
+    call.previous = call.next = undefined;
+    if (calls.firstHeld === call) calls.firstHeld = next;
+    if (!call.isHeld) setHeld(calls, call, true);
+    if (isWrite(call)) calls.writes--;
+    if (hasSucceeded) calls.maxStarted++;
+    if (call.onFinish !== undefined) { for (const listener of call.onFinish) listener(); }
+    if (calls.last === undefined) this.#keys.delete(call.operation.key);
+    else this.#advance(calls);
+  }
+
+  /** Holds back a write whose predecessor the leader lacks, with all later calls of its key. */
+  rewind(call: Call): void {
+    const calls = call.keyCalls;
+    if (calls === undefined || call.isHeld) return;
+    for (let at: Call | undefined = call; at?.isHeld === false; at = at.next) {
+      setHeld(calls, at, true);
+    }
+    calls.firstHeld = call;
+    calls.maxStarted = 1;
+    this.#advance(calls);
+  }
+
+  /** For each partition, the ends of the unfinished calls on keys with a prefix. */
+  pending(prefix: string, which: "all" | "writes"): Map<number, Promise<void>[]> {
+    const ends = new Map<number, Promise<void>[]>();
+    const add = (partition: number, listeners: (() => void)[]) => {
+      if (!ends.has(partition)) ends.set(partition, []);
+      ends.get(partition)!.push(new Promise((resolve) => listeners.push(resolve)));
+    };
+    for (const [key, { last }] of this.#keys) {
+      if (!key.startsWith(prefix)) continue;
+      for (let call = last; call !== undefined; call = call.previous) {
+        if (which === "all" || isWrite(call)) add(call.partition, call.onFinish ??= []);
+      }
+    }
+    for (const { prefix: other, remaining } of this.#clearings) {
+      if (!other.startsWith(prefix) && !prefix.startsWith(other)) continue;
+      for (const [partition, listeners] of remaining) add(partition, listeners);
+    }
+    return ends;
+  }
+
+  /** Holds back later calls on keys with a prefix. Returns the function that releases a partition. */
+  hold(prefix: string, partitions: readonly number[]): (partition: number) => void {
+    const clearing: Clearing = { prefix, remaining: new Map(partitions.map((id) => [id, []])) };
+    this.#clearings.add(clearing);
+    return (partition) => {
+      const listeners = clearing.remaining.get(partition) ?? [];
+      clearing.remaining.delete(partition);
+      if (clearing.remaining.size === 0) this.#clearings.delete(clearing);
+      for (const listener of listeners) listener();
+    };
+  }
+
+  #clearingsOf(partition: number, key: string): Clearing[] {
+    return [...this.#clearings].filter(({ prefix, remaining }) =>
+      remaining.has(partition) && key.startsWith(prefix)
+    );
+  }
+
+  #awaitClearings(call: Call, calls: KeyCalls): void {
+    for (const { remaining } of this.#clearingsOf(call.partition, call.operation.key)) {
+      call.clearings++;
+      remaining.get(call.partition)!.push(() => {
+        call.clearings--;
+        this.#advance(calls);
+      });
+    }
+  }
+
+  /** A loop, not recursion: a local read finishes while it is started. */
+  #advance(calls: KeyCalls): void {
+    if (calls.isAdvancing) return;
+    calls.isAdvancing = true;
+    for (let call = calls.firstHeld; call !== undefined; call = calls.firstHeld) {
+      // An aborted call is about to be removed. It has no sequence number for its successor to name.
+      if (call.signal?.aborted) break;
+      if (call.clearings > 0 || calls.started >= calls.maxStarted) break;
+      const { previous, operation: { type, key } } = call;
+      if (previous !== undefined && !runTogether(previous, call)) {
+        const hasBacklog = calls.writes - calls.startedWrites >= BACKLOG_WRITES;
+        if (type !== "get" || !isPipelined(previous) || !hasBacklog) break;
+        if (!this.#options.canLogReads()) break;
+        call.operation = operation("read", key);
+      }
+      calls.firstHeld = call.next;
+      setHeld(calls, call, false);
+      this.#options.start(call);
+    }
+    calls.isAdvancing = false;
+  }
+}
+
+function setHeld(calls: KeyCalls, call: Call, isHeld: boolean): void {
+  const change = isHeld ? -1 : 1;
+  call.isHeld = isHeld;
+  calls.started += change;
+  if (isWrite(call)) calls.startedWrites += change;
+}
+
+function isWrite({ operation: { type } }: Call): boolean {
+  return type !== "get" && type !== "read";
+}
+
+/** Whether a later write may be sent behind this call. An update takes two requests. */
+function isPipelined({ operation: { type } }: Call): boolean {
+  return type !== "get" && type !== "reserve" && type !== "swap" && type !== "call";
+}
+
+/** A write does not run beside an earlier `get`, whose retry would see it. */
+function runTogether(earlier: Call, later: Call): boolean {
+  const { type } = later.operation;
+  if (type === "get") return earlier.operation.type === "get";
+  return isPipelined(earlier) && (type === "reserve" || isPipelined(later));
+}
