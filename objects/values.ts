@@ -10,8 +10,12 @@ import { misuse } from "../kit/pure/options.ts";
 import { MAX_MESSAGE_BYTES, MAX_NAME_LENGTH } from "./limits.ts";
 
 /** Encodes plain data or `undefined`. @throws {TypeError} When it is neither. */
-export function encodeOptional(value: unknown, readers: Readers): string {
-  return value === undefined ? "" : encodeValue(value, readers, MAX_MESSAGE_BYTES);
+export function encodeOptional(
+  value: unknown,
+  readers: Readers,
+  maxLength: number = MAX_MESSAGE_BYTES,
+): string {
+  return value === undefined ? "" : encodeValue(value, readers, maxLength);
 }
 
 /** Reads what {@link encodeOptional} wrote. */

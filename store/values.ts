@@ -14,6 +14,7 @@ import { levelOf, upgradePending } from "../coordination/protocol.ts";
 export const MAX_VALUE_LENGTH: number = 1024 * 1024;
 const TAG = "$bytes";
 const MAX_DEPTH = 500;
+const PARTS_PER_CHUNK = 4_096;
 
 /** Decides which types may be encoded: all members must be able to read them. */
 export interface Readers {
@@ -24,18 +25,16 @@ export interface Readers {
  * Encodes a value. Without `readers` only the types of protocol 1 are accepted.
  *
  * @throws {TypeError} When a part is not plain data, such as a function or a class instance. The message names it.
- * @throws {ClusterError} `tooLarge`, before much is encoded; `upgradePending`.
+ * @throws {ClusterError} `tooLarge`, without encoding the rest; `upgradePending`.
  */
 export function encodeValue(
   value: unknown,
   readers?: Readers,
   maxLength: number = Infinity,
 ): string {
-  const length = lengthAsJson(value, 0, maxLength);
-  checkLength(length, maxLength);
-  const text = JSON.stringify(
-    Number.isNaN(length) ? new Tagger(readers, maxLength).tag(value, "the value", 0) : value,
-  );
+  const text = estimateLength(value, 0, maxLength) <= maxLength
+    ? JSON.stringify(value)
+    : new ValueWriter(readers, maxLength).encode(value);
   checkLength(text.length, maxLength);
   return text;
 }
@@ -48,25 +47,46 @@ function checkLength(length: number, maxLength: number): void {
   );
 }
 
-/** A lower bound, which stops growing beyond `maxLength`. `NaN`: the value needs tags, or is invalid. */
-function lengthAsJson(value: unknown, depth: number, maxLength: number): number {
+/**
+ * Roughly the length as JSON, and at least a sixth of it. It stops growing beyond `maxLength`.
+ * `NaN`: the value needs tags, or is invalid.
+ */
+function estimateLength(value: unknown, depth: number, maxLength: number): number {
   if (typeof value === "string") return value.length + 2;
-  if (typeof value === "boolean" || value === null || Number.isFinite(value)) return 1;
+  if (typeof value === "boolean" || value === null) return 4;
+  if (Number.isFinite(value)) return ((value as number) | 0) === value ? 2 : 12;
   if (typeof value !== "object" || depth > MAX_DEPTH) return NaN;
   const prototype = Object.getPrototypeOf(value);
-  if (prototype !== Array.prototype && (prototype !== Object.prototype || TAG in value)) return NaN;
-  const items = Array.isArray(value) ? value : Object.values(value);
-  let length = items.length + 1;
-  for (let i = 0; i < items.length && length <= maxLength; i++) {
-    length += lengthAsJson(items[i], depth + 1, maxLength - length);
+  let length = 2;
+  if (prototype === Array.prototype && Array.isArray(value)) {
+    length += value.length;
+    for (let i = 0; i < value.length && length <= maxLength; i++) {
+      length += estimateLength(value[i], depth + 1, maxLength - length);
+    }
+    return length;
+  }
+  if (prototype !== Object.prototype || TAG in value) return NaN;
+  for (const name in value) {
+    length += name.length + 4 +
+      estimateLength((value as Fields)[name], depth + 1, maxLength - length);
+    if (!(length <= maxLength)) break;
   }
   return length;
 }
 
-/** Converts a value to JSON data. Types are recognized by their tags, so values of another realm count. */
-class Tagger {
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Writes one value as JSON with tags, and stops at the limit. Types are recognized by their tags, so
+ * values of another realm count.
+ */
+class ValueWriter {
   readonly #readers: Readers | undefined;
   readonly #maxLength: number;
+  readonly #ancestors: unknown[] = [];
+  /** Joined into `#text` in chunks, since a short string takes many times its length. */
+  #parts: string[] = [];
+  #text = "";
   #length = 0;
 
   constructor(readers: Readers | undefined, maxLength: number) {
@@ -74,61 +94,109 @@ class Tagger {
     this.#maxLength = maxLength;
   }
 
-  tag(value: unknown, path: string, depth: number): unknown {
-    if (depth > MAX_DEPTH) {
+  encode(value: unknown): string {
+    this.#value(value, "the value", 0);
+    return this.#text + this.#parts.join("");
+  }
+
+  #value(value: unknown, path: string, depth: number): void {
+    if (depth > MAX_DEPTH || (typeof value === "object" && this.#ancestors.includes(value))) {
       throw new TypeError(
         `Cannot encode a value as it must not contain itself, or be more than ${MAX_DEPTH} levels deep: ${
           path.slice(0, 60)
         }…`,
       );
     }
-    this.#count(typeof value === "string" || Array.isArray(value) ? value.length + 1 : 1);
-    if (
-      value === null || typeof value === "string" || typeof value === "boolean" ||
-      Number.isFinite(value)
-    ) return value;
-    if (Array.isArray(value)) {
-      return value.map((item, i) => this.tag(item, `${path}[${i}]`, depth + 1));
+    if (typeof value === "string") return this.#string(value);
+    if (value === null || typeof value === "boolean" || Number.isFinite(value)) {
+      return this.#write(String(value));
     }
+    this.#ancestors.push(value);
+    if (Array.isArray(value)) this.#list(value, value.length, path, depth);
+    else if (isPlainObject(value)) this.#object(value, path, depth);
+    else this.#tagged(value, path, depth);
+    this.#ancestors.pop();
+  }
+
+  #list(items: Iterable<unknown>, count: number, path: string, depth: number): void {
+    this.#assertRoom(2 * count);
+    this.#write("[");
+    let index = 0;
+    for (const item of items) {
+      if (index > 0) this.#write(",");
+      const isHole = item === undefined && Array.isArray(items) && !(index in items);
+      this.#value(isHole ? null : item, `${path}[${index++}]`, depth + 1);
+    }
+    this.#write("]");
+  }
+
+  #object(fields: Fields, path: string, depth: number): void {
+    const names = Object.keys(fields);
+    const isEscaped = fields[TAG] !== undefined && names.includes(TAG);
+    this.#write(isEscaped ? `{"${TAG}":[{` : "{");
+    let count = 0;
+    for (const name of names) {
+      const item = fields[name];
+      if (item === undefined) continue;
+      if (count++ > 0) this.#write(",");
+      this.#string(name);
+      this.#write(":");
+      this.#value(item, `${path}.${name}`, depth + 1);
+    }
+    this.#write(isEscaped ? "}]}" : "}");
+  }
+
+  #tagged(value: unknown, path: string, depth: number): void {
     const type = Object.prototype.toString.call(value).slice(8, -1);
-    const prototype = typeof value === "object" ? Object.getPrototypeOf(value) : undefined;
-    if (
-      prototype === null || (prototype !== undefined && Object.getPrototypeOf(prototype) === null)
-    ) {
-      const copy = Object.fromEntries(
-        Object.entries(value as object).filter(([, item]) => item !== undefined)
-          .map(([name, item]) => [name, this.tag(item, `${path}.${name}`, depth + 1)]),
-      );
-      return TAG in copy ? { [TAG]: [copy] } : copy;
-    }
     const readers = this.#readers;
     const hasNewTypes = readers !== undefined && levelOf(readers.state) >= 2;
     if (type === "Uint8Array") {
       const { buffer, byteOffset, length } = value as Uint8Array;
-      this.#count(Math.ceil(length * 4 / 3));
-      const base64 = encodeBase64(new Uint8Array(buffer, byteOffset, length));
-      return { [TAG]: hasNewTypes && Buffer.isBuffer(value) ? { Buffer: base64 } : base64 };
+      this.#assertRoom(Math.ceil(length * 4 / 3));
+      const base64 = `"${encodeBase64(new Uint8Array(buffer, byteOffset, length))}"`;
+      const content = hasNewTypes && Buffer.isBuffer(value) ? `{"Buffer":${base64}}` : base64;
+      return this.#write(`{"${TAG}":${content}}`);
     }
     const isCollection = type === "Map" || type === "Set";
     if (readers === undefined || !(isCollection || type === "Date" || type === "BigInt")) {
       const what = typeof value === "object"
-        ? `a ${value.constructor?.name ?? type}`
+        ? `a ${value!.constructor?.name ?? type}`
         : String(value);
       throw new TypeError(
         `Cannot encode a value as it must be JSON data, Uint8Array, Buffer, Date, Map, Set or bigint: ${path} is ${what}`,
       );
     }
     if (!hasNewTypes) throw upgradePending(readers.state, `encode a ${type}`);
-    if (isCollection) this.#count((value as Set<unknown>).size);
-    const content = isCollection
-      ? this.tag([...value as Set<unknown>], path, depth + 1)
-      : String((value as Date).valueOf());
-    return { [TAG]: { [type]: content } };
+    // Hexadecimal digits take linear time to compute, unlike decimal ones.
+    if (typeof value === "bigint") this.#assertRoom(value.toString(16).length);
+    this.#write(`{"${TAG}":{"${type}":`);
+    if (isCollection) {
+      this.#list(value as Set<unknown>, (value as Set<unknown>).size, path, depth + 1);
+    } else this.#string(String((value as Date).valueOf()));
+    this.#write("}}");
   }
 
-  #count(length: number): void {
-    checkLength(this.#length += length, this.#maxLength);
+  #string(text: string): void {
+    this.#assertRoom(text.length + 2);
+    this.#write(JSON.stringify(text));
   }
+
+  #assertRoom(length: number): void {
+    checkLength(this.#length + length, this.#maxLength);
+  }
+
+  #write(part: string): void {
+    checkLength(this.#length += part.length, this.#maxLength);
+    if (this.#parts.push(part) < PARTS_PER_CHUNK) return;
+    this.#text += this.#parts.join("");
+    this.#parts = [];
+  }
+}
+
+function isPlainObject(value: unknown): value is Fields {
+  if (typeof value !== "object") return false;
+  const prototype = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /** Decodes a value. Objects and arrays are frozen; the other types are copies. */

@@ -1,13 +1,15 @@
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
+import { packAll } from "../cluster/clients/protocol.ts";
 import { objects } from "../objects/mod.ts";
 import { assertRefused, clusterOf, usageOf } from "./_harness.ts";
 import { decodeValue, encodeValue } from "./values.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 
+const READERS = { state: { level: 2 } };
 const RICH = { at: new Date(5), map: new Map([[1n, new Set([Buffer.from("hi")])]]) };
 
 describe("values", () => {
@@ -45,6 +47,58 @@ describe("values", () => {
     for (const large of ["x".repeat(200), new Uint8Array(200)]) {
       assertThrows(() => encodeValue([large, Symbol()], undefined, 100), Error, "at most 100");
     }
+  });
+
+  it("are read only up to the limit, whatever makes them long", () => {
+    for (
+      const [name, item] of [["at", new Date(2e12)], ["n".repeat(500), 1], ["n", 10n ** 99n], [
+        "n",
+        Math.PI,
+      ]]
+    ) {
+      let reads = 0;
+      const row = Object.defineProperty({}, name, { enumerable: true, get: () => (reads++, item) });
+      const fitting = 100_000 / encodeValue(row, READERS).length;
+      const error = assertThrows(() => encodeValue(Array(20_000).fill(row), READERS, 100_000));
+      assertEquals(error.reason, "tooLarge");
+      assert(reads < 2.5 * fitting, `${reads} reads, where ${fitting} rows fit`);
+    }
+  });
+
+  it("fit a limit of exactly their length, and are written as JSON writes them", () => {
+    fc.assert(
+      fc.property(
+        fc.jsonValue({ maxDepth: 3, stringUnit: fc.constantFrom("a", "\0", "\\", "\ud800", "é") }),
+        (json) => {
+          const text = JSON.stringify(json);
+          const tagged = `[${text},null,{"$bytes":{"Date":"5"}}]`;
+          for (
+            const [value, expected] of [[json, text], [
+              Object.assign([json], { 2: new Date(5) }),
+              tagged,
+            ]]
+          ) {
+            assertEquals(encodeValue(value, READERS, expected.length), expected);
+            assertThrows(() => encodeValue(value, READERS, expected.length - 1), Error, "at most");
+          }
+        },
+      ),
+      { seed: 1 },
+    );
+  });
+
+  it("may repeat a part, but not contain themselves", () => {
+    const repeated = Array(500).fill(RICH);
+    assertEquals(decodeValue(encodeValue(repeated, READERS)), repeated);
+    repeated.push(repeated);
+    assertThrows(() => encodeValue(repeated, READERS, 100_000), TypeError, "itself");
+  });
+
+  it("share one limit as the arguments of a call", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const args = [...Array(4).fill("x".repeat(9e6)), Symbol("not reached")];
+    await assertRefused(objects(a, "kind", () => ({ run() {} })).get("k").run(...args), "tooLarge");
+    assertEquals(assertThrows(() => packAll(args)).reason, "tooLarge");
   });
 
   it("have the same types in stores, settings and objects", async () => {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pack, unpack } from "../../cluster/clients/protocol.ts";
+import { packAll, unpack } from "../../cluster/clients/protocol.ts";
 import { inSpan, traceContext } from "../../kit/tracing.ts";
 import { labelOf } from "../../objects/failures.ts";
 import { assertName } from "../../objects/values.ts";
@@ -39,7 +39,7 @@ export async function openData(context: ClientContext): Promise<ClientData> {
 function clientObjects<T>(session: Session, kind: string): ClientObjects<T> {
   assertName("use objects", "kind", kind);
   const call = async (key: string, method: string, values: readonly unknown[]) => {
-    const [args, trace] = [values.map(pack), traceContext()];
+    const [args, trace] = [packAll(values), traceContext()];
     const { value } = await session.request({ type: "object", kind, key, method, args, trace });
     return unpack(value);
   };

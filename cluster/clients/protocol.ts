@@ -109,6 +109,16 @@ export function pack(value: unknown): string {
   return value === undefined ? "" : encodeValue(value, READERS, MAX_LENGTH);
 }
 
+/** Encodes the arguments of one call, which share the limit. */
+export function packAll(values: readonly unknown[]): readonly string[] {
+  let remaining = MAX_LENGTH;
+  return values.map((value) => {
+    const text = value === undefined ? "" : encodeValue(value, READERS, remaining);
+    remaining -= text.length;
+    return text;
+  });
+}
+
 /** Reads what {@link pack} wrote. */
 export function unpack(text: string): unknown {
   return text === "" ? undefined : decodeValue(text);

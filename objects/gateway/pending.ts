@@ -86,9 +86,14 @@ export class PendingCall extends PendingRequest {
     this.#method = method;
     this.#readers = readers;
     this.#trace = trace;
-    this.#args = args.map((arg) => encodeOptional(arg, readers));
-    this.bytes = this.#args.reduce((sum, { length }) => sum + length, method.length);
-    assertFits("call a method", "its arguments", this.bytes, MAX_MESSAGE_BYTES);
+    let bytes = method.length;
+    assertFits("call a method", "its name", bytes, MAX_MESSAGE_BYTES);
+    this.#args = args.map((arg) => {
+      const text = encodeOptional(arg, readers);
+      assertFits("call a method", "its arguments", bytes += text.length, MAX_MESSAGE_BYTES);
+      return text;
+    });
+    this.bytes = bytes;
   }
 
   send({ link }: Channel, ageMs: number): void {

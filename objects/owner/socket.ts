@@ -87,7 +87,7 @@ export class OwnedSocket {
    * plain data, or too large.
    */
   setData(data: unknown): void {
-    const text = encodeOptional(data, this.#services.readers);
+    const text = encodeOptional(data, this.#services.readers, 2 * MAX_DATA_BYTES);
     const isNew = text !== this.#syncedData;
     if (isNew) assertFits("set a socket's data", "it", sizeOf(text), MAX_DATA_BYTES);
     this.#data = data;

@@ -58,6 +58,18 @@ describe("objects: errors of methods", () => {
     assertEquals(depth, 17);
   });
 
+  it("drop a large field without encoding the rest of it", () => {
+    let reads = 0;
+    const response = [new Uint8Array(70_000), {
+      get rest() {
+        return reads++;
+      },
+    }];
+    const error = roundTrip(Object.assign(new Error("bad"), { response, small: 1 }));
+    assertEquals([Object.entries(error), reads], [[["small", 1]], 0]);
+    assertEquals(roundTrip(response[0]).message, "[object Uint8Array]");
+  });
+
   it("keep aggregated errors, and never claim that a handler did not run", () => {
     const all = roundTrip(new AggregateError([new URIError("a")], "all failed"));
     assertInstanceOf(all, AggregateError);

@@ -14,6 +14,8 @@ import { headersOf, listOf, type Message } from "./messages.ts";
 const MAX_LENGTH = 65_536;
 /** Limits the causes and aggregated errors below one error, which may form a cycle. */
 const MAX_NESTED_ERRORS = 16;
+/** Limits the fields that are examined, since each may be encoded up to the limit and then dropped. */
+const MAX_FIELDS = 256;
 const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError];
 
 type EncodedError = Pick<Message<"threw">, "error" | "details">;
@@ -71,15 +73,23 @@ export function encodeError(error: unknown): EncodedError {
 
 function summaryOf(error: unknown): readonly string[] {
   const { name = "Error", message = error } = Object(error) as Partial<Error>;
-  const summary = [name, message].map((part) => String(part).slice(0, MAX_LENGTH));
+  const summary = [name, message].map((part) =>
+    isLongList(part) ? Object.prototype.toString.call(part) : String(part).slice(0, MAX_LENGTH)
+  );
   // By name, as the error may come from another copy of the package.
   const reason = name === "ClusterError" && (error as ClusterError).reason;
-  return typeof reason === "string" ? [...summary, reason] : summary;
+  return typeof reason === "string" ? [...summary, reason.slice(0, MAX_LENGTH)] : summary;
+}
+
+/** Whether a value has too many elements to print or enumerate. */
+function isLongList(value: unknown): boolean {
+  return (Array.isArray(value) || ArrayBuffer.isView(value)) &&
+    (value as unknown[]).length > MAX_LENGTH;
 }
 
 function detailsOf(error: unknown, nestedErrors: { remaining: number }): Details {
   const details: Details = { summary: summaryOf(error), fields: [], nested: [] };
-  if (typeof error !== "object" || error === null) return details;
+  if (typeof error !== "object" || error === null || isLongList(error)) return details;
   const source = error as Record<string, unknown>;
   if (typeof source.stack === "string") details.stack = source.stack.slice(0, MAX_LENGTH);
   if (isHttpException(error)) {
@@ -89,24 +99,26 @@ function detailsOf(error: unknown, nestedErrors: { remaining: number }): Details
     details.http = { status, headers: isComplete ? listOf(relayedHeaders(res)) : undefined, body };
   }
   let length = 0;
-  for (const name of new Set(["code", "status", "cause", "errors", ...Object.keys(error)])) {
+  const names = Object.keys(error).slice(0, MAX_FIELDS);
+  for (const name of new Set(["code", "status", "cause", "errors", ...names])) {
     if (name === "name" || name === "message" || name === "stack") continue;
     try {
       const value = source[name];
       if (value === undefined) continue;
-      const list: unknown[] = Array.isArray(value) ? value : [value];
+      const list: unknown[] = Array.isArray(value) ? value.slice(0, MAX_LENGTH) : [value];
       if (list.some((one) => one instanceof Error)) {
         const nested = list.filter(() => nestedErrors.remaining-- > 0)
           .map((one) => detailsOf(one, nestedErrors));
-        if (nested.length > 0) details.nested.push([name, list === value ? nested : nested[0]!]);
+        if (nested.length > 0) {
+          details.nested.push([name, Array.isArray(value) ? nested : nested[0]!]);
+        }
         continue;
       }
-      const encoded = encodeValue(value);
-      if (length + name.length + encoded.length > MAX_LENGTH) continue;
+      const encoded = encodeValue(value, undefined, MAX_LENGTH - length - name.length);
       length += name.length + encoded.length;
       details.fields.push([name, encoded]);
     } catch {
-      // The field is not plain data, or its getter threw.
+      // The field is too large or not plain data, or its getter threw.
     }
   }
   return details;
