@@ -1,10 +1,11 @@
 import process from "node:process";
+import { isGranted } from "../../kit/environment.ts";
+import { cgroupLimitBytes } from "./cgroup.ts";
 
 const GIB = 1024 ** 3;
 
 interface Runtime {
   readonly Bun?: unknown;
-  readonly Deno?: { permissions: { querySync(permission: object): { state: string } } };
 }
 
 let cached: number | undefined;
@@ -24,13 +25,20 @@ function heapLimitBytes(): number {
 }
 
 function memoryLimitBytes(): number {
-  const permission = (globalThis as Runtime).Deno?.permissions.querySync({
-    name: "sys",
-    kind: "systemMemoryInfo",
-  });
-  if (permission !== undefined && permission.state !== "granted") return Infinity;
+  if (!isGranted({ name: "sys", kind: "systemMemoryInfo" })) return Infinity;
   return Math.min(
+    cgroupLimitBytes(readSystemFile),
     process.constrainedMemory?.() || Infinity,
     process.getBuiltinModule("node:os").totalmem() || Infinity,
   );
+}
+
+function readSystemFile(path: string): string {
+  // Deno opens /proc and /sys only with all permissions, and must not prompt for them.
+  if (!["read", "ffi"].every((name) => isGranted({ name }))) return "";
+  try {
+    return process.getBuiltinModule("node:fs").readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
 }
