@@ -6,30 +6,41 @@
  * survivors keep dialling the port of a copy that has gone, so other programs avoid it while any of
  * them runs. Only the process that has bound a port changes that port's files, so no lock is needed.
  *
+ * Without Unix sockets and file locks, `PROGRAM-PORT.pid` replaces the life sign and names the process.
+ *
  * @module
  */
-import { chmod, readdir, rm, writeFile } from "node:fs/promises";
+import { chmod, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { connect } from "node:net";
 import { join } from "node:path";
 import type { SupplementaryDiscovery } from "../../coordination/seeds/seed_list.ts";
+import { errorCode } from "../../kit/files/file_system.ts";
 import { hostPort } from "../../kit/ip.ts";
-import { isAlive, type LifeSign, type LifeSignKind, showLife } from "../../kit/lock/life_sign.ts";
+import { isAlive, type LifeSignKind, showLife } from "../../kit/lock/life_sign.ts";
+import { machineProcesses } from "../../kit/lock/process_table.ts";
 import { ensurePrivate, identifyProgram, type Program } from "./program.ts";
+
+interface Sign {
+  readonly kind: LifeSignKind | "pid";
+  end(): Promise<void>;
+}
 
 interface Entry {
   readonly path: string;
   readonly program: string;
   readonly port: number;
-  readonly kind: LifeSignKind | "port";
+  readonly kind: Sign["kind"] | "port";
 }
 
-const KINDS: readonly Entry["kind"][] = ["socket", "file", "port"];
+const KINDS: readonly Entry["kind"][] = ["socket", "file", "pid", "port"];
+const PROBE_TIMEOUT_MS = 3_000;
 /** The gap spares the ports that web servers commonly use. */
 const PORT_RANGES = [[7946, 7999], [18_000, 18_999]] as const;
 
 /** One member's registration among the copies of its program. */
 export class LocalCopies {
   readonly #program: Program;
-  #own: { readonly port: number; readonly sign: LifeSign } | undefined;
+  #own: { readonly port: number; readonly sign: Sign } | undefined;
   /** Serializes changes of the registration. */
   #changing: Promise<unknown> = Promise.resolve();
 
@@ -64,12 +75,7 @@ export class LocalCopies {
       await rm(path, { force: true });
     }
     await writeFile(pathOf("port"), `${globalThis.process.pid}\n`, { mode: 0o600 });
-    const sign = await showLife(pathOf);
-    if (sign === undefined) {
-      throw new Error(
-        `Cannot join as ${directory} supports neither sockets nor locks: set TMPDIR, or give 'listen'`,
-      );
-    }
+    const sign = await showLife(pathOf) ?? await writePidFile(pathOf("pid"));
     this.#own = { port, sign };
     await chmod(pathOf(sign.kind), 0o600);
   }
@@ -127,9 +133,29 @@ export class LocalCopies {
 /** In doubt a member counts as live: waiting for it is safe, and ignoring it is not. */
 async function livePorts(entries: readonly Entry[]): Promise<readonly number[]> {
   const found = await Promise.all(
-    entries.map(async ({ kind, path, port }) =>
-      kind !== "port" && await isAlive(kind, path).catch(() => true) ? [port] : []
+    entries.map(async (entry) =>
+      await isRunning(entry).catch((error) => errorCode(error) !== "ENOENT") ? [entry.port] : []
     ),
   );
   return found.flat();
+}
+
+async function isRunning({ kind, path, port }: Entry): Promise<boolean> {
+  if (kind !== "pid") return kind !== "port" && await isAlive(kind, path);
+  // Another process may have the id by now, and a listed copy that never responds blocks a bootstrap.
+  return await machineProcesses.runs(JSON.parse(await readFile(path, "utf8"))) &&
+    !await refusesConnections(port);
+}
+
+function refusesConnections(port: number): Promise<boolean> {
+  const socket = connect({ host: "127.0.0.1", port, timeout: PROBE_TIMEOUT_MS });
+  return new Promise<boolean>((resolve) => {
+    socket.on("connect", () => resolve(false)).on("timeout", () => resolve(false))
+      .on("error", (error) => resolve(errorCode(error) === "ECONNREFUSED"));
+  }).finally(() => socket.destroy());
+}
+
+async function writePidFile(path: string): Promise<Sign> {
+  await writeFile(path, JSON.stringify(await machineProcesses.self()), { mode: 0o600 });
+  return { kind: "pid", end: () => rm(path, { force: true }) };
 }

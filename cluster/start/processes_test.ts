@@ -1,9 +1,20 @@
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { chmodSync, existsSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { connect } from "node:net";
 import { once } from "node:events";
 import process from "node:process";
 import { describe, it } from "node:test";
+import { Started } from "../../cli/_harness.ts";
 import { listen } from "../../transport/listen.ts";
 import { needs } from "../../tests/_needs.ts";
 import { eventually, formed, Machine, mainFile, report, serversOf } from "./_harness.ts";
@@ -73,6 +84,50 @@ describe("copies of a program", ALL, () => {
       );
       await formed(b, c, d);
       assertEquals(await count(d), "4");
+    },
+  );
+
+  it(
+    "form one cluster without Unix sockets and SQLite, despite a reused process id",
+    SLOW,
+    async () => {
+      await using machine = new Machine();
+      const tmp = `${machine.tmp}/${"x".repeat(100)}`; // too long for a socket
+      mkdirSync(tmp);
+      const start = () => machine.start({ TMPDIR: tmp }, mainFile("no_sqlite"));
+      const [a, b] = [await start(), await start()];
+      await formed(a, b);
+      await Promise.all([kill(a), kill(b)]);
+      const folder = meetingPlace({ tmp });
+      const signs = readdirSync(folder).filter((name) => name.endsWith(".pid"));
+      assertEquals(signs.length, 2);
+      const reused = JSON.stringify({ pid: process.pid, began: "", boot: "", nonce: "" });
+      for (const name of signs) writeFileSync(`${folder}/${name}`, reused);
+      await formed(await start());
+    },
+  );
+
+  it(
+    "form one cluster when Bun has compiled them",
+    { ...SLOW, skip: !("Bun" in globalThis) },
+    async () => {
+      await using machine = new Machine();
+      const cwd = machine.tmp;
+      execFileSync(
+        process.execPath,
+        ["build", "--compile", mainFile("server"), "--outfile", "app"],
+        { cwd },
+      );
+      const copies = [1, 2].map(() =>
+        new Started([], { cwd, env: { TMPDIR: cwd } }, [`${cwd}/app`])
+      );
+      try {
+        await Promise.all(copies.map((copy) => copy.writes("out", '"url"')));
+        await formed(...copies.flatMap(serversOf));
+      } finally {
+        for (const { child } of copies) child.kill("SIGKILL");
+        await Promise.all(copies.map(({ ended }) => ended));
+      }
     },
   );
 

@@ -45,7 +45,16 @@ async function entryFile(): Promise<string> {
   } catch {
     // The REPL, standard input and --eval have no file.
   }
+  if (isCompiled(entry)) return await realpath(globalThis.process.execPath);
   throw new Error("the program has no entry file");
+}
+
+/** Whether the entry file is embedded in a single executable of Bun, Deno or Node. */
+function isCompiled(entry: string): boolean {
+  if ("Bun" in globalThis) return /^(\/\$bunfs|[A-Z]:[\\/]~BUN)[\\/]/.test(entry);
+  const { Deno } = globalThis as { Deno?: { build: { standalone?: boolean } } };
+  if (Deno !== undefined) return Deno.build.standalone === true;
+  return globalThis.process.getBuiltinModule("node:sea")?.isSea() === true;
 }
 
 /** Creates the directory if it is missing. @throws {Error} When another user could write to it. */

@@ -29,6 +29,18 @@ const flags: Readonly<Record<OpenMode, string>> = {
   exclusive: "wx+",
 };
 
+/** The errors of systems that cannot open or sync a directory, such as Windows, SMB and some FUSE mounts. None reports lost data. */
+const NO_DIRECTORY_SYNC: readonly string[] = [
+  "EACCES",
+  "EBADF",
+  "EINVAL",
+  "EISDIR",
+  "ENOSYS",
+  "ENOTSUP",
+  "EOPNOTSUPP",
+  "EPERM",
+];
+
 /**
  * Gives an error the code of POSIX where the runtime has only its number, which of the rarer ones, as that of a quota that is used up, is
  * `Unknown system error -122` on Node and `Disk quota exceeded (os error 122)` on Deno.
@@ -141,11 +153,14 @@ export const nodeFileSystem: FileSystem = {
   rename: (from, to) => promised(fs.promises.rename(from, to)),
   remove: (path) => promised(fs.promises.rm(path, { force: true })),
   async syncDirectory(path) {
-    const fd = await call<number>((done) => fs.open(path, "r", done));
+    let fd: number | undefined;
     try {
-      await call<void>((done) => fs.fsync(fd, done));
+      fd = await call<number>((done) => fs.open(path, "r", done));
+      await call<void>((done) => fs.fsync(fd!, done));
+    } catch (error) {
+      if (!NO_DIRECTORY_SYNC.includes(errorCode(error) ?? "")) throw error;
     } finally {
-      await call<void>((done) => fs.close(fd, done));
+      if (fd !== undefined) await call<void>((done) => fs.close(fd!, done));
     }
   },
 };

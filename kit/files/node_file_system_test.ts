@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import * as fs from "node:fs";
 import { constants, tmpdir } from "node:os";
@@ -20,6 +20,21 @@ describe("nodeFileSystem.makeDirectory()", needs("read", "write", "sys"), () => 
     } finally {
       fs.rmSync(root, { recursive: true });
     }
+  });
+});
+
+describe("nodeFileSystem.syncDirectory()", needs("read", "write", "sys"), () => {
+  it(
+    "accepts a file system that cannot sync directories",
+    { skip: process.platform !== "linux" },
+    async () => {
+      await nodeFileSystem.syncDirectory("/proc"); // its fsync fails with EINVAL
+    },
+  );
+
+  it("reports other failures", async () => {
+    const missing = join(tmpdir(), crypto.randomUUID());
+    assertEquals((await assertRejects(() => nodeFileSystem.syncDirectory(missing))).code, "ENOENT");
   });
 });
 
