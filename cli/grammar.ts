@@ -120,12 +120,12 @@ const DEFINITIONS = {
     options: ["secret-file", ...REMOTE_OPTIONS],
   },
   backup: {
-    help: "save stores, settings, objects, jobs and queues, while the cluster serves",
+    help: "save stores, settings, objects, jobs and queues; - is standard output",
     argument: "FILE",
     options: ["secret-file", ...REMOTE_OPTIONS],
   },
   restore: {
-    help: "load a backup into a cluster without data",
+    help: "load a backup into a cluster without data; - is standard input",
     argument: "FILE",
     options: ["secret-file", ...REMOTE_OPTIONS],
   },

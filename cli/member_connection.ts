@@ -37,11 +37,12 @@ const CHANGES: readonly OperatorRequest["type"][] = [
 export class NoHandshake extends Failure {}
 
 /** An authenticated stream. */
-export interface MemberConnection<M> extends AsyncDisposable {
+export interface MemberConnection<M> {
   readonly stream: MessageStream<M>;
   /** @throws {Failure} When the member is lost, or the time is over. */
   receive(): Promise<M | Uint8Array>;
   abort(): void;
+  close(): Promise<void>;
 }
 
 /** Connects to the member that responded last. @throws {Failure} */
@@ -76,7 +77,7 @@ export async function connect<M extends object>(
         throw new Failure("failed", failure ?? `the member at ${addr} was lost: ${wordOf(error)}`);
       }),
     abort: () => conn.abort(),
-    async [Symbol.asyncDispose]() {
+    async close() {
       clearTimeout(timer);
       conn.abort();
       await protocols.close();
@@ -110,22 +111,26 @@ export class Operator {
 
   /** Yields the results of a request. @throws {Failure} */
   async *results<T>(request: OperatorRequest): AsyncGenerator<T> {
-    await using connection = await connect<OperatorMessage>(
+    const connection = await connect<OperatorMessage>(
       this.#remote,
       OPERATOR_PROTOCOL,
       this.#options,
     );
     connection.stream.send(request).catch(() => {}); // receiving fails too
     const chunks: Uint8Array[] = [];
-    while (true) {
-      const message = await connection.receive().catch((error) => {
-        if (!CHANGES.includes(request.type)) throw error;
-        throw new Failure("failed", `${error.message}. It may still be carried out`);
-      });
-      if (ArrayBuffer.isView(message)) chunks.push(message);
-      else if (message.type === "error") throw new Failure("failed", message.message);
-      else if (message.type !== "result") return;
-      else yield JSON.parse(Buffer.concat(chunks.splice(0)).toString());
+    try {
+      while (true) {
+        const message = await connection.receive().catch((error) => {
+          if (!CHANGES.includes(request.type)) throw error;
+          throw new Failure("failed", `${error.message}. It may still be carried out`);
+        });
+        if (ArrayBuffer.isView(message)) chunks.push(message);
+        else if (message.type === "error") throw new Failure("failed", message.message);
+        else if (message.type !== "result") return;
+        else yield JSON.parse(Buffer.concat(chunks.splice(0)).toString());
+      }
+    } finally {
+      await connection.close();
     }
   }
 

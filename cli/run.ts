@@ -5,7 +5,7 @@ import { wordOf } from "../kit/pure/words.ts";
 import { EXIT, Failure, type Outcome } from "./failure.ts";
 import { type CommandName, helpOf, PROGRAM } from "./grammar.ts";
 import { Invocation } from "./invocation.ts";
-import { note, print, printable, printJson } from "./terminal.ts";
+import { note, print, printable, printJson, stdoutUse } from "./terminal.ts";
 
 type Handler = (invocation: Invocation) => Outcome | Promise<Outcome>;
 
@@ -48,6 +48,7 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
  */
 export async function run(args: readonly string[]): Promise<number> {
   const invocation = new Invocation(args);
+  stdoutUse.isBinary = false;
   process.stdout.off("error", outputFailed).on("error", outputFailed);
   try {
     assertSupportedRuntime("run");
@@ -74,8 +75,9 @@ async function outcomeOf(invocation: Invocation): Promise<Outcome> {
   return "done";
 }
 
-/** A closed pipe, as with `head`, is not a failure. */
+/** A closed pipe, as with `head`, is not a failure for text. */
 function outputFailed(error: Error & { readonly code?: string }): void {
+  if (stdoutUse.isBinary) return; // the command fails by its own write
   if (error.code === "EPIPE") process.exit();
   note([`${PROGRAM}: cannot write the output: ${error.message}`]);
   process.exit(EXIT.failed);

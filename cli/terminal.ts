@@ -55,9 +55,13 @@ function widthOf(text: string): number {
     .reduce((width, one) => width + (WIDE.test(one) ? 2 : 1), 0);
 }
 
+/** While a command sends binary data to stdout, its result goes to stderr. */
+export const stdoutUse: { isBinary: boolean } = { isBinary: false };
+
 /** Writes a result. */
 export function print(lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(""));
+  if (stdoutUse.isBinary) note(lines);
+  else process.stdout.write(lines.map((line) => `${line}\n`).join(""));
 }
 
 /** Resolves when the reader of stdout has caught up. */

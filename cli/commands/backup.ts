@@ -3,14 +3,12 @@
  *
  * @module
  */
-import { createReadStream } from "node:fs";
-import { open, rename, rm } from "node:fs/promises";
-import process from "node:process";
-import { readBackup } from "../../cluster/backup/format.ts";
 import { BACKUP_PROTOCOL, type Message } from "../../cluster/backup/protocol.ts";
 import type { BackupProgress } from "../../cluster/backup/types.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import type { MessageStream } from "../../transport/rpc/message_stream.ts";
+import { openInput } from "../backup_input.ts";
+import { openOutput } from "../backup_output.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { connect } from "../member_connection.ts";
@@ -20,49 +18,49 @@ import { note, print, printable, printJson } from "../terminal.ts";
 
 const PROGRESS_INTERVAL_MS = 1_000;
 
-/** Replaces the file only when the backup is complete and on the disk. */
+/** `backup FILE`. */
 export async function backup(invocation: Invocation): Promise<Outcome> {
-  const path = invocation.argument;
-  const partial = `${path}.${process.pid}.partial`;
-  const file = await open(partial, "wx", 0o600).catch((error) => {
-    throw new Failure("usage", `cannot write ${path}: ${wordOf(error)}`);
-  });
-  const interrupted = () => void rm(partial, { force: true }).finally(() => process.exit(130));
-  process.once("SIGINT", interrupted);
+  const output = await openOutput(invocation.argument);
+  const writing = async (act: () => void | Promise<void>) => {
+    try {
+      await act();
+    } catch (error) {
+      throw new Failure("failed", `cannot write the backup: ${wordOf(error)}`);
+    }
+  };
   try {
+    let bytes = 0;
     const { entries } = await converse(
       invocation,
       (stream) => stream.send({ type: "backup" }),
-      (bytes) => file.writeFile(bytes),
+      (chunk) => {
+        bytes += chunk.length;
+        return writing(() => output.write(chunk));
+      },
     );
-    await file.sync();
-    const { size } = await file.stat();
-    await rename(partial, path);
-    return report(invocation, "Saved", { entries, bytes: size });
+    await writing(output.commit);
+    return report(invocation, "Saved", { entries, bytes });
   } finally {
-    process.off("SIGINT", interrupted);
-    await file.close();
-    await rm(partial, { force: true });
+    await output.close();
   }
 }
 
-/** Verifies the whole file before the cluster hears of it. */
+/** `restore FILE`. */
 export async function restore(invocation: Invocation): Promise<Outcome> {
-  const path = invocation.argument;
-  const chunks = createReadStream(path)[Symbol.asyncIterator]();
+  const input = await openInput(invocation.argument);
   try {
-    for await (const _ of readBackup(async () => (await chunks.next()).value));
-  } catch (error) {
-    throw new Failure("usage", `${path}: ${wordOf(error)}`);
+    const progress = await converse(invocation, async (stream) => {
+      await stream.send({ type: "restore" });
+      try {
+        for (let bytes; (bytes = await input.read()) !== undefined;) await stream.send(bytes);
+      } finally {
+        await stream.send({ type: "end" });
+      }
+    });
+    return report(invocation, "Restored", progress);
   } finally {
-    await chunks.return?.();
+    await input.close();
   }
-  const progress = await converse(invocation, async (stream) => {
-    await stream.send({ type: "restore" });
-    for await (const bytes of createReadStream(path)) await stream.send(bytes);
-    await stream.send({ type: "end" });
-  });
-  return report(invocation, "Restored", progress);
 }
 
 /** `cancel-restore`. */
@@ -76,7 +74,7 @@ export async function cancelRestore(invocation: Invocation): Promise<Outcome> {
 function report(invocation: Invocation, verb: string, progress: BackupProgress): Outcome {
   const file = invocation.argument;
   if (invocation.has("json")) printJson({ file, ...progress });
-  else print([printable(`${verb} ${file}: ${describe(progress)}.`)]);
+  else print([printable(`${verb} ${file === "-" ? "the backup" : file}: ${describe(progress)}.`)]);
   return "done";
 }
 
@@ -96,18 +94,22 @@ async function converse(
   const timeoutMs = invocation.timeoutMs(Infinity);
   const remote = new Remote(invocation);
   await remote.clusterStatus();
-  await using connection = await connect<Message>(remote, BACKUP_PROTOCOL, { secret, timeoutMs });
+  const connection = await connect<Message>(remote, BACKUP_PROTOCOL, { secret, timeoutMs });
   // If the member stops reading, its error says why.
   send(connection.stream).catch((error) => error?.code !== undefined && connection.abort());
   let progress: BackupProgress = { entries: 0, bytes: 0 };
-  for (let nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;;) {
-    const message = await connection.receive();
-    if (ArrayBuffer.isView(message)) await onBytes?.(message);
-    else if (message.type === "error") throw new Failure("failed", message.message);
-    else if (message.type !== "progress") return progress;
-    else progress = { entries: message.entries, bytes: message.bytes };
-    if (performance.now() < nextNoteMs || invocation.has("json")) continue;
-    nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;
-    note([describe(progress)]);
+  try {
+    for (let nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;;) {
+      const message = await connection.receive();
+      if (ArrayBuffer.isView(message)) await onBytes?.(message);
+      else if (message.type === "error") throw new Failure("failed", message.message);
+      else if (message.type !== "progress") return progress;
+      else progress = { entries: message.entries, bytes: message.bytes };
+      if (performance.now() < nextNoteMs || invocation.has("json")) continue;
+      nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;
+      note([describe(progress)]);
+    }
+  } finally {
+    await connection.close();
   }
 }

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
+import { gzipSync } from "node:zlib";
 import { exclusive, objects, once } from "../../objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
@@ -111,6 +112,32 @@ describe("backup() and restore()", () => {
     await assertRefused(x.restore(streamOf(bytes)), "notEmpty");
     assertEquals([await x.store("mine").get("k"), x.leadership("k").token], [1, token]);
   });
+
+  it("name the stores that are in the way, and replace the entries of caches", async () => {
+    const bytes = await backupOf(1);
+    const { members: [x, y] } = await clusterOf("xy");
+    const pages = y.store("pages", { evict: "lru" });
+    const others = [y.store("sessions"), y.store("hits")];
+    for (const store of [pages, ...others]) await store.set("k", 1);
+    await assertRefused(
+      x.restore(streamOf(bytes)),
+      "notEmpty",
+      'of the store "hits", the store "sessions":',
+    );
+    for (const store of others) await store.clear();
+    await assertRefused(x.restore(streamOf(bytes.subarray(1))), "badBackup");
+    assertEquals(await pages.get("k"), 1);
+    await x.restore(streamOf(gzipSync(bytes)));
+    assertEquals([await y.store("s").get("0"), await pages.get("k")], [PAGE, undefined]);
+  });
+
+  for (const maxProtocol of [2, 3]) {
+    it(`refuse a cluster whose only data is an alarm, at level ${maxProtocol}`, async () => {
+      const { members: [x] } = await clusterOf("x", { maxProtocol });
+      await declare(x, []).get("ada").remind();
+      await assertRefused(x.restore(streamOf(await backupOf(1))), "notEmpty", "objects");
+    });
+  }
 
   it("leave nothing behind after a wrong checksum, an abort, or a full budget", async () => {
     const bytes = await backupOf(300);

@@ -25,9 +25,20 @@ export type Frame =
   /** The largest fencing token that had been issued. */
   | { readonly type: "token"; readonly content: number };
 
+/** Returns the next bytes of an input, or `undefined` at its end. */
+export type ReadChunk = () => Promise<Uint8Array | undefined>;
+
 const FORMAT = 1;
 const MAGIC_PREFIX = "@ck/cluster backup ";
 const MAGIC = Buffer.from(`${MAGIC_PREFIX}${FORMAT}\n`);
+/** The first bytes of other formats. */
+const ARCHIVES: Readonly<Record<string, string>> = {
+  bzip2: "BZh",
+  gzip: "\x1f\x8b",
+  xz: "\xfd7zXZ",
+  zip: "PK\x03\x04",
+  zstd: "\x28\xb5\x2f\xfd",
+};
 /** The index is the type's byte. */
 const TYPES = ["checksum", "policies", "entries", "setting", "token"] as const;
 const HEADER_BYTES = 5;
@@ -88,7 +99,7 @@ export async function* writeBackup(frames: AsyncIterable<Uint8Array>): AsyncGene
  * @throws {ClusterError} `badBackup`.
  */
 export async function* readBackup(
-  read: () => Promise<Uint8Array | undefined>,
+  read: ReadChunk,
 ): AsyncGenerator<Frame> {
   const hash = sha256.create();
   const take = exactly(read);
@@ -99,13 +110,7 @@ export async function* readBackup(
     return bytes;
   };
   const magic = await take(MAGIC.length);
-  if (!magic.equals(MAGIC)) {
-    throw damaged(
-      magic.length === MAGIC.length && String(magic).startsWith(MAGIC_PREFIX)
-        ? `its format is not ${FORMAT}: restore it with a later release`
-        : "it does not start like one",
-    );
-  }
+  if (!magic.equals(MAGIC)) throw damaged(diagnose(magic.toString("latin1")));
   hash.update(magic);
   for (;;) {
     const header = await takeHashed(HEADER_BYTES);
@@ -115,10 +120,33 @@ export async function* readBackup(
       yield decodeFrame(type, await takeHashed(length));
       continue;
     }
-    // One byte more, which must not be there.
-    if (length === hash.outputLen && (await take(length + 1)).equals(hash.digest())) return;
-    throw damaged("its checksum is wrong");
+    if (length !== hash.outputLen) throw damaged("a frame is corrupt");
+    const checksum = await take(length);
+    if (checksum.length < length) throw damaged("it is truncated within its checksum");
+    if (!checksum.equals(hash.digest())) throw damaged("its checksum is wrong");
+    if ((await take(1)).length > 0) throw damaged("other data follows its checksum");
+    return;
   }
+}
+
+/** Explains why the first bytes of an input, as Latin-1, are not the magic line. */
+function diagnose(start: string): string {
+  if (start === "") return "it is empty";
+  if (String(MAGIC).startsWith(start)) return "it is truncated";
+  const version = start.startsWith(MAGIC_PREFIX) ? start.slice(MAGIC_PREFIX.length) : "";
+  if (/^([2-9]\n|[1-9]\d)$/.test(version)) {
+    return `its format is not ${FORMAT}: restore it with a later release`;
+  }
+  if (version.endsWith("\r")) {
+    return "it is damaged by a conversion of line endings (CRLF): copy the original in binary mode";
+  }
+  if (/^(\xef\xbb\xbf@c|(\xff\xfe)?@\0c|(\xfe\xff)?\0@\0c)/.test(start)) {
+    return "it is damaged by a conversion to Unicode text, as by an editor or PowerShell's >: use the original, or back up to a named file";
+  }
+  const [archive] = Object.entries(ARCHIVES).find(([, magic]) => start.startsWith(magic)) ?? [];
+  return archive === undefined
+    ? "it does not start like one"
+    : `it is compressed with ${archive}: decompress it first`;
 }
 
 function decodeFrame(type: Frame["type"], payload: Uint8Array): Frame {
@@ -134,15 +162,12 @@ function decodeFrame(type: Frame["type"], payload: Uint8Array): Frame {
 }
 
 /** Returns a function that reads so many bytes, or fewer at the end of the input. */
-function exactly(read: () => Promise<Uint8Array | undefined>): (length: number) => Promise<Buffer> {
+function exactly(read: ReadChunk): (length: number) => Promise<Buffer> {
   let rest: Uint8Array | undefined = new Uint8Array();
   return async (length) => {
     const bytes = Buffer.allocUnsafe(length);
     let at = 0;
     while (rest !== undefined) {
-      if (!ArrayBuffer.isView(rest)) {
-        throw new TypeError("Cannot read the backup as its chunks must be bytes");
-      }
       const part: Uint8Array = rest.subarray(0, length - at);
       bytes.set(part, at);
       at += part.length;

@@ -74,6 +74,23 @@ describe("the format of backups", () => {
     }
   });
 
+  it("names what has happened to a file", async () => {
+    const text = (await encoded([])).toString("latin1");
+    for (
+      const [bad, cause] of [
+        ["", "empty"],
+        [text.slice(0, 9), "truncated"],
+        [text.slice(0, -1), "truncated"],
+        [`${text}\n`, "other data follows"],
+        [text.replaceAll("\n", "\r\n"), "line endings"],
+        [text.replace("\n", " "), "does not start like one"],
+        [`\xef\xbb\xbf${text}`, "Unicode"],
+        [`\xff\xfe${[...text].join("\0")}`, "Unicode"],
+        ["\x28\xb5\x2f\xfd", "zstd"],
+      ]
+    ) await assertRejects(() => decoded(Buffer.from(bad, "latin1")), ClusterError, cause);
+  });
+
   it("names a later format", async () => {
     await assertRejects(
       () => decoded(Buffer.from("@ck/cluster backup 2\n")),

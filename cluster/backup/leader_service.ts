@@ -11,6 +11,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { pause, within } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import type { Write } from "../../store/core/change.ts";
+import { storeNamespace } from "../../store/core/keys.ts";
 import type { PointInTime } from "../../store/core/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
 import type { Table } from "../../store/table/table.ts";
@@ -33,6 +34,8 @@ export interface Page {
 interface Calls {
   read: [{ readonly after?: Pick<Page, "snapshot" | "index"> | undefined }, Page];
   hasData: [{ readonly restore: string | undefined }, boolean];
+  /** From protocol level 3. Responds with some of the namespaces whose user data is not evictable. */
+  occupied: [{ readonly restore: string | undefined }, readonly string[]];
   load: [{ readonly restore: string; readonly entries: readonly BackupEntry[] }, "done" | "full"];
   /** Responds whether the partition is empty now. */
   clear: [{ readonly restore: string }, boolean];
@@ -47,6 +50,7 @@ const BACKUP = jsonMethod<LeaderRequest, unknown>("backup", "bulk");
 /** Responds once a member has applied a version of the state. */
 const APPLIED = jsonMethod<number, null>("backup.applied", "control");
 const PAGE_BYTES = 256 * 1024;
+const MAX_NAMESPACES = 64;
 const MAX_SNAPSHOTS = 8;
 const SNAPSHOT_IDLE_MS = 10_000;
 const TIMEOUT_MS = 90_000;
@@ -134,6 +138,7 @@ export class LeaderService {
       this.#context.state.restore?.id === (request.type === "read" ? undefined : request.restore);
     if (epoch === undefined || !isCurrent()) return null;
     if (request.type !== "load" && !data.hasData(partition)) {
+      if (request.type === "occupied") return [];
       return request.type === "read" ? pageOf("", 0, [], true) : request.type === "clear";
     }
     const leader = await data.settledLeader(partition, epoch);
@@ -143,6 +148,16 @@ export class LeaderService {
         return this.#read(leader, request.after);
       case "hasData":
         return leader.replica.entries.tables.values().some(hasUserData);
+      case "occupied": {
+        const { stores = [] } = this.#context.state;
+        const caches = new Set(
+          stores.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),
+        );
+        return leader.replica.entries.tables.values().filter(hasUserData).map(({ prefix }) =>
+          prefix
+        )
+          .filter((namespace) => !caches.has(namespace)).take(MAX_NAMESPACES).toArray();
+      }
       case "load":
         return await append(
           leader,

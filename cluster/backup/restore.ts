@@ -10,9 +10,11 @@ import type { StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
 import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { listed } from "../../kit/pure/words.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import { type BackupEntry, damaged, readBackup } from "./format.ts";
-import { isJob, placementKeyOf } from "./keys.ts";
+import { type BackupEntry, damaged, readBackup, type ReadChunk } from "./format.ts";
+import { gunzipIfNeeded } from "./gzip.ts";
+import { describeNamespace, isJob, placementKeyOf } from "./keys.ts";
 import type { LeaderService } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
 
@@ -32,10 +34,11 @@ export class Restore {
   }
 
   /** Loads a backup. After a failure it deletes what it has loaded, if it still can. */
-  async run(read: () => Promise<Uint8Array | undefined>, options: BackupOptions): Promise<void> {
+  async run(input: ReadChunk, options: BackupOptions): Promise<void> {
     const { signal } = options;
     signal?.throwIfAborted();
     if (levelOf(this.#context.state) < 2) throw upgradePending(this.#context.state, "restore");
+    const read = gunzipIfNeeded(input);
     let bytes = 0;
     const frames = readBackup(async () => {
       const chunk = await (signal ? abortable(read(), signal) : read());
@@ -49,9 +52,10 @@ export class Restore {
     if (this.#context.state.restore === undefined) await this.#assertEmpty(undefined, signal);
     await this.#begin();
     try {
-      if (this.#context.state.restore?.hasData) await this.#clear();
-      else await this.#assertEmpty(this.#id, signal);
+      if (!this.#context.state.restore?.hasData) await this.#assertEmpty(this.#id, signal);
       await this.#mark({ phase: "load" });
+      // Removes an unfinished restore's entries, and cached values that predate the restored data.
+      await this.#clear();
       const policies: readonly StoreRecord[] = first.value.content;
       // Caches must evict while they load. Other limits could refuse data that the source held.
       await this.#configure(policies.filter(({ evict }) => evict));
@@ -148,13 +152,21 @@ export class Restore {
   }
 
   async #assertEmpty(restore: string | undefined, signal: AbortSignal | undefined): Promise<void> {
+    const owners = new Set<string>();
     await this.#forEachPartition(async (partition) => {
-      if (!await this.#leaders.call("hasData", partition, { restore }, signal)) return;
-      throw new ClusterError(
-        "notEmpty",
-        "Cannot restore as the cluster has data of stores, objects or queues: restore into a new cluster",
-      );
+      if (levelOf(this.#context.state) >= 3) {
+        const namespaces = await this.#leaders.call("occupied", partition, { restore }, signal);
+        for (const namespace of namespaces) owners.add(describeNamespace(namespace));
+      } else if (await this.#leaders.call("hasData", partition, { restore }, signal)) {
+        owners.add("stores, objects or queues");
+      }
     });
+    if (owners.size === 0) return;
+    const names = listed([...owners].sort(), ", ");
+    throw new ClusterError(
+      "notEmpty",
+      `Cannot restore as the cluster has data of ${names}: delete that data, or restore into a new cluster`,
+    );
   }
 
   async #clear(): Promise<void> {
