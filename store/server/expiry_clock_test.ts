@@ -1,0 +1,30 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { ExpiryClock } from "./expiry_clock.ts";
+
+describe("the expiry clock", () => {
+  for (
+    const [own, peers, expected] of [
+      [0, [60, 70], 60],
+      [90, [60, 70], 70],
+      [0, [0, 60], 0],
+      [55, [60, 60], 55],
+      [0, [60], 0],
+      [0, [0, 60, 70, 80], 60],
+      [0, [0, 60, 70], 0],
+    ]
+  ) {
+    it(`stamps entries with ${expected} s at ${own} s, among peers at ${peers.join(", ")} s`, async () => {
+      const clock = new ExpiryClock({
+        wallMs: () => 1_000 * own,
+        clock: { now: () => 0, setTimer: () => () => {} },
+        local: { member: "self", leaseMs: 1_000 },
+        state: { members: peers.map((_, i) => ({ id: `${i}`, addr: `${i}`, session: 1 })) },
+        rpc: { respond() {}, request: (addr) => Promise.resolve(1_000 * peers[addr]) },
+      });
+      await new Promise((resolve) => clock.afterCheck(resolve));
+      const { wallMs, expiryMs } = clock.now(true);
+      assertEquals([wallMs, expiryMs], [1_000 * expected, own === expected ? wallMs : -Infinity]);
+    });
+  }
+});
