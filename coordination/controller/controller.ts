@@ -20,6 +20,7 @@ import type {
   RenewRequest,
 } from "./messages.ts";
 import { type QueryReplicas, recoverReplicas } from "./replica_recovery.ts";
+import { readLogEnds } from "./replica_query.ts";
 import { permits } from "../core/levels.ts";
 
 /** The consensus log that orders a controller's commands. */
@@ -254,6 +255,7 @@ export class Controller {
           wallMs(),
           this.#options.maxLevel?.() ?? Infinity,
         );
+        this.#confirmReplicas(term);
         if (command === undefined) break;
         const outcome = await this.#propose(command);
         if (!outcome?.done) continue;
@@ -272,6 +274,16 @@ export class Controller {
       }
     } finally {
       this.#reconciling = false;
+    }
+  }
+
+  #confirmReplicas({ retention }: ControllerTerm): void {
+    const { clock, queryReplicas } = this.#options;
+    for (const query of retention.queries(clock.now())) {
+      void readLogEnds(query, queryReplicas).then((reports) => {
+        retention.settled(query, reports, clock.now());
+        this.changed();
+      });
     }
   }
 

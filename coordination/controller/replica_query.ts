@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ConfirmationQuery, LogReport } from "../core/replica_retention.ts";
 
 /** Asks for the surviving replicas of partitions. */
 export interface ReplicaQuery {
@@ -12,13 +13,26 @@ export interface ReplicaQuery {
   readonly reign: number;
 }
 
-/** A member's replica of a partition that is in recovery. */
-export interface ReplicaReport {
-  readonly partition: number;
-  /** `member#added`. */
-  readonly copy: string;
-  /** Leader epoch and index of the last log entry. */
-  readonly last: readonly [reign: number, position: number];
+/** A member's complete replica of a partition. */
+export interface ReplicaReport extends LogReport {
   /** Whether the member also has the application-managed data. */
   readonly isCarried: boolean;
+}
+
+/** It fences no leader, and only a process that has never had a session refuses it. */
+const LOWEST_EPOCH = 1;
+
+/** Reads where a member's logs end. Resolves with `undefined` if it gives no valid response. */
+export async function readLogEnds(
+  { addr, partitions }: ConfirmationQuery,
+  ask: (addr: string, request: ReplicaQuery) => Promise<unknown>,
+): Promise<readonly LogReport[] | undefined> {
+  try {
+    const reports = await ask(addr, { type: "copies", partitions, reign: LOWEST_EPOCH });
+    return Array.isArray(reports) && reports.every((one) => Array.isArray(one?.last))
+      ? reports
+      : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -7,6 +7,7 @@ import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
 import { Quarantines } from "./quarantines.ts";
 import { Rebalancer } from "./rebalancer.ts";
+import type { ReplicaRetention } from "./replica_retention.ts";
 import { ExpiryTracker } from "./session_expiry.ts";
 import {
   hasOnlyDurableReplica,
@@ -69,6 +70,11 @@ export class ControllerTerm {
     this.#quarantines = new Quarantines(leaseMs, evictAfterMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
     this.#rebalancer = new Rebalancer(longestMs, nowMs, rebalanceDelayMs);
+  }
+
+  /** The removals of replicas that wait for confirmation. */
+  get retention(): Pick<ReplicaRetention, "queries" | "settled"> {
+    return this.#rebalancer.retention;
   }
 
   /** Records a renewal. @returns The response, unless a session must be opened first. */

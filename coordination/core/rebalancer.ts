@@ -29,7 +29,8 @@ export class Rebalancer {
   readonly #delayMs: number;
   readonly #window = new TransferWindow();
   readonly #backoff = new HandoffBackoff();
-  readonly #retention: ReplicaRetention;
+  /** Removals of surplus replicas wait for the responses to its queries. */
+  readonly retention: ReplicaRetention = new ReplicaRetention();
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
@@ -44,7 +45,6 @@ export class Rebalancer {
    */
   constructor(leaseMs = 0, nowMs = 0, delayMs: number = BALANCE_DELAY_MS) {
     this.#delayMs = delayMs;
-    this.#retention = new ReplicaRetention(leaseMs);
     this.#leasesExpiredMs = nowMs + leaseMs;
   }
 
@@ -81,7 +81,6 @@ export class Rebalancer {
     if (state.members !== this.#members) {
       const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
-      this.#retention.observe(state, nowMs);
       if (grew) {
         this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
         this.#backoff.clear();
@@ -111,7 +110,7 @@ export class Rebalancer {
       );
     }
     const moved = this.#moved(state, mayBalance, nowMs, wallMs) ?? this.#placed(state, wallMs);
-    if (moved === undefined && nowMs >= Math.max(this.#backoff.untilMs, this.#retention.untilMs)) {
+    if (moved === undefined && nowMs >= this.#backoff.untilMs && !this.retention.isWaiting) {
       this.#idle = { state, mayBalance };
     }
     return moved;
@@ -148,7 +147,7 @@ export class Rebalancer {
 
   #moved(state: State, mayBalance: boolean, nowMs: number, wallMs: number): Assign | undefined {
     const holders = state.members.filter(canHostReplicas);
-    if (holders.length === 0) return undefined;
+    if (holders.length === 0) return void this.retention.admit(state, new Map());
     const { replicas, repairs, moves, surplus, lost } = this.#planOf(state);
     const ids = idsByName(state.members);
     const members = new Map(state.members.map((member) => [member.id, member]));
@@ -198,6 +197,7 @@ export class Rebalancer {
       const behind = changes.get(partition)?.behind ?? record.behind.map(({ member }) => member);
       change(partition, { behind: [...behind, ids.get(to)!] });
     }
+    const removals = new Map<number, MemberId>();
     for (const { partition, member } of surplus) {
       const record = state.partitions[partition]!;
       const isAwaited = ({ member: id }: Replica) =>
@@ -205,11 +205,11 @@ export class Rebalancer {
       // Wait until the new replicas are in sync.
       if (changes.has(partition) || record.behind.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
-      if (!this.#retention.admit(record, ids.get(member)!, members, nowMs)) continue;
-      change(partition, {
-        synced: without(record.synced, ids.get(member)!),
-        behind: without(record.behind, ids.get(member)!),
-      });
+      if (!removals.has(partition)) removals.set(partition, ids.get(member)!);
+    }
+    for (const partition of this.retention.admit(state, removals)) {
+      const [{ synced, behind }, id] = [state.partitions[partition]!, removals.get(partition)!];
+      change(partition, { synced: without(synced, id), behind: without(behind, id) });
     }
     requestHandoffs(state, { replicas, ids, mayBalance }, (partition, { next }) => {
       const { member: from, token } = state.partitions[partition]!.leader!;

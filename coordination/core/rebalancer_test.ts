@@ -19,6 +19,10 @@ function settle(log: Log, control: Rebalancer, nowMs: number): number {
         any = log.do({ type: "copied", member, copies: [[partition, added]] }).done || any;
       }
     });
+    for (const query of control.retention.queries(nowMs)) {
+      control.retention.settled(query, [], nowMs);
+      any = true;
+    }
     if (!any) return steps;
   }
   throw new Error("It never comes to an end");
@@ -56,37 +60,6 @@ describe("Rebalancer", () => {
       const { changes } = new Rebalancer().next(state, 0, 0);
       assertEquals(changes.filter(({ synced }) => synced !== undefined), []);
     }
-  });
-
-  it("keeps a leaving member's replica for a lease after the others returned with their disks", () => {
-    const log = new Log().bootstrap(1);
-    for (const id of ["a~1", "b~1"]) log.join(id, { disk: "works" });
-    const [a, b] = log.state.members;
-    const stateWith = (added, changes = {}) => ({
-      ...log.state,
-      members: [{ ...a, ...changes }, { ...b, leaving: "for-good" }],
-      partitions: [{
-        number: 2,
-        synced: [a, b].map(({ id }) => ({ member: id, added })),
-        behind: [],
-        leader: { member: a.id, session: a.session.number, token: 2 },
-        data: true,
-        stored: 1,
-      }],
-    });
-    const drops = (control, state, nowMs) =>
-      control.next(state, nowMs, nowMs)?.changes.some(({ synced }) => synced?.length === 1) ===
-        true;
-    const [control, state] = [new Rebalancer(100), stateWith(1)];
-    assertEquals([0, 1, 99, 100].map((nowMs) => drops(control, state, nowMs)), [
-      false,
-      false,
-      false,
-      true,
-    ]);
-    assert(!drops(new Rebalancer(100), stateWith(a.session.number + 1), 0)); // an earlier term's
-    assert(drops(new Rebalancer(100), stateWith(log.state.version + 1), 0));
-    assert(drops(new Rebalancer(100), stateWith(1, { disk: undefined }), 0));
   });
 
   it("spreads replicas and leaders evenly, a delay after the last join", () => {

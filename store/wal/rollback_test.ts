@@ -74,6 +74,28 @@ describe("restored disks", () => {
     });
   }
 
+  for (const how of ["drain", "leave"]) {
+    it(`lose nothing to a ${how} that begins while the crashed member has its session`, async () => {
+      const { world, disks, join } = withDisks();
+      await join("witness", { weight: 0 });
+      const b = await join("b");
+      await join("a");
+      await world.advance(5_000);
+      await write(b, "first");
+      await world.advance(2_000);
+      const restore = disks.get("a").snapshot();
+      await write(b, "second");
+      await world.advance(2_000);
+      world.crash("a");
+      restore();
+      const ended = how === "drain" ? b.drain("b") : b.leave();
+      const a = await join("a");
+      await ended;
+      await world.advance(10_000);
+      assertEquals(await countsOf([a]), [60]);
+    });
+  }
+
   it("that outvote an intact member make it rejoin, although it never restarted", async () => {
     const { world, disks, join, members: [a] } = await started();
     const restore = disks.get("b").snapshot();

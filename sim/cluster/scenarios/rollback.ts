@@ -25,6 +25,16 @@ export const scenario: Scenario = {
       }],
     },
     {
+      name: "drop-unconfirmed",
+      what: "A drain drops a replica although the one that remains has just crashed.",
+      trips: "is lost",
+      patches: [{
+        file: "coordination/core/replica_retention.ts",
+        search: "if (isConfirmed(removal)) admitted",
+        replace: "admitted",
+      }],
+    },
+    {
       name: "epochs-reused",
       what: "A restored cluster issues the epochs again that it has forgotten.",
       patches: [{

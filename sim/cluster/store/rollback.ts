@@ -1,9 +1,5 @@
-import {
-  memberOf,
-  memberWithSession,
-  NO_STATE,
-  type State,
-} from "../../../coordination/core/state.ts";
+import { planOf } from "../../../coordination/core/planning.ts";
+import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import { replicaId } from "../../../store/server/assignments.ts";
@@ -30,8 +26,8 @@ export class Rollback implements Workload {
   #rewound: { readonly addr: string; readonly keys: readonly string[] } | undefined;
   /** The partitions that the rewound member has led, and so may have copied to a later leader. */
   readonly #ledByRewound = new Set<number>();
-  /** The rewound member's last session. Until it expires, the controller cannot know of the crash. */
-  #crashedSession: number | undefined;
+  /** By partition, the record whose last other replica was already surplus at the crash. */
+  readonly #droppingAtCrash = new Map<number, number>();
   #isOver = false;
 
   constructor(world: ClusterWorld) {
@@ -43,17 +39,10 @@ export class Rollback implements Workload {
   committed(state: State): void {
     if (state.version > this.#latest.version) {
       this.#excuseUnreachable(this.#latest, state);
+      this.#excuseConfirmedDrops(this.#latest, state);
       this.#latest = state;
-      this.#forgetOnlyReplicas(memberWithSession(state, this.#crashedSession ?? -1)?.id);
     }
     for (const partition of this.#losses.committed(state)) this.#forget(partition);
-  }
-
-  /** A partition's only replica takes its latest writes with it when it is rewound. */
-  #forgetOnlyReplicas(member: string | undefined): void {
-    for (const [partition, { synced }] of this.#latest.partitions.entries()) {
-      if (synced.length === 1 && synced[0]!.member === member) this.#forget(partition);
-    }
   }
 
   #forget(partition: number): void {
@@ -105,6 +94,14 @@ export class Rollback implements Workload {
     }
   }
 
+  /** A member may crash between its confirmation and the commit that makes it the only replica. */
+  #excuseConfirmedDrops(before: State, after: State): void {
+    for (const [partition, number] of this.#droppingAtCrash) {
+      const isNext = before.partitions[partition]!.number === number;
+      if (isNext && after.partitions[partition]!.synced.length === 1) this.#forget(partition);
+    }
+  }
+
   #whenHealthy(act: () => void): void {
     const world = this.#world;
     world.after(100 + 400 * world.random(), () => {
@@ -146,15 +143,33 @@ export class Rollback implements Workload {
     const process = world.living.get(addr);
     if (process === undefined) return;
     world.say(`rewinds the disk of ${process.name}`);
-    const record = memberOf(this.#latest, process.strategy?.member ?? "");
-    this.#forgetOnlyReplicas(record?.id);
-    this.#crashedSession = record?.session?.number;
+    // A partition's only replica takes its latest writes with it.
+    for (const [partition, { synced }] of this.#latest.partitions.entries()) {
+      const [only, other] = synced.map(({ member }) => member);
+      if (only === process.strategy?.member && other === undefined) this.#forget(partition);
+    }
+    for (const { partition, member } of planOf(this.#latest).surplus) {
+      const { number, synced, leader } = this.#latest.partitions[partition]!;
+      const leads = leader?.member === process.strategy?.member && member !== process.name;
+      if (leads && synced.length === 2) this.#droppingAtCrash.set(partition, number);
+    }
     world.kill(process);
     restore();
     world.restored();
     // The disk may have confirmed writes whose acknowledgement is still on its way.
     this.#rewound = { addr, keys: Array.from({ length: this.#serial }, (_, i) => `${i + 1}`) };
     world.start(process);
+    if (process.weight > 0 && world.chance(0.5)) this.#drainAllBut(process.name);
+  }
+
+  /** The crashed member still has its session, so the plan makes it the only replica. */
+  #drainAllBut(name: string): void {
+    const world = this.#world;
+    world.say(`drains all but ${name}`);
+    for (const other of world.living.values()) {
+      if (other.name === name) continue;
+      world.call(other, `drain(${other.name})`, (cluster) => cluster.drain(other.name));
+    }
   }
 
   #restoreAll(restores: ReadonlyMap<string, () => void>): void {
