@@ -101,6 +101,20 @@ describe("alert rules and dashboards", { skip }, () => {
     assertEquals([...entries], [...text(rules).match(/(?<=alert: )\w+/g)!]);
   });
 
+  it("report a loss that a member counted before its first scrape, for 15 minutes", () => {
+    const series = 'clusterkit_partitions_lost_total{job="app",instance="a"}';
+    const expr = 'count(ALERTS{alertname="ClusterPartitionLost"})';
+    const tests = [{
+      interval: "1m",
+      input_series: [{ series, values: "_x5 3+0x30" }],
+      promql_expr_test: [
+        { expr, eval_time: "10m", exp_samples: [{ labels: "{}", value: 1 }] },
+        { expr, eval_time: "25m", exp_samples: [] },
+      ],
+    }];
+    promtool(["test", "rules"], { rule_files: [path(rules)], tests });
+  });
+
   it("are silent for a healthy cluster, and each fault fires its own alert", async () => {
     assertEquals(text(rules).match(/(?<=alert: )\w+/g)!.slice(), Object.keys(faults));
     const healthy = [...(await scraped()).matchAll(/^clusterkit_(\S+) (\S+)$/gm)]

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { describeUnwritable } from "./health.ts";
@@ -15,6 +16,7 @@ const TWO_MEMBERS_MS = 60_000;
 export class ClusterWarnings {
   readonly #context: Pick<MemberContext, "clock" | "logger" | "coordination" | "local">;
   #members: State["members"] = [];
+  #partitions: State["partitions"] | undefined;
   #conditions: readonly (string | undefined)[] = [];
   #twoMembers: string | undefined;
   #cancel: (() => void) | undefined;
@@ -24,6 +26,7 @@ export class ClusterWarnings {
   }
 
   update(state: State): void {
+    this.#logLosses(state);
     if (state.members === this.#members) return;
     this.#members = state.members;
     const { clock, logger, coordination, local } = this.#context;
@@ -43,6 +46,19 @@ export class ClusterWarnings {
 
   close(): void {
     this.#cancel?.();
+  }
+
+  #logLosses({ partitions: after }: State): void {
+    const before = this.#partitions ?? after;
+    this.#partitions = after;
+    const partitions = changedPartitions(before, after).filter((id) =>
+      after[id]!.lost !== undefined && after[id]!.lost !== before[id]?.lost
+    );
+    if (partitions.length === 0) return;
+    this.#context.logger.error(
+      `${partitions.length} of ${after.length} partitions lost all in-sync replicas, so acknowledged writes may be gone: rebuild their data or restore a backup, and use persistence or more replicas`,
+      { partitions },
+    );
   }
 }
 

@@ -29,18 +29,16 @@ export class EventJournal {
   readonly #entries: Entry[] = [];
   /** The changes of the last entry, whose text is formatted lazily. */
   #run: Run | undefined;
+  /** The latest entry about lost partitions. */
+  #loss: { readonly entry: Entry; readonly ids: Set<number> } | undefined;
 
   /** @param version The version of the event's state. */
   add(event: ClusterEvent, version: number, atMs: number): void {
     const { type } = event;
+    if (type === "partitionLost") return this.#addLoss(event.detail.partition, version, atMs);
     const continuesRun = type === "partitionChange" && this.#run !== undefined &&
       atMs - this.#entries.at(-1)!.atMs < RUN_MS;
-    if (!continuesRun) {
-      this.#formatRun();
-      this.#run = undefined;
-      this.#entries.push({ atMs, version, type, text: textOf(event) });
-      if (this.#entries.length > MAX_EVENTS) this.#entries.shift();
-    }
+    if (!continuesRun) this.#push({ atMs, version, type, text: textOf(event) });
     if (type !== "partitionChange") return;
     const { before, after } = event.detail;
     this.#run ??= { leaders: new Set(), replicas: new Set() };
@@ -54,14 +52,33 @@ export class EventJournal {
       .map(({ atMs, type, text }) => ({ atMs, type, text }));
   }
 
+  #push(entry: Entry): void {
+    this.#formatRun();
+    this.#run = undefined;
+    if (this.#entries.push(entry) > MAX_EVENTS) this.#entries.shift();
+  }
+
+  #addLoss(partition: number, version: number, atMs: number): void {
+    if (this.#loss === undefined || atMs - this.#loss.entry.atMs >= RUN_MS) {
+      this.#loss = { entry: { atMs, version, type: "partitionLost", text: "" }, ids: new Set() };
+      this.#push(this.#loss.entry);
+    }
+    const { entry, ids } = this.#loss;
+    entry.text = `${named(ids.add(partition))} lost all in-sync replicas`;
+  }
+
   #formatRun(): void {
     if (this.#run === undefined) return;
     this.#entries.at(-1)!.text = (["leaders", "replicas"] as const).flatMap((what) => {
-      const ids = [...this.#run![what]].sort((a, b) => a - b).map(String);
-      if (ids.length === 0) return [];
-      return `${what} changed for partition${ids.length === 1 ? "" : "s"} ${listed(ids, ", ")}`;
+      const ids = this.#run![what];
+      return ids.size === 0 ? [] : `${what} changed for ${named(ids)}`;
     }).join("; ");
   }
+}
+
+function named(partitions: ReadonlySet<number>): string {
+  const ids = [...partitions].sort((a, b) => a - b).map(String);
+  return `partition${ids.length === 1 ? "" : "s"} ${listed(ids, ", ")}`;
 }
 
 const LEAVING = { left: "left", evicted: "was evicted", removed: "was removed" } as const;
@@ -78,8 +95,6 @@ function textOf({ type, detail }: ClusterEvent): string {
       return `${detail.member.name} ${detail.planned ? "shut down" : "is down"}`;
     case "up":
       return `${detail.member.name} is back after ${duration(detail.offlineMs)}`;
-    case "partitionLost":
-      return `partition ${detail.partition} lost all in-sync replicas`;
     case "rebalanceStart":
       return `${counted(detail.moves.length, "replica")} began to move`;
     case "rebalanceComplete":

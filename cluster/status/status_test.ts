@@ -226,6 +226,30 @@ describe("GET /plan", () => {
   });
 });
 
+describe("lost partitions", () => {
+  it("are logged once by each member, counted, and shown at the top of the dashboard", async () => {
+    const errors = [];
+    const error = (text, { partitions }) => errors.push([text.split(",")[0], partitions]);
+    const logger = { debug() {}, info() {}, warn() {}, error };
+    const { world, join, a } = await three({ replicas: 1, minReplicas: 1, logger });
+    await Promise.all(Array.from({ length: 200 }, (_, i) => a.store("s").set(`${i}`, i)));
+    const ids = a.partitions.filter(({ leader }) => leader.name === "c").map(({ id }) => id);
+    world.crash("c");
+    await world.advance(5_000);
+    await a.remove("c");
+    await world.advance(2_000);
+    const later = await join("d");
+    await world.advance(5_000);
+    assertEquals(errors, Array(2).fill(["4 of 12 partitions lost all in-sync replicas", ids]));
+    const metrics = await (await a.metricsRoutes().request("/metrics")).text();
+    assertStringIncludes(metrics, "clusterkit_partitions_lost_total 4");
+    for (const member of [a, later]) {
+      const page = await (await member.api().request("/", accepting("text/html"))).text();
+      assertStringIncludes(page, `writes may be gone: partitions ${ids.join(", ")} lost all`);
+    }
+  });
+});
+
 describe("EventJournal", () => {
   it("keeps the last 200 lines, and makes one of many changes of partitions", () => {
     const journal = new EventJournal();
@@ -236,7 +260,7 @@ describe("EventJournal", () => {
           detail: { partition: i as never, timestampMs: i, clusterSize: 1 },
         },
         i,
-        i,
+        i * 10_000,
       );
     }
     for (let id = 0; id < 300; id++) {

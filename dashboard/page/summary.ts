@@ -9,6 +9,9 @@ import { counted, duration } from "../core/words.ts";
 import type { Status } from "../status.ts";
 import { type Markup, markup } from "./markup.ts";
 
+/** The cluster is healthy again within seconds of a loss, long before an operator looks. */
+const LOSS_SHOWN_MS = 24 * 60 * 60 * 1_000;
+
 /** The names of the cluster and of the reporting member. */
 export function heading({ clusterName, self, coordination }: Status): Markup {
   return markup`<h1>${clusterName || "Cluster"}</h1>
@@ -21,6 +24,11 @@ export function summary(status: Status): Markup {
   const failing = status.inventory?.jobs.filter(isFailing).length;
   const reasons = [...health.reasons];
   if (failing) reasons.push(`The last run of ${counted(failing, "job")} did not succeed.`);
+  const loss = status.events.findLast(({ type }) => type === "partitionLost");
+  if (loss !== undefined && status.atMs - loss.atMs < LOSS_SHOWN_MS) {
+    const ago = duration(Math.max(0, status.atMs - loss.atMs));
+    reasons.unshift(`Acknowledged writes may be gone: ${loss.text} ${ago} ago.`);
+  }
   if (reasons.length === 0) reasons.push("Nothing needs attention.");
   const up = members.filter(({ state }) => state !== "down");
   const withView = members.filter(({ says }) => says !== undefined && says.version !== 0);

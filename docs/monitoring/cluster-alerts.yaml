@@ -38,14 +38,18 @@ groups:
 
       - alert: ClusterPartitionLost
         expr: |
-          max by (job) (increase(clusterkit_partitions_lost_total[15m])) > 0
+          max by (job) (
+            # increase() misses a loss that a new member counts before its first scrape.
+            (clusterkit_partitions_lost_total unless last_over_time(clusterkit_partitions_lost_total[1d] offset 15m))
+            or increase(clusterkit_partitions_lost_total[15m])
+          ) > 0
         for: 0m
         labels:
           severity: critical
         annotations:
           summary: "Partitions of {{ $labels.job }} lost all their in-sync replicas."
           description: >-
-            Acknowledged writes may be gone. The dashboard's events name the partitions.
+            Acknowledged writes may be gone. The members' logs name the partitions.
 
       - alert: ClusterUnderReplicated
         expr: |
