@@ -6,6 +6,7 @@
  */
 import { LogThrottle } from "../kit/logger.ts";
 import { jsonMethod } from "../transport/rpc/method.ts";
+import { EventLoopLag } from "./core/event_loop_lag.ts";
 import { levelOf } from "./core/levels.ts";
 import { PeerProbes, type Probe } from "./core/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
@@ -29,6 +30,10 @@ interface Versioned extends MemberReport {
 const PROBE = jsonMethod<number, Versioned | null>("probe", "control");
 
 const MAX_TICK_MS = 250;
+/** Ticks vary in length, or periodic blocking could always end just as one is due. */
+const TICK_FACTORS = [1, 0.7, 0.9, 0.6, 0.8];
+/** A timer that is this late, or a hundredth of a longer lease, counts toward a lasting lag. */
+const LAG_MS = 50;
 /** How long a member may take to declare its object kinds after it has joined. */
 const STARTUP_MS = 10_000;
 /** A timer that is this late, or a sixth of a longer lease, counts as a stall of the event loop. */
@@ -55,6 +60,7 @@ export class PeerMonitor {
   readonly #context: Context;
   readonly #options: PeerMonitorOptions;
   readonly #probes: PeerProbes;
+  readonly #lag: EventLoopLag;
   readonly #reports = new Map<MemberId, Versioned & { readonly session: number }>();
   readonly #problems = new Map<string, { readonly text: string; readonly untilMs: number }>();
   readonly #stalls: { readonly atMs: number; readonly forMs: number }[] = [];
@@ -62,12 +68,14 @@ export class PeerMonitor {
   #own: Versioned = { version: 1, kinds: [], isStarting: true, problems: [] };
   #lasting: readonly MemberId[] = [];
   #runningMs = 0;
+  #ticks = 0;
   #cancelTick: (() => void) | undefined;
 
   constructor(context: Context, options: PeerMonitorOptions) {
     this.#context = context;
     this.#options = options;
     this.#probes = new PeerProbes(context.local.leaseMs);
+    this.#lag = new EventLoopLag(Math.max(LAG_MS, context.local.leaseMs / 100));
     context.rpc.serve(
       PROBE,
       (version, reply) => reply.resolve(version === this.#own.version ? null : this.#own),
@@ -94,22 +102,28 @@ export class PeerMonitor {
     this.#update({ kinds: [...this.#own.kinds, name] });
   }
 
-  /** Shows a problem in the health of all members for 30 s. It replaces one of the same `key`, of which there must be few. */
-  raise(key: string, text: string): void {
+  /** Shows a problem in the health of all members, by default for 30 s. It replaces one of the same `key`, of which there must be few. */
+  raise(key: string, text: string, forMs: number = PROBLEM_MS): void {
     const { clock, logger } = this.#context;
-    this.#problems.set(key, { text, untilMs: clock.now() + PROBLEM_MS });
+    this.#problems.set(key, { text, untilMs: clock.now() + forMs });
     if (this.#throttle.pass(key, clock.now()) !== undefined) logger.warn(text);
   }
 
   /** Called once the member has joined. */
   start(): void {
     const { clock, local } = this.#context;
-    const tickMs = Math.min(MAX_TICK_MS, local.leaseMs / 8);
+    const tickMs = Math.min(MAX_TICK_MS, local.leaseMs / 8) *
+      TICK_FACTORS[this.#ticks++ % TICK_FACTORS.length]!;
     const dueMs = clock.now() + tickMs;
     this.#cancelTick = clock.setTimer(tickMs, () => {
       const lateMs = clock.now() - dueMs;
       this.start();
       if (lateMs >= Math.max(STALL_MS, local.leaseMs / 6)) this.#stalled(lateMs + tickMs / 2);
+      this.#lag.record(tickMs, lateMs);
+      const { lastingMs } = this.#lag;
+      if (lastingMs !== undefined && !this.#problems.has("event loop")) {
+        this.raise("lag", this.#describeBlocking(lastingMs), MAX_TICK_MS);
+      }
       this.#updateOwn(tickMs);
       this.#probe(tickMs);
     });
@@ -120,16 +134,18 @@ export class PeerMonitor {
   }
 
   #stalled(forMs: number): void {
-    const { clock, state, local } = this.#context;
+    const { clock } = this.#context;
     const stalls = this.#stalls;
     if (stalls.push({ atMs: clock.now(), forMs }) > MAX_STALLS) stalls.shift();
     if (stalls.length < MAX_STALLS || clock.now() - stalls[0]!.atMs > PROBLEM_MS) return;
+    this.raise("event loop", this.#describeBlocking(Math.max(...stalls.map((one) => one.forMs))));
+  }
+
+  #describeBlocking(forMs: number): string {
+    const { state, local } = this.#context;
     const name = memberOf(state, local.member)?.name ?? "this member";
-    const seconds = (Math.max(...stalls.map((stall) => stall.forMs)) / 1_000).toFixed(1);
-    this.raise(
-      "event loop",
-      `the event loop of ${name} keeps blocking, for up to ${seconds} s: move long synchronous work to a worker, give it more CPU, or set weight: 0`,
-    );
+    const seconds = (forMs / 1_000).toFixed(1);
+    return `the event loop of ${name} keeps blocking, for up to ${seconds} s: move long synchronous work to a worker, give it more CPU, or set weight: 0`;
   }
 
   #updateOwn(elapsedMs: number): void {

@@ -121,6 +121,21 @@ describe("a member that keeps failing", () => {
     assertMatch(other.cluster.health.reasons.join(), reason);
     await machines.within(35_000, () => isHealthy(machines), 1_000);
   });
+
+  for (const periodMs of [250, 300]) {
+    it(`is named once it has blocked for 200 ms of every ${periodMs} for a while`, async () => {
+      const machines = await Machines.with("abc");
+      const [slow, other] = followers(machines);
+      for (let ms = 0; ms < 25_000; ms += periodMs) {
+        if (ms < 10_000) assert(isHealthy(machines));
+        slow.sim.pause(200);
+        await machines.advance(periodMs);
+      }
+      const reason = new RegExp(`the event loop of ${nameOf(slow)} keeps blocking`);
+      assertMatch(other.cluster.health.reasons.join(), reason);
+      await machines.within(15_000, () => isHealthy(machines), 1_000);
+    });
+  }
 });
 
 describe("two members", () => {
