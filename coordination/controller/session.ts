@@ -13,6 +13,8 @@ import type { MemberId, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftControllerClient } from "../raft/controller_client.ts";
+import { LogWatchdog } from "../raft/log_watchdog.ts";
+import type { RaftNode } from "../../raft/mod.ts";
 import type { JoinRequest } from "./messages.ts";
 import { joinError, sendCommand } from "./send_command.ts";
 
@@ -21,7 +23,7 @@ export interface Membership {
   readonly member: MemberId;
   readonly state: State;
   /** A new object after each admission; `undefined` while it is not a member. */
-  readonly group: { readonly cluster: string } | undefined;
+  readonly group: { readonly cluster: string; readonly node?: RaftNode<Outcome> } | undefined;
   /** Called when a cluster has admitted the member. */
   enter(cluster: string): Promise<void>;
   /** Chooses an incarnation above the given one, which used the same name. */
@@ -34,6 +36,8 @@ type SessionOptions = StrategyOptions & { readonly leaseMs: number };
 type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 
 const WARN_INTERVAL_MS = 30_000;
+const HUNG_LOG =
+  "the disk of the Raft log does not respond, so this member leads nothing: check its volume";
 
 /** The successive sessions of one process. */
 export class MemberSession {
@@ -44,7 +48,7 @@ export class MemberSession {
   readonly #started = Promise.withResolvers<void>();
   /** Random id of this process. */
   readonly start: string;
-  /** Why the controller refuses this member, until it admits it. */
+  /** Why this member gets no session, until it has one again. */
   refusal: string | undefined;
   readonly #throttle = new LogThrottle(WARN_INTERVAL_MS);
   /** Whether a membership transition is in progress. */
@@ -53,6 +57,7 @@ export class MemberSession {
   /** Whether a caller may have observed an expired lease since the last renewal. */
   #lapsed = true;
   readonly #calls = new Calls();
+  #watchdog: LogWatchdog | undefined;
   #abandoned = false;
   #closed = false;
   #cancelRenewal: () => void = () => {};
@@ -225,7 +230,19 @@ export class MemberSession {
       this.#lapsed = true;
       this.#options.sessionChanged();
     }
-    void this.renewOnce(group);
+    if (!this.#isLogHung(group.node)) void this.renewOnce(group);
+    else if (this.refusal !== HUNG_LOG) {
+      this.#options.logger.error(this.refusal = HUNG_LOG);
+      this.#lapsed = true;
+      this.#options.sessionChanged();
+    }
+  }
+
+  #isLogHung(node: RaftNode<Outcome> | undefined): boolean {
+    if (node === undefined) return false;
+    const { clock, leaseMs } = this.#options;
+    if (this.#watchdog?.node !== node) this.#watchdog = new LogWatchdog(node, leaseMs, clock.now());
+    return this.#watchdog.check(clock.now());
   }
 
   /** Sends one renewal. */

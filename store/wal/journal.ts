@@ -47,6 +47,8 @@ interface Batch {
 
 const MAX_BATCH_LENGTH = 4 * 1024 * 1024;
 const TICK_MS = 500;
+/** A write that is pending for this many ticks counts as failed. A pause of the process adds only one. */
+const HUNG_TICKS = 10;
 const COMPACTION_RETRY_MS = 30_000;
 
 /** A write-ahead log with compaction. */
@@ -70,7 +72,8 @@ export class Journal {
   #nextCompactionMs = 0;
   #archivePrefix: string | undefined;
   #cancelTick: (() => void) | undefined;
-  /** Whether writes fail. No record is dropped: they are retried twice a second. */
+  #pendingTicks = 0;
+  /** Whether writes fail or hang. No record is dropped: they are retried twice a second. */
   hasFailed: boolean = false;
 
   private constructor(options: JournalOptions, recovered: Recovered) {
@@ -181,7 +184,8 @@ export class Journal {
   /** Writes the batches that are queued now. */
   async #writeBatches(): Promise<void> {
     const { logger, directory, changed } = this.#options;
-    const hadFailed = this.hasFailed;
+    this.#pendingTicks = 0;
+    this.#scheduleTick();
     this.#endBatch();
     try {
       for (const batch of [...this.#batches]) {
@@ -189,26 +193,34 @@ export class Journal {
         if (batch.rolls) await this.#log.roll();
         batch.rolls = false;
         const bytes = await this.#log.append(batch.body);
+        this.#pendingTicks = 0;
         this.#bytes += bytes;
         this.#isSealed = !batch.isUrgent;
         this.#batches.shift();
         batch.logNumber = this.#log.number;
         this.#acknowledge(batch);
       }
-      this.hasFailed = false;
-      if (hadFailed) logger.info("the disk accepts writes again", { directory });
     } catch (error) {
-      this.hasFailed = true;
-      this.#failed.resolve();
-      if (!hadFailed) {
-        logger.error(
-          "the disk accepts no writes, so this member acknowledges none: free space on it, and writes resume",
-          { directory, error },
-        );
-      }
+      return this.#fail(
+        "the disk accepts no writes, so this member acknowledges none: free space on it, and writes resume",
+        { error },
+      );
+    } finally {
+      this.#scheduleTick();
     }
-    this.#scheduleTick();
-    if (this.hasFailed !== hadFailed) changed();
+    if (!this.hasFailed) return;
+    this.hasFailed = false;
+    logger.info("the disk accepts writes again", { directory });
+    changed();
+  }
+
+  #fail(message: string, fields: object): void {
+    const { logger, directory, changed } = this.#options;
+    if (this.hasFailed) return;
+    this.hasFailed = true;
+    this.#failed.resolve();
+    logger.error(message, { directory, ...fields });
+    changed();
   }
 
   #scheduleTick(): void {
@@ -219,6 +231,15 @@ export class Journal {
   #tick(): void {
     const { clock, content, slackBytes = 32 * 1024 * 1024 } = this.#options;
     this.#cancelTick = undefined;
+    if (this.#writing !== undefined) {
+      this.#scheduleTick();
+      if (++this.#pendingTicks >= HUNG_TICKS) {
+        this.#fail(
+          "the disk does not respond, so this member acknowledges no writes: check its volume",
+          { forMs: HUNG_TICKS * TICK_MS },
+        );
+      }
+    }
     if (!this.#isSealed && !this.hasFailed) this.#batch();
     if (this.#batches.length > 0) void this.#write();
     if (this.hasFailed || clock.now() < this.#nextCompactionMs) return;

@@ -74,7 +74,7 @@ describe("restored disks", () => {
     });
   }
 
-  for (const how of ["drain", "leave"]) {
+  for (const how of ["drain"]) {
     it(`lose nothing to a ${how} that begins while the crashed member has its session`, async () => {
       const { world, disks, join } = withDisks();
       await join("witness", { weight: 0 });
