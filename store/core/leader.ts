@@ -241,6 +241,7 @@ export class Leader<Caller> {
       tail.append([], now.monotonicMs);
     }
     this.replicator.heartbeat(now.monotonicMs);
+    this.#commit();
   }
 
   #close(): void {

@@ -21,6 +21,8 @@ export class Progress {
   transfer: { readonly snapshot: SnapshotId; readonly untilMs: number } | undefined;
   /** Its promotion was proposed, so commits wait for it although the assignment does not say so yet. */
   isPromoting: boolean = false;
+  /** Commits stop here until its next response, or it might never catch up with continuous writes. */
+  commitLimit: number = Infinity;
 
   constructor(id: ReplicaId) {
     this.id = id;
@@ -54,6 +56,7 @@ export class Followers {
       // Its disk may have gone back in time while it was down: the next append checks its log.
       if (follower.isDown && !down.includes(id)) follower.announcedIndex = -1;
       follower.isDown = down.includes(id);
+      if (follower.isDown) follower.commitLimit = Infinity;
       return follower;
     });
     this.#version = version;

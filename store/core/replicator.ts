@@ -1,6 +1,7 @@
 import { assert } from "@std/assert";
 import { compareMarks, type Mark } from "./change.ts";
 import {
+  type Ack,
   type Append,
   type Assignment,
   compareSnapshots,
@@ -61,6 +62,7 @@ export class Replicator {
     for (const follower of this.#followers.all) {
       follower.waitingSinceMs = undefined;
       follower.isInFlight = follower.isPaused = false;
+      follower.commitLimit = Infinity;
     }
   }
 
@@ -69,8 +71,9 @@ export class Replicator {
     const { inSync, minInSync } = this.assignment;
     if (inSync.length < minInSync) return 0;
     let index = Math.min(this.#replica.log.lastIndex, this.syncedIndex);
-    for (const { isInSync, isPromoting, matchIndex } of this.#followers.all) {
+    for (const { isInSync, isPromoting, matchIndex, commitLimit } of this.#followers.all) {
       if (isInSync || isPromoting) index = Math.min(index, matchIndex);
+      index = Math.min(index, commitLimit);
     }
     return index;
   }
@@ -102,6 +105,8 @@ export class Replicator {
   heartbeat(nowMs: number): void {
     for (const follower of this.#followers.all) {
       follower.isPaused = false;
+      const waitedMs = nowMs - (follower.waitingSinceMs ?? nowMs);
+      if (waitedMs > this.#ackTimeoutMs / 4) follower.commitLimit = Infinity;
       const announceIndex = follower.isInSync ? this.#replica.log.commitIndex : Infinity;
       if (this.#isDue(follower, announceIndex)) this.#sendTo(follower, nowMs);
     }
@@ -114,10 +119,14 @@ export class Replicator {
     if (follower === undefined) return;
     const { sentIndex } = follower;
     follower.isInFlight = false;
+    follower.commitLimit = Infinity;
     if (response !== undefined) this.#track(follower, append.inSync, response, nowMs);
     if (response?.type !== "ack") follower.announcedIndex = -1;
     follower.isPaused = response?.type !== "ack" ||
       (append.changes.length > 0 && follower.sentIndex === sentIndex);
+    if (response?.type === "ack" && !follower.isPaused) {
+      this.#pace(follower, append, response, nowMs);
+    }
   }
 
   /** Extends a snapshot transfer after each chunk, or lets a failed one start again soon. */
@@ -204,6 +213,23 @@ export class Replicator {
     if (follower.isPromoting && follower.matchIndex >= log.commitIndex) {
       this.#propose("promote", follower);
     }
+  }
+
+  /** Lets commits advance at half the speed of a follower that catches up, and holds them for its last append. */
+  #pace(follower: Progress, append: Append, ack: Ack, nowMs: number): void {
+    const { log } = this.#replica;
+    const { version } = this.assignment;
+    const { matchIndex, isComplete, handoffVersion = version } = ack;
+    if (follower.isInSync || follower.isDown || matchIndex === undefined) return;
+    if (matchIndex !== follower.sentIndex || matchIndex >= log.commitIndex) return;
+    if (!log.reaches(matchIndex)) return;
+    // The log is retained for as long as the transfer lasts.
+    if (isComplete && follower.transfer !== undefined && follower.matchIndex === matchIndex) {
+      follower.transfer = { ...follower.transfer, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS };
+    }
+    if (matchIndex + log.after(matchIndex, MAX_APPEND_BYTES).length < log.commitIndex) {
+      follower.commitLimit = log.commitIndex + Math.floor(append.changes.length / 2);
+    } else if (isComplete && handoffVersion >= version) follower.commitLimit = log.commitIndex;
   }
 
   /** The later commit wins. Once this epoch has committed a change, that is always the leader's. */

@@ -29,6 +29,7 @@ import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
 import { Proposals } from "./proposals.ts";
 import type { Replicas } from "./replicas.ts";
 import { Sweeper } from "./sweeper.ts";
+import { TransferShare } from "./transfer_share.ts";
 
 /** Options of {@link DataPlane}. */
 export interface DataPlaneOptions
@@ -57,6 +58,7 @@ export class DataPlane implements LeaderHost {
   readonly expiryClock: ExpiryClock;
   readonly stats: StoreStats = new StoreStats();
   readonly transfers: Set<Transfer> = new Set();
+  readonly transferShare: TransferShare;
   readonly epochOf: LeaderHost["epochOf"];
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
   level: number = 1;
@@ -84,6 +86,7 @@ export class DataPlane implements LeaderHost {
     const proposals = this.proposals = new Proposals(context);
     const budget = this.budget = new MemoryBudget(context, replicas, options.maxDataBytes);
     const expiryClock = this.expiryClock = new ExpiryClock(context);
+    this.transferShare = new TransferShare(clock, local.leaseMs);
     this.epochOf = options.epochOf;
     this.#checkHealth = options.checkHealth;
     this.evictor = new Evictor({ context, budget, assignments, leaders, stats: this.stats });
@@ -134,7 +137,12 @@ export class DataPlane implements LeaderHost {
     const skew = `expiry is suspended, as this member's clock is ${Math.abs(skewS)} s ${
       skewS > 0 ? "ahead of" : "behind"
     } most members': synchronize it`;
-    return [...this.budget.healthReasons, ...skewS === 0 ? [] : [skew]];
+    const own = this.assignments.member(this.context.local.member);
+    // The failure cannot be committed if the Raft log is on the same disk.
+    const disk = this.replicas.hasDiskFailed && !this.#isClosed && own?.disk === "works"
+      ? [`the disk of ${own.name} takes no writes: see its log`]
+      : [];
+    return [...this.budget.healthReasons, ...disk, ...skewS === 0 ? [] : [skew]];
   }
 
   /** This member's replica of a partition, if it is in sync. */
@@ -253,7 +261,9 @@ export class DataPlane implements LeaderHost {
     this.#cancelHeartbeat?.();
     this.#cancelTick?.();
     this.assignments.resume(true);
-    for (const part of [this.#sweeper, this.expiryClock, this.#peersV1]) part.close();
+    for (const part of [this.#sweeper, this.expiryClock, this.transferShare, this.#peersV1]) {
+      part.close();
+    }
   }
 
   #raiseLevel(level: number): void {

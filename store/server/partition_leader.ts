@@ -24,6 +24,7 @@ import type { ExpiryClock } from "./expiry_clock.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LocalReplica, Replicas } from "./replicas.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
+import type { TransferShare } from "./transfer_share.ts";
 
 /** 16 MiB of bytes fit, in Base64. */
 const MAX_CHANGE_BYTES = 24 * 1024 * 1024;
@@ -39,6 +40,7 @@ export interface LeaderHost {
   readonly budget: MemoryBudget;
   readonly expiryClock: ExpiryClock;
   readonly transfers: Set<Transfer>;
+  readonly transferShare: TransferShare;
   readonly peers: Peers;
   /** Whether clients are writing, and no member waits to leave. */
   readonly isBusy: boolean;
@@ -61,6 +63,7 @@ export class PartitionLeader implements PartitionData {
   readonly #limits: PartitionLimits;
   #addresses: ReadonlyMap<ReplicaId, string | undefined> = new Map();
   #isFlushDue = false;
+  #isHeld = false;
 
   constructor(host: LeaderHost, partition: number, local: LocalReplica) {
     const { context, assignments, budget } = host;
@@ -160,9 +163,13 @@ export class PartitionLeader implements PartitionData {
 
   step(input: LeaderInput<Caller>, now: LeaderTime = this.#now()): void {
     const { core, replica: { log } } = this;
-    const { commitIndex } = log;
+    const { commitIndex, uncommittedBytes } = log;
     const effects = core.step(input, now);
     if (log.commitIndex !== commitIndex) {
+      this.#host.transferShare.committedBytes += Math.max(
+        0,
+        uncommittedBytes - log.uncommittedBytes,
+      );
       this.trimLog();
       this.#host.dataChanged();
     }
@@ -187,7 +194,16 @@ export class PartitionLeader implements PartitionData {
 
   readonly #flush = (): void => {
     this.#isFlushDue = false;
-    this.replicationStep({ type: "flush" });
+    const { transferShare } = this.#host;
+    if (!transferShare.isHolding || this.#local.hasLaggingPeer || !this.core.isReady) {
+      return this.replicationStep({ type: "flush" });
+    }
+    if (this.#isHeld) return;
+    this.#isHeld = true;
+    transferShare.afterHold(() => {
+      this.#isHeld = false;
+      this.replicationStep({ type: "flush" });
+    });
   };
 
   #now(): LeaderTime {
@@ -217,7 +233,23 @@ export class PartitionLeader implements PartitionData {
       return callback.reject(new Error("the assignment has changed"));
     }
     const { version } = this.core.replicator.assignment;
-    this.#host.peers.replicate(addr, { partition: this.#partition, version, body }, callback);
+    this.#host.peers.replicate(
+      addr,
+      { partition: this.#partition, version, body },
+      body.type === "append" && body.inSync ? callback : this.#measured(callback),
+    );
+  }
+
+  #measured(callback: Callback<ReplicaResponse>): Callback<ReplicaResponse> {
+    const responded = this.#host.transferShare.measure();
+    return {
+      resolve(response) {
+        const awaitsHooks = response.type === "ack" && response.handoffVersion === 0;
+        if (!awaitsHooks) responded();
+        callback.resolve(response);
+      },
+      reject: (error) => callback.reject(error),
+    };
   }
 
   async #transfer(start: SnapshotStart): Promise<void> {
@@ -249,7 +281,10 @@ export class PartitionLeader implements PartitionData {
     };
     const shouldThrottle = () => {
       const { inSync, down, minInSync } = this.core.replicator.assignment;
-      return this.#host.isBusy && inSync.length - down.length >= minInSync;
+      const { isBusy, transferShare, assignments } = this.#host;
+      const { minReplicas = 1 } = assignments.leaderOf(partition) ?? {};
+      return isBusy && !transferShare.isHolding &&
+        inSync.length - down.length >= Math.max(minInSync, minReplicas);
     };
     transfers.add(transfer);
     try {

@@ -57,8 +57,8 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "failed-batch-dropped",
     "What a full disk refused counts as written.",
     "wal/journal",
-    "if (!hadFailed) {",
-    "this.#acknowledge(this.#batches.shift()!);\n      if (!hadFailed) {",
+    "return this.#fail(",
+    "this.#acknowledge(this.#batches.shift()!);\n      return this.#fail(",
   ),
   bug(
     "emptied-disk-trusted",
@@ -71,8 +71,8 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "last-replica-ignored",
     "A change is committed without the last replica.",
     "core/replicator",
-    "matchIndex } of this.#followers.all)",
-    "matchIndex } of this.#followers.all.slice(0, 1))",
+    "commitLimit } of this.#followers.all)",
+    "commitLimit } of this.#followers.all.slice(0, 1))",
   ),
   bug(
     "promoted-unawaited",
