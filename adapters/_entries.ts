@@ -1,52 +1,18 @@
 /**
- * What the adapters on the store share: their options, and keys of any length.
+ * The entries of an adapter, under keys of any length.
  *
  * @module
  */
-import { internalsOf } from "../cluster/internals.ts";
-import type { Cluster, ReadOptions, Store, StoreEntry, StoreOptions } from "../cluster/mod.ts";
+import type { StoreEntry } from "../cluster/mod.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
-import { assertOptions } from "../kit/pure/arguments.ts";
-import { misuse } from "../kit/pure/options.ts";
+import type { ClusterOrPromise } from "./_join.ts";
+import type { CacheOptions } from "./_options.ts";
+import { StoreCalls } from "./_store_calls.ts";
 
 /** Keys of this length or more are hashed to exactly this length, so they cannot equal a plain key. */
 const HASHED_LENGTH = 1_024;
 /** What a hashed key keeps of the original, before the SHA-256 digest. */
 const KEPT_LENGTH = HASHED_LENGTH - 64;
-const NEAREST = Object.freeze({ from: "nearest" });
-
-/** Options of every adapter on the store. */
-export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes"> {
-  /** The name of the store that holds the entries. Adapters with the same name share them. */
-  readonly name?: string;
-}
-
-/** Options of the adapters that serve as caches. */
-export interface CacheOptions extends AdapterOptions, Pick<ReadOptions, "from"> {}
-
-/** @throws {TypeError} When `cluster` is no `Cluster`, or an option is unknown. */
-export function checkArguments(
-  action: string,
-  cluster: Cluster,
-  options: AdapterOptions & Pick<ReadOptions, "from">,
-  ownOptions: readonly string[] = [],
-): void {
-  internalsOf(cluster, action);
-  assertOptions(action, options, ["name", "evict", "maxBytes", ...ownOptions]);
-  const { from = "leader" } = options;
-  if (from !== "leader" && from !== "nearest") {
-    throw new TypeError(misuse(action, "'from' must be leader or nearest", from));
-  }
-}
-
-/** Opens an adapter's store. */
-export function openStore<V>(
-  cluster: Cluster,
-  defaultName: string,
-  { name = defaultName, evict, maxBytes }: AdapterOptions,
-): Store<V> {
-  return cluster.store<V>(name, { evict, maxBytes } as StoreOptions);
-}
 
 /** The store's key for a library's key, which often comes from a request and has no length limit. */
 export function storeKey(key: string): string {
@@ -57,12 +23,24 @@ export function storeKey(key: string): string {
 
 /** A store with keys of any length. A hashed key is stored with its value, so that it can be listed. */
 export class Entries<V> {
-  readonly #store: Store<unknown>;
+  readonly #calls: StoreCalls<unknown>;
   readonly #readsLocally: boolean;
+  readonly #isCache: boolean;
 
-  constructor(cluster: Cluster, defaultName: string, options: CacheOptions) {
-    this.#store = openStore(cluster, defaultName, options);
+  constructor(
+    cluster: ClusterOrPromise,
+    action: string,
+    defaultName: string,
+    options: CacheOptions,
+  ) {
+    this.#calls = new StoreCalls(cluster, action, () => defaultName, options);
     this.#readsLocally = options.from === "nearest";
+    this.#isCache = options.evict === "lru";
+  }
+
+  /** The time until an entry expires, in ms. */
+  remainingMs(expiresAt: Date): number {
+    return expiresAt.getTime() - this.#calls.wallMs();
   }
 
   async get(key: string): Promise<V | undefined> {
@@ -70,45 +48,107 @@ export class Entries<V> {
   }
 
   /** The leader confirms a local miss, so that a cache does not recompute what was just stored. */
-  async entry(key: string): Promise<StoreEntry<V> | undefined> {
-    const stored = storeKey(key);
-    const entry = (this.#readsLocally ? await this.#store.entry(stored, NEAREST) : undefined) ??
-      await this.#store.entry(stored);
-    if (entry === undefined || key.length < HASHED_LENGTH) {
-      return entry as StoreEntry<V> | undefined;
-    }
-    return { ...entry, value: (entry.value as [string, V])[1] };
+  entry(key: string): Promise<StoreEntry<V> | undefined> {
+    return this.#calls.run(async (store, signal) => {
+      const stored = storeKey(key);
+      const entry =
+        (this.#readsLocally && await store.entry(stored, { from: "nearest", signal })) ||
+        await store.entry(stored, { signal });
+      return entry && { value: unwrap<V>(key, entry.value), expiresAt: entry.expiresAt };
+    });
   }
 
   /** A TTL that has run out deletes the key. */
   set(key: string, value: V, ttlMs: number): Promise<void> {
     if (ttlMs <= 0) return this.delete(key);
-    const stored = key.length < HASHED_LENGTH ? value : [key, value];
-    return this.#store.set(storeKey(key), stored, { ttlMs });
+    return this.#calls.run((store, signal) =>
+      store.set(storeKey(key), wrap(key, value), { ttlMs, signal })
+    );
+  }
+
+  /** Like {@link set}, but a cache returns `false` if it cannot store the value. */
+  async offer(key: string, value: V, ttlMs: number): Promise<boolean> {
+    try {
+      await this.set(key, value, ttlMs);
+      return true;
+    } catch (error) {
+      if (!this.#isCache || ttlMs <= 0) throw error;
+      this.#calls.tolerate("a value was not cached", error);
+      const { reason } = error as { readonly reason?: string };
+      if (reason === "tooLarge" || reason === "full") {
+        await this.delete(key).catch((error) =>
+          this.#calls.tolerate("an outdated value stays cached", error)
+        );
+      }
+      return false;
+    }
+  }
+
+  /** Like {@link set}, but only if the key has a value that `matches`. Returns whether it had. */
+  replace(key: string, value: V, ttlMs: number, matches: (old: V) => boolean): Promise<boolean> {
+    return this.#calls.run(async (store, signal) => {
+      const stored = storeKey(key);
+      let isReplaced = false;
+      await store.update(stored, (old) => {
+        isReplaced = old !== undefined && matches(unwrap(key, old));
+        if (!isReplaced) return old;
+        return ttlMs <= 0 ? undefined : wrap(key, value);
+      }, { signal });
+      if (!isReplaced || ttlMs <= 0) return isReplaced;
+      return await store.touch(stored, { ttlMs, signal }).catch((error) => {
+        if (error.reason === "upgradePending") return true; // nothing expires at protocol level 1
+        throw error;
+      });
+    });
   }
 
   async touch(key: string, ttlMs: number): Promise<void> {
-    await (ttlMs <= 0 ? this.delete(key) : this.#store.touch(storeKey(key), { ttlMs }));
+    if (ttlMs <= 0) await this.delete(key);
+    else await this.#calls.run((store, signal) => store.touch(storeKey(key), { ttlMs, signal }));
   }
 
   delete(key: string): Promise<void> {
-    return this.#store.delete(storeKey(key));
+    return this.#calls.run((store, signal) => store.delete(storeKey(key), { signal }));
   }
 
   /** Deletes a key, and returns whether it existed. */
-  async take(key: string): Promise<boolean> {
-    return await this.#store.take(storeKey(key)) !== undefined;
+  take(key: string): Promise<boolean> {
+    return this.#calls.run(async (store, signal) =>
+      await store.take(storeKey(key), { signal }) !== undefined
+    );
   }
 
+  /** The timeout applies to each step, since the caller sets the pace. */
   async *list(prefix = ""): AsyncGenerator<[key: string, value: V]> {
-    for await (const entry of this.#store.list({ prefix: prefix.slice(0, KEPT_LENGTH) })) {
-      const [key, value] = (entry[0].length < HASHED_LENGTH ? entry : entry[1]) as [string, V];
-      if (key.startsWith(prefix)) yield [key, value];
+    const scan = new AbortController();
+    const options = { prefix: prefix.slice(0, KEPT_LENGTH), signal: scan.signal };
+    let entries: AsyncIterator<[string, unknown]> | undefined;
+    try {
+      while (true) {
+        const { done, value: entry } = await this.#calls.run((store) =>
+          (entries ??= store.list(options)).next()
+        );
+        if (done) return;
+        const [key, value] = (entry[0].length < HASHED_LENGTH ? entry : entry[1]) as [string, V];
+        if (key.startsWith(prefix)) yield [key, value];
+      }
+    } finally {
+      scan.abort();
+      entries?.return?.().catch(() => {});
     }
   }
 
   async clear(prefix = ""): Promise<void> {
-    if (prefix.length <= KEPT_LENGTH) await this.#store.clear({ prefix });
-    else for await (const [key] of this.list(prefix)) await this.delete(key);
+    if (prefix.length <= KEPT_LENGTH) {
+      await this.#calls.runLong((store, signal) => store.clear({ prefix, signal }));
+    } else for await (const [key] of this.list(prefix)) await this.delete(key);
   }
+}
+
+function wrap(key: string, value: unknown): unknown {
+  return key.length < HASHED_LENGTH ? value : [key, value];
+}
+
+function unwrap<V>(key: string, stored: unknown): V {
+  return key.length < HASHED_LENGTH ? stored as V : (stored as [string, V])[1];
 }

@@ -7,13 +7,12 @@
 import type { EventEmitter } from "node:events";
 import process from "node:process";
 import session from "express-session";
-import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster } from "../cluster/mod.ts";
 import { callGuarded } from "../kit/guard.ts";
-import { misuse } from "../kit/pure/options.ts";
-import { type AdapterOptions, checkArguments, Entries } from "./_entries.ts";
+import { Entries } from "./_entries.ts";
+import { type AdapterOptions, checkArguments, checkDuration } from "./_options.ts";
 
-export type { AdapterOptions } from "./_entries.ts";
+export type { AdapterOptions } from "./_options.ts";
 
 /** A session is stored this much longer than needed, so that requests within that time need no write. */
 const MAX_SLACK_MS = 1_000;
@@ -28,8 +27,15 @@ export interface SessionStoreOptions extends AdapterOptions {
 export interface SessionStore extends EventEmitter {
   /** Reads a session; `null` if there is none. */
   get(id: string, callback: (error: any, session?: any) => void): void;
-  /** Writes a session, and restarts its idle time. */
+  /** Writes a session, and restarts its idle time. One that has ended since it was read is not written back. */
   set(id: string, session: any, callback?: (error?: any) => void): void;
+  /** For `@fastify/session`: replaces a session of this generation, or fails with the `code` `ENOENT`. */
+  compareAndSet(
+    id: string,
+    generation: string,
+    session: any,
+    callback: (error?: any) => void,
+  ): void;
   /** Restarts the idle time. It does not bring back a destroyed session. */
   touch(id: string, session: any, callback?: (error?: any) => void): void;
   /** Deletes a session. */
@@ -51,10 +57,18 @@ export interface SessionStore extends EventEmitter {
 type Callback<T> = (error: unknown, result?: T) => void;
 
 interface SessionData {
+  /** Only the session of a request has this method. */
+  readonly save?: unknown;
   readonly cookie?: {
     readonly originalMaxAge?: number | null;
     readonly expires?: Date | string | null;
   };
+}
+
+/** The entry that a session object was read from or saved to. */
+interface Origin {
+  readonly id: string;
+  readonly expiresAt?: Date | undefined;
 }
 
 interface Inherited extends EventEmitter, Pick<SessionStore, "regenerate" | "load"> {
@@ -83,33 +97,30 @@ const BaseStore = session.Store as unknown as new () => Inherited;
  * });
  * ```
  *
+ * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
-export function sessionStore(cluster: Cluster, options: SessionStoreOptions = {}): SessionStore {
+export function sessionStore(
+  cluster: Cluster | PromiseLike<Cluster>,
+  options: SessionStoreOptions = {},
+): SessionStore {
   const action = "create a session store";
   checkArguments(action, cluster, options, ["ttlMs"]);
   const { ttlMs = 86_400_000 } = options;
-  if (typeof ttlMs !== "number" || !(ttlMs > 0)) {
-    throw new RangeError(misuse(action, "'ttlMs' must be a number above 0", ttlMs));
-  }
-  const { running } = internalsOf(cluster, action);
-  const nowMs = () => running("renew a session").wallMs(); // virtual with memory()
-  return new ClusterSessionStore(new Entries(cluster, "express-session", options), ttlMs, nowMs);
+  checkDuration(action, "ttlMs", ttlMs);
+  return new ClusterSessionStore(new Entries(cluster, action, "express-session", options), ttlMs);
 }
 
 /** Sessions are stored as JSON, since the library passes class instances and changes what it reads. */
 class ClusterSessionStore extends BaseStore {
   readonly #entries: Entries<string>;
   readonly #defaultTtlMs: number;
-  readonly #nowMs: () => number;
-  /** The expiry time that each session had when it was read. */
-  readonly #expiries = new WeakMap<object, Date | undefined>();
+  readonly #origins = new WeakMap<object, Origin | undefined>();
 
-  constructor(entries: Entries<string>, defaultTtlMs: number, nowMs: () => number) {
+  constructor(entries: Entries<string>, defaultTtlMs: number) {
     super();
     this.#entries = entries;
     this.#defaultTtlMs = defaultTtlMs;
-    this.#nowMs = nowMs;
   }
 
   get(id: string, callback: Callback<SessionData | null>): void {
@@ -117,28 +128,43 @@ class ClusterSessionStore extends BaseStore {
       const entry = await this.#entries.entry(id);
       if (entry === undefined) return null;
       const data = JSON.parse(entry.value);
-      this.#expiries.set(data, entry.expiresAt);
+      this.#origins.set(data, { id, expiresAt: entry.expiresAt });
       return data;
     });
   }
 
   override createSession(request: unknown, data: SessionData): object {
     const created = super.createSession(request, data);
-    this.#expiries.set(created, this.#expiries.get(data));
+    this.#origins.set(created, this.#origins.get(data));
     return created;
   }
 
   set(id: string, data: SessionData, callback?: Callback<void>): void {
-    settle(
-      callback,
-      () => this.#entries.set(id, JSON.stringify(data), withSlack(this.#ttlMs(data))),
-    );
+    settle(callback, async () => {
+      const [json, ttlMs] = [JSON.stringify(data), withSlack(this.#ttlMs(data))];
+      const wasStored = this.#origins.get(data)?.id === id;
+      if (wasStored) await this.#entries.replace(id, json, ttlMs, () => true);
+      else await this.#entries.set(id, json, ttlMs);
+      if (wasStored || typeof data.save === "function") this.#origins.set(data, { id });
+    });
+  }
+
+  compareAndSet(id: string, generation: string, data: SessionData, callback: Callback<void>): void {
+    settle(callback, async () => {
+      const [json, ttlMs] = [JSON.stringify(data), withSlack(this.#ttlMs(data))];
+      const matches = (old: string) =>
+        (JSON.parse(old).__fastifySessionMetadata?.generation ?? id) === generation;
+      if (await this.#entries.replace(id, json, ttlMs, matches)) return;
+      const error = new Error("Cannot save a session as it has ended or was regenerated");
+      throw Object.assign(error, { code: "ENOENT" });
+    });
   }
 
   touch(id: string, data: SessionData, callback?: Callback<void>): void {
     settle(callback, () => {
       const ttlMs = this.#ttlMs(data);
-      const leftMs = Number(this.#expiries.get(data)) - this.#nowMs();
+      const expiresAt = this.#origins.get(data)?.expiresAt;
+      const leftMs = expiresAt === undefined ? NaN : this.#entries.remainingMs(expiresAt);
       // Calling back synchronously also spares express-session from splitting the response.
       if (leftMs >= ttlMs && leftMs <= withSlack(ttlMs)) return undefined;
       return this.#entries.touch(id, withSlack(ttlMs));

@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import { range } from "../store/_harness.ts";
 import { runtimeOf } from "../store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
+import { storeKey } from "./_entries.ts";
 import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
 import { sessionStore } from "./express-session.ts";
 
@@ -16,12 +17,19 @@ const MINUTE = 60_000;
 /** One server with an application for each member, at `/0` to `/4`. */
 async function site(members, cookie, options = {}) {
   const app = express();
+  const slow = { meanwhile() {} };
   for (const [i, member] of members.entries()) {
     const store = sessionStore(member, options);
     const routes = express.Router()
       .use(session({ store, cookie, secret: "s", resave: false, saveUninitialized: false }))
       .get("/login", (req, res) => req.session.regenerate(() => res.send(req.session.user = "ada")))
       .get("/logout", (req, res) => req.session.destroy(() => res.send("")))
+      .get("/slow", async (req, res) => {
+        if ("save" in req.query) await call(req.session, "save");
+        if ("reload" in req.query) await call(req.session, "reload");
+        await slow.meanwhile();
+        res.send(req.session.page = `${req.session.page}+`);
+      })
       .get("/me", (req, res) => res.send(req.session.user ?? "nobody"));
     app.use(`/${i}`, routes);
   }
@@ -32,7 +40,7 @@ async function site(members, cookie, options = {}) {
     jar = response.headers.get("set-cookie")?.split(";")[0] ?? jar;
     return await response.text();
   }
-  return { ...server, get };
+  return { ...server, get, slow };
 }
 
 const call = (store, method, ...args) => promisify(store[method]).call(store, ...args);
@@ -55,6 +63,33 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
     assertEquals(await browser.get(`/${alive[1]}/me`), "nobody");
   });
 
+  it("does not write back a session that ended during a slow request", async () => {
+    const { members } = await fiveMembers();
+    await using browser = await site(members, { maxAge: MINUTE });
+    const store = sessionStore(members[3]);
+    for (const path of ["/1/slow", "/1/slow?save", "/1/slow?reload"]) {
+      for (const end of [() => browser.get("/2/logout"), () => call(store, "clear")]) {
+        await browser.get("/0/login");
+        browser.slow.meanwhile = end;
+        await browser.get(path);
+        assertEquals([await browser.get("/4/me"), await call(store, "length")], ["nobody", 0]);
+      }
+    }
+    await browser.get("/1/slow?save"); // a new session, cleared after its first save
+    assertEquals(await call(store, "length"), 0);
+  });
+
+  it("stores each change of a session, and restarts its idle time", async () => {
+    const { world, members } = await fiveMembers();
+    await using browser = await site(members, { maxAge: 5_000 });
+    for (const i of [1, 2, 3]) {
+      assertEquals(await browser.get(`/${i}/slow`), `undefined${"+".repeat(i)}`);
+      await world.advance(4_000);
+    }
+    await world.advance(2_000);
+    assertEquals(await browser.get("/0/slow"), "undefined+");
+  });
+
   for (
     const [by, cookie, options] of [["maxAge", { maxAge: MINUTE }], ["ttlMs", {}, {
       ttlMs: MINUTE,
@@ -73,6 +108,61 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
       assertEquals(await browser.get("/4/me"), "nobody");
     });
   }
+});
+
+describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => {
+  async function site() {
+    // Fastify needs permissions to load.
+    const { default: Fastify } = await import("fastify");
+    const { default: cookiePlugin } = await import("@fastify/cookie");
+    const { default: sessionPlugin } = await import("@fastify/session");
+    const { world, members } = await fiveMembers();
+    const slow = { meanwhile() {} };
+    const apps = members.slice(0, 2).map((member) =>
+      Fastify()
+        .register(cookiePlugin)
+        .register(sessionPlugin, {
+          store: sessionStore(member),
+          secret: "s".repeat(32),
+          saveUninitialized: false,
+          cookie: { secure: false, maxAge: MINUTE },
+        })
+        .get("/login/:user", async (request) => {
+          await request.session.regenerate();
+          return request.session.user = request.params.user;
+        })
+        .get("/logout", (request) => request.session.destroy().then(() => ""))
+        .get("/slow", async (request) => (await slow.meanwhile(), request.session.page = "slow"))
+        .get("/me", (request) => request.session.user ?? "nobody")
+    );
+    async function get(i, url, cookie = "") {
+      const { statusCode, body, headers } = await apps[i].inject({ url, headers: { cookie } });
+      assertEquals(statusCode, 200, body);
+      return { body, cookie: headers["set-cookie"]?.split(";")[0] };
+    }
+    return { world, slow, get };
+  }
+
+  it("shares a login until it has been idle for maxAge", async () => {
+    const { world, get } = await site();
+    const { cookie } = await get(0, "/login/ada");
+    for (const [idleMs, user] of [[35_000, "ada"], [35_000, "ada"], [62_000, "nobody"]]) {
+      await world.advance(idleMs);
+      assertEquals((await get(1, "/me", cookie)).body, user);
+    }
+  });
+
+  it("lets no slow request undo a logout or a new login", async () => {
+    const { slow, get } = await site();
+    for (const [path, user] of [["/logout", "nobody"], ["/login/bob", "bob"]]) {
+      const { cookie } = await get(0, "/login/ada");
+      let next;
+      slow.meanwhile = async () => next = await get(1, path, cookie);
+      assertEquals((await get(0, "/slow", cookie)).cookie, "sessionId=");
+      assertEquals((await get(0, "/me", cookie)).body, "nobody");
+      assertEquals((await get(0, "/me", next.cookie)).body, user);
+    }
+  });
 });
 
 describe("sessionStore's renewals", needs("net", "env", "read"), () => {
@@ -109,6 +199,26 @@ describe("sessionStore", () => {
     assertEquals(Object.keys(await call(b, "all")).sort(), ODD_KEYS.toSorted());
     await call(b, "clear");
     assertEquals([await call(a, "length"), await call(admins, "length")], [0, 1]);
+  });
+
+  it("reads and writes the format of 0.2.0, also under a hashed id", async () => {
+    const [member] = (await fiveMembers()).members;
+    const [store, raw] = [sessionStore(member), member.store("express-session")];
+    for (const id of ["id", "i".repeat(2_000)]) {
+      const stored = (user) => {
+        const json = JSON.stringify({ ...data, user });
+        return id === "id" ? json : [id, json];
+      };
+      await raw.set(storeKey(id), stored("ada"));
+      const read = Object.assign(await call(store, "get", id), { user: "bob" });
+      await call(store, "set", id, read);
+      assertEquals(await raw.get(storeKey(id)), stored("bob"));
+      await call(store, "compareAndSet", id, id, data);
+      assertEquals(await raw.get(storeKey(id)), stored("ada"));
+      read.cookie.originalMaxAge = 0;
+      await call(store, "set", id, read);
+      assertEquals(await raw.get(storeKey(id)), undefined);
+    }
   });
 
   it("does not bring back a destroyed session when a slow request touches it", async () => {

@@ -6,9 +6,10 @@
 // deno-lint-ignore-file no-explicit-any -- Keyv 5 and 6 declare different results for the same methods.
 import { EventEmitter } from "node:events";
 import type { Cluster } from "../cluster/mod.ts";
-import { type CacheOptions, checkArguments, Entries } from "./_entries.ts";
+import { Entries } from "./_entries.ts";
+import { type CacheOptions, checkArguments } from "./_options.ts";
 
-export type { AdapterOptions, CacheOptions } from "./_entries.ts";
+export type { AdapterOptions, CacheOptions } from "./_options.ts";
 
 /** Keyv's storage contract. Only Keyv calls these methods. */
 export interface KeyvStore extends EventEmitter {
@@ -24,7 +25,7 @@ export interface KeyvStore extends EventEmitter {
   has(key: string): Promise<boolean>;
   /** Whether each key exists. */
   hasMany(keys: string[]): Promise<boolean[]>;
-  /** Writes a serialized value. Without a TTL it never expires. */
+  /** Writes a serialized value. Without a TTL it never expires. `false`: a cache could not store it. */
   set(key: string, value: unknown, ttlMs?: number): Promise<boolean>;
   /** Writes several concurrently, not atomically. */
   setMany(entries: { key: string; value: unknown; ttl?: number }[]): Promise<any>;
@@ -59,11 +60,16 @@ export interface KeyvStore extends EventEmitter {
  * assertEquals(await cache.get("greeting"), "hello");
  * ```
  *
+ * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
-export function keyvStore(cluster: Cluster, options: CacheOptions = {}): KeyvStore {
-  checkArguments("create a Keyv store", cluster, options, ["from"]);
-  return new ClusterKeyvStore(new Entries(cluster, "keyv", options));
+export function keyvStore(
+  cluster: Cluster | PromiseLike<Cluster>,
+  options: CacheOptions = {},
+): KeyvStore {
+  const action = "create a Keyv store";
+  checkArguments(action, cluster, options, ["from"]);
+  return new ClusterKeyvStore(new Entries(cluster, action, "keyv", options));
 }
 
 /** Takes relative TTLs, which Keyv 6 converts to. It requires the methods to be `async`. */
@@ -108,8 +114,7 @@ class ClusterKeyvStore extends EventEmitter implements KeyvStore {
   }
 
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
-    await this.#entries.set(this.#prefix + key, value, ttlMs || Infinity);
-    return true;
+    return await this.#entries.offer(this.#prefix + key, value, ttlMs || Infinity);
   }
 
   async setMany(entries: { key: string; value: unknown; ttl?: number }[]): Promise<boolean[]> {

@@ -82,6 +82,25 @@ for (const [version, Keyv] of [[5, Keyv5], [6, Keyv6]]) {
       for (const key of ODD_KEYS) assert(await b.delete(key));
     });
 
+    it("as a cache, returns what it cannot store, and drops the outdated value", async () => {
+      const { world, members, warnings } = await fiveMembers();
+      const keyv = open(members[0], {}, { evict: "lru" });
+      const cache = createCache({ stores: [keyv] });
+      const large = "x".repeat(2 ** 21);
+      await keyv.set("key", 1);
+      assertEquals([await keyv.set("key", large), await keyv.get("key")], [false, undefined]);
+      assert(await cache.wrap("key", () => large) === large);
+      assertEquals(warnings.filter((line) => line === "a value was not cached").length, 1);
+      world.split(["a"], [..."bcde"]);
+      await world.advance(10_000);
+      assertEquals(await cache.wrap("key", () => "computed"), "computed");
+      await assertRejects(
+        () => keyvStore(members[0], { evict: "lru" }).delete("key"),
+        Error,
+        "majority",
+      );
+    });
+
     it("reports a value that is too large, and keeps the old one", async () => {
       const keyv = open((await fiveMembers()).members[0]);
       await keyv.set("key", 1);
@@ -132,7 +151,7 @@ describe("keyvStore", () => {
 
   it("rejects invalid arguments", async () => {
     const [member] = (await fiveMembers()).members;
-    assertThrows(() => keyvStore(Promise.resolve(member)), TypeError, "must be a Cluster");
+    assertThrows(() => keyvStore({}), TypeError, "must be a Cluster");
     assertThrows(() => keyvStore(member, "cache"), TypeError, "must be an object");
     assertThrows(() => keyvStore(member, { ttl: 1 }), TypeError, "no option 'ttl'");
     assertThrows(() => keyvStore(member, { from: "local" }), TypeError, "leader or nearest");

@@ -3,11 +3,13 @@
  *
  * @module
  */
-import type { Cluster, Store, StoreEntry } from "../cluster/mod.ts";
+import type { Cluster, StoreEntry } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { type AdapterOptions, checkArguments, openStore, storeKey } from "./_entries.ts";
+import { storeKey } from "./_entries.ts";
+import { type AdapterOptions, checkArguments } from "./_options.ts";
+import { StoreCalls } from "./_store_calls.ts";
 
-export type { AdapterOptions } from "./_entries.ts";
+export type { AdapterOptions } from "./_options.ts";
 
 /** More unnamed limiters with equal settings mean that each request creates one, which would limit nothing. */
 const MAX_EQUAL_LIMITERS = 32;
@@ -33,7 +35,7 @@ export interface RateLimitStore {
   get(key: string): Promise<RateLimitInfo | undefined>;
   /** Counts a request. The first one starts the window. */
   increment(key: string): Promise<RateLimitInfo>;
-  /** Takes a request back. A count never falls below 0. */
+  /** Takes a request back. A count never falls below 0. A failure is logged, and the request stays counted. */
   decrement(key: string): Promise<void>;
   /** Ends a client's window. */
   resetKey(key: string): Promise<void>;
@@ -56,41 +58,69 @@ export interface RateLimitStore {
  * const middleware = rateLimit({ windowMs: 60_000, limit: 5, store });
  * ```
  *
+ * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
-export function rateLimitStore(cluster: Cluster, options: AdapterOptions = {}): RateLimitStore {
-  checkArguments("create a rate limit store", cluster, options);
-  let { name } = options;
-  let store = name === undefined ? undefined : openStore<number>(cluster, name, options);
-  let window: { readonly ttlMs: number } | undefined;
+export function rateLimitStore(
+  cluster: Cluster | PromiseLike<Cluster>,
+  options: AdapterOptions = {},
+): RateLimitStore {
+  const action = "create a rate limit store";
+  checkArguments(action, cluster, options);
+  let settings = "";
+  let ttlMs = 0;
+  const open = () =>
+    new StoreCalls<number>(cluster, action, (member) => defaultName(member, settings), options);
+  let calls = options.name === undefined ? undefined : open();
 
-  function counters(): Store<number> {
-    if (store !== undefined && window !== undefined) return store;
+  function counters(): StoreCalls<number> {
+    if (calls !== undefined && ttlMs > 0) return calls;
     throw new Error("Cannot use a rate limit store as no limiter has initialized it");
   }
 
   return Object.freeze<RateLimitStore>({
     get prefix() {
-      return `${name ?? ""}\0`;
+      return `${options.name ?? calls?.name ?? ""}\0`;
     },
     init({ windowMs, limit }) {
       if (!(Number.isFinite(windowMs) && windowMs > 0)) {
         throw new RangeError(misuse("limit requests", "'windowMs' must be above 0", windowMs));
       }
-      name ??= defaultName(cluster, `${windowMs}:${typeof limit === "number" ? limit : "dynamic"}`);
-      store ??= openStore(cluster, name, options);
-      window = { ttlMs: windowMs };
+      settings = `${windowMs}:${typeof limit === "number" ? limit : "dynamic"}`;
+      calls ??= open();
+      ttlMs = windowMs;
     },
     async get(key) {
-      const entry = await counters().entry(keyOf(key));
-      return entry && infoOf(entry);
+      const entry = await counters().run((store, signal) => store.entry(keyOf(key), { signal }));
+      return entry && infoOf(entry, 0);
     },
-    increment: async (key) => infoOf(await counters().increment(keyOf(key), 1, window)),
-    // Incrementing by -1 would create a negative count if the window has just ended.
-    decrement: async (key) => void await counters().update(keyOf(key), (hits) => hits && hits - 1),
-    resetKey: async (key) => await counters().delete(keyOf(key)),
-    resetAll: async () => void await counters().clear(),
+    async increment(key) {
+      const entry = await counters().run((store, signal) =>
+        store.increment(keyOf(key), 1, { ttlMs, signal })
+      );
+      return infoOf(entry, 1);
+    },
+    decrement: async (key) => await decrement(counters(), keyOf(key), ttlMs),
+    resetKey: async (key) =>
+      await counters().run((store, signal) => store.delete(keyOf(key), { signal })),
+    resetAll: async () => void await counters().runLong((store, signal) => store.clear({ signal })),
   });
+}
+
+/**
+ * One pipelined write, like an increment; an `update` would fall behind. If the window has ended or
+ * was reset, the count is negative until it is repaired. An increment that arrives in between
+ * cancels out, exactly as if it had preceded the decrement.
+ */
+function decrement(calls: StoreCalls<number>, key: string, ttlMs: number): Promise<void> {
+  return calls.run(async (store, signal) => {
+    const sentMs = Math.floor(calls.wallMs());
+    const { value, expiresAt } = await store.increment(key, -1, { ttlMs, signal });
+    if (value >= 0) return;
+    const hasStartedWindow = Number(expiresAt) - ttlMs >= sentMs;
+    const zero = hasStartedWindow ? undefined : 0;
+    await store.update(key, (hits) => hits !== undefined && hits < 0 ? zero : hits, { signal });
+  }).catch((error) => calls.tolerate("a rate limiter could not take a request back", error));
 }
 
 /** A `keyGenerator` may return a numeric id, or `undefined` for a missing header. */
@@ -98,8 +128,8 @@ function keyOf(key: unknown): string {
   return storeKey(String(key));
 }
 
-function infoOf({ value, expiresAt }: StoreEntry<number>): RateLimitInfo {
-  return { totalHits: value, resetTime: expiresAt! };
+function infoOf({ value, expiresAt }: StoreEntry<number>, minHits: number): RateLimitInfo {
+  return { totalHits: Math.max(minHits, value), resetTime: expiresAt! };
 }
 
 function defaultName(cluster: Cluster, settings: string): string {

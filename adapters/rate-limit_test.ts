@@ -1,4 +1,4 @@
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
 import { Hono } from "hono";
@@ -84,8 +84,38 @@ describe("rateLimitStore", () => {
     assertEquals(await b.get("ada"), { totalHits: 0, resetTime });
     await world.advance(windowMs / 2 + 2_000);
     await a.decrement("ada");
+    assertEquals(await b.get("ada"), undefined);
+    await world.advance(1_000); // followers learn of the last commit
     assertEquals(heldBytes(members, "api"), 0);
     assertEquals((await a.increment("ada")).totalHits, 1);
+  });
+
+  it("takes requests back as fast as it counts them", async () => {
+    const stores = (await fiveMembers()).members.map((member) => initialized(member));
+    const decrements = [];
+    let [sent, highest] = [0, 0];
+    await Promise.all(
+      range(8).map(async () => {
+        while (sent < 400) {
+          const store = stores[sent++ % 5];
+          const { totalHits } = await store.increment("office");
+          highest = Math.max(highest, totalHits);
+          decrements.push(store.decrement("office"));
+        }
+      }),
+    );
+    await Promise.all(decrements);
+    assert(highest <= 16, `the count reached ${highest}`);
+    assertEquals((await stores[0].get("office")).totalHits, 0);
+  });
+
+  it("gives no credit for requests that are taken back after their window", async () => {
+    const stores = (await fiveMembers()).members.map((member) => initialized(member));
+    const [a] = stores;
+    const decrements = [a, ...stores].map((store) => store.decrement("ada"));
+    assertEquals((await a.increment("ada")).totalHits, 1);
+    await Promise.all(decrements);
+    for (const hits of [1, 2]) assertEquals((await a.increment("ada")).totalHits, hits);
   });
 
   it("shares counters by name, or else by settings and order", async () => {

@@ -5,13 +5,21 @@
  */
 import { isAnyArrayBuffer } from "node:util/types";
 import type { Cluster } from "../cluster/mod.ts";
-import { type CacheOptions, checkArguments, Entries } from "./_entries.ts";
+import { misuse } from "../kit/pure/options.ts";
+import { Entries } from "./_entries.ts";
+import { type CacheOptions, checkArguments } from "./_options.ts";
 
-export type { AdapterOptions, CacheOptions } from "./_entries.ts";
+export type { AdapterOptions, CacheOptions } from "./_options.ts";
+
+/** Options of {@link unstorageDriver}. */
+export interface UnstorageDriverOptions extends CacheOptions {
+  /** The time to live of items that are written without one, in seconds; 0 never expires. @default {0} */
+  readonly ttl?: number;
+}
 
 /** The options of a write that the driver reads. */
 export interface ItemOptions {
-  /** The time to live, in seconds. Without it, or with 0, the item never expires. */
+  /** The time to live, in seconds. With 0 the item never expires. The default is the driver's `ttl`. */
   readonly ttl?: number;
 }
 
@@ -58,14 +66,25 @@ export interface UnstorageDriver {
  * assertEquals(await storage.getKeys("users"), ["users:ada"]);
  * ```
  *
+ * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
-export function unstorageDriver(cluster: Cluster, options: CacheOptions = {}): UnstorageDriver {
-  checkArguments("create an unstorage driver", cluster, options, ["from"]);
-  const entries = new Entries<unknown>(cluster, "unstorage", options);
+export function unstorageDriver(
+  cluster: Cluster | PromiseLike<Cluster>,
+  options: UnstorageDriverOptions = {},
+): UnstorageDriver {
+  const action = "create an unstorage driver";
+  checkArguments(action, cluster, options, ["from", "ttl"]);
+  const { ttl = 0 } = options;
+  if (typeof ttl !== "number" || !(ttl >= 0)) {
+    throw new RangeError(misuse(action, "'ttl' must be 0 or more seconds", ttl));
+  }
+  const entries = new Entries<unknown>(cluster, action, "unstorage", options);
   const get = async (key: string) => (await entries.get(key) ?? null) as string | object | null;
-  const set = (key: string, value: unknown, item?: ItemOptions) =>
-    entries.set(key, storable(value), item?.ttl ? item.ttl * 1_000 : Infinity);
+  const set = async (key: string, value: unknown, item?: ItemOptions) => {
+    const seconds = item?.ttl ?? ttl;
+    await entries.offer(key, storable(value), seconds ? seconds * 1_000 : Infinity);
+  };
 
   return Object.freeze<UnstorageDriver>({
     name: "ck-cluster",
@@ -79,7 +98,7 @@ export function unstorageDriver(cluster: Cluster, options: CacheOptions = {}): U
     async getMeta(key) {
       const entry = await entries.entry(key);
       if (entry?.expiresAt === undefined) return entry === undefined ? null : {};
-      return { ttl: Math.max(0, (entry.expiresAt.getTime() - Date.now()) / 1_000) };
+      return { ttl: Math.max(0, entries.remainingMs(entry.expiresAt) / 1_000) };
     },
     async getKeys(base) {
       const keys = [];

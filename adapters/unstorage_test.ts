@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { createStorage, prefixStorage, restoreSnapshot, snapshot } from "unstorage";
@@ -57,6 +57,31 @@ describe("unstorageDriver", () => {
     await a.setItem("forever", 1, { ttl: 0 });
     assertEquals([await b.getItem("forever"), (await b.getMeta("forever")).ttl], [1, undefined]);
     await assertRejects(() => a.setItem("key", 1, { ttl: "soon" }), RangeError);
+  });
+
+  it("gives the driver's TTL to items that have none", async () => {
+    const { world, members: [member] } = await fiveMembers();
+    const storage = createStorage({ driver: unstorageDriver(member, { ttl: 5 }) });
+    await storage.setItem("text", 1);
+    await storage.setItemRaw("raw", Uint8Array.of(1));
+    await storage.setItem("longer", 1, { ttl: 60 });
+    await storage.setItem("forever", 1, { ttl: 0 });
+    assertEquals(Math.round((await storage.getMeta("text")).ttl), 5);
+    await world.advance(6_000);
+    assertEquals((await storage.getKeys()).sort(), ["forever", "longer"]);
+    for (const ttl of [-1, NaN, "60"]) {
+      assertThrows(() => unstorageDriver(member, { ttl }), RangeError, "'ttl'");
+    }
+  });
+
+  it("skips an item that is too large only as a cache, and never hides misuse", async () => {
+    const [member] = (await fiveMembers()).members;
+    const large = "x".repeat(2 ** 21);
+    await assertRejects(() => open(member).setItem("key", large), Error, "at most");
+    const cache = createStorage({ driver: unstorageDriver(member, { evict: "lru" }) });
+    for (const value of ["old", large]) await cache.setItem("key", value);
+    assertEquals(await cache.getItem("key"), null);
+    await assertRejects(() => cache.setItemRaw("key", () => {}), TypeError);
   });
 
   it("keeps mounts with different names apart", async () => {

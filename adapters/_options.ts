@@ -1,0 +1,52 @@
+/**
+ * The options that the adapters on the store share.
+ *
+ * @module
+ */
+import { internalsOf } from "../cluster/internals.ts";
+import type { ReadOptions, StoreOptions } from "../cluster/mod.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
+import { misuse } from "../kit/pure/options.ts";
+import { type ClusterOrPromise, isPromise } from "./_join.ts";
+
+/** Options of every adapter on the store. */
+export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes"> {
+  /** The name of the store that holds the entries. Adapters with the same name share them. */
+  readonly name?: string;
+  /**
+   * How long a call may wait, also for a pending join, in ms. It then fails with the `ClusterError`
+   * `timeout`. The store itself gives up after 30 s. On a member that has been without a majority
+   * for longer than a failover, calls fail with `noMajority` after about 100 ms.
+   *
+   * @default {30_000}
+   */
+  readonly timeoutMs?: number;
+}
+
+/** Options of the adapters that serve as caches. With `evict: "lru"`, a failed write is only logged. */
+export interface CacheOptions extends AdapterOptions, Pick<ReadOptions, "from"> {}
+
+/** @throws {TypeError | RangeError} When `cluster` is no member or promise, or an option is invalid. */
+export function checkArguments(
+  action: string,
+  cluster: ClusterOrPromise,
+  options: CacheOptions,
+  ownOptions: readonly string[] = [],
+): void {
+  // A rate limit store may not look at the promise until its limiter is created.
+  if (isPromise(cluster)) cluster.then(() => {}, () => {});
+  else internalsOf(cluster, action);
+  assertOptions(action, options, ["name", "evict", "maxBytes", "timeoutMs", ...ownOptions]);
+  const { from = "leader", timeoutMs } = options;
+  if (from !== "leader" && from !== "nearest") {
+    throw new TypeError(misuse(action, "'from' must be leader or nearest", from));
+  }
+  if (timeoutMs !== undefined) checkDuration(action, "timeoutMs", timeoutMs);
+}
+
+/** @throws {RangeError} Unless the option is a number above 0. */
+export function checkDuration(action: string, option: string, value: unknown): void {
+  if (typeof value !== "number" || !(value > 0)) {
+    throw new RangeError(misuse(action, `'${option}' must be a number above 0`, value));
+  }
+}

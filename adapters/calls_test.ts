@@ -1,0 +1,145 @@
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { describe, it } from "node:test";
+import { promisify } from "node:util";
+import { ClusterError } from "../cluster/mod.ts";
+import { clusterOf, range } from "../store/_harness.ts";
+import { runtimeOf } from "../store/wal/_harness.ts";
+import { StoreCalls } from "./_store_calls.ts";
+import { sessionStore } from "./express-session.ts";
+import { keyvStore } from "./keyv.ts";
+import { rateLimitStore } from "./rate-limit.ts";
+import { unstorageDriver } from "./unstorage.ts";
+
+function limiter(cluster, options?) {
+  const store = rateLimitStore(cluster, options);
+  store.init({ windowMs: 60_000 });
+  return store;
+}
+
+/** Writes, reads and scans of every adapter on the store. */
+function callsOf(cluster, options = {}) {
+  const [sessions, keyv, driver, hits] = [sessionStore, keyvStore, unstorageDriver, limiter].map((
+    create,
+  ) => create(cluster, options));
+  const session = (method, ...args) => () => promisify(sessions[method]).call(sessions, ...args);
+  return [
+    session("set", "id", {}),
+    session("get", "id"),
+    session("touch", "id", {}),
+    session("length"),
+    session("destroy", "id"),
+    () => keyv.set("key", "1"),
+    () => keyv.get("key"),
+    () => keyv.delete("key"),
+    () => driver.setItem("key", "1"),
+    () => driver.getItem("key"),
+    () => driver.getKeys(),
+    () => hits.increment("ada"),
+    () => hits.get("ada"),
+    () => hits.resetKey("ada"),
+  ];
+}
+
+/** Asserts that each call fails within a range of virtual time. */
+async function assertFail(member, calls, reason, minMs, maxMs) {
+  const { clock } = runtimeOf(member);
+  const startMs = clock.now();
+  await Promise.all(calls.map(async (call) => {
+    const error = await assertRejects(call, ClusterError);
+    const tookMs = clock.now() - startMs;
+    assertEquals([error.reason, error.outcome], [reason, "unknown"]);
+    assert(tookMs >= minMs && tookMs <= maxMs, `${call} took ${tookMs} ms`);
+  }));
+}
+
+describe("adapters on a member that is cut off", () => {
+  it("fail fast after a failover's time, also if they were idle, and recover", async () => {
+    const { world, members: [a], warnings } = await clusterOf("abc");
+    const calls = [...callsOf(a), () => keyvStore(a).clear(), () => limiter(a).resetAll()];
+    world.split(["a"], ["b", "c"]);
+    await world.advance(9_000);
+    await assertFail(a, calls, "noMajority", 0, 160);
+    await limiter(a).decrement("ada");
+    assert(warnings.includes("a rate limiter could not take a request back"));
+    world.split();
+    await world.advance(15_000);
+    for (const call of calls) await call();
+    world.split(["a"], ["b", "c"]);
+    await world.advance(3_000);
+    await assertFail(a, calls, "noMajority", 3_000, 6_000);
+  });
+
+  it("fail after timeoutMs", async () => {
+    const { world, members: [a] } = await clusterOf("abc");
+    const calls = callsOf(a, { timeoutMs: 300 });
+    world.split(["a"], ["b", "c"]);
+    await world.advance(3_000);
+    await assertFail(a, calls, "timeout", 300, 370);
+    assertEquals(runtimeOf(a).requests.size, 0);
+    for (const timeoutMs of [0, NaN, "1", null]) {
+      assertThrows(() => keyvStore(a, { timeoutMs }), RangeError, "'timeoutMs'");
+    }
+  });
+});
+
+describe("adapters on a member with a majority", () => {
+  it("wait out the crash of the controller", async () => {
+    const { world, members: [, b] } = await clusterOf("abc");
+    const calls = callsOf(b);
+    world.crash("a");
+    await Promise.all(calls.map((call) => call()));
+  });
+
+  it("report timeouts to health once they have outlasted a failover", async () => {
+    const { world, members: [a] } = await clusterOf("abc");
+    const calls = new StoreCalls(a, "test", () => "slow", { timeoutMs: 100 });
+    const reported = [];
+    for (const pauseMs of [20_000, 3_000, 3_000, 3_000]) {
+      const call = assertRejects(() => calls.run(() => new Promise(() => {})), ClusterError);
+      await world.advance(pauseMs);
+      await call;
+      reported.push(String(a.health.reasons).includes('"slow" timed out'));
+    }
+    assertEquals(reported, [false, false, false, true]);
+  });
+});
+
+describe("adapters with a pending join", () => {
+  it("run the calls that waited, in order", async () => {
+    const { members: [a], join } = await clusterOf("ab");
+    const joining = join("c");
+    const [first, second] = [limiter(joining), limiter(joining)];
+    const hits = range(5).map(() => first.increment("bob"));
+    const others = callsOf(joining).map((call) => call());
+    hits.push(joining.then(() => first.increment("bob")), second.increment("bob"));
+    assertEquals((await Promise.all(hits)).map((one) => one.totalHits), [1, 2, 3, 4, 5, 6, 1]);
+    await Promise.all(others);
+    assertEquals((await limiter(a).get("bob")).totalHits, 6);
+    assert(first.prefix !== second.prefix);
+  });
+
+  it("fail earlier and later calls with the join's error", async () => {
+    const cause = new Error("the port is taken");
+    rateLimitStore(Promise.reject(cause));
+    const calls = callsOf(Promise.reject(cause));
+    for (const _ of ["earlier", "later"]) {
+      const errors = calls.map((call) => assertRejects(call, Error, "join() failed: the port"));
+      for (const error of await Promise.all(errors)) assertEquals(error.cause, cause);
+    }
+    await assertRejects(() => keyvStore(Promise.resolve({})).get("key"), TypeError, "a Cluster");
+  });
+
+  it("bound the calls that wait, and never run one that timed out", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const { promise, resolve } = Promise.withResolvers();
+    const store = limiter(promise, { name: "hits", timeoutMs: 1 });
+    const attempt = () => store.increment("ada").catch((error) => error.reason);
+    assertEquals((await Promise.all(range(10_001).map(attempt))).slice(-2), [
+      "timeout",
+      "overloaded",
+    ]);
+    assertEquals(await attempt(), "timeout");
+    await resolve(a);
+    assertEquals((await limiter(a, { name: "hits" }).increment("ada")).totalHits, 1);
+  });
+});
