@@ -1,10 +1,10 @@
 // deno-lint-ignore-file no-node-globals -- functions that run in a member cannot import
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { after, before, describe, it } from "node:test";
 import { Server } from "socket.io";
 import { io as connect, type Socket } from "socket.io-client";
 import { Cluster, memory } from "../cluster/mod.ts";
-import { clusterOf } from "../store/_harness.ts";
+import { clusterOf, MIB, range } from "../store/_harness.ts";
 import { Remote, thisRuntime } from "../store/processes/_harness_remote.ts";
 import { needs } from "../tests/_needs.ts";
 import type { functions } from "./_harness_socket.io.ts";
@@ -165,12 +165,28 @@ describe("Socket.IO on five member processes", needs("net", "read", "env", "sys"
     assertEquals((await events).map((one) => one.map(([name]) => name)), [[], ["admin"], ["who"]]);
   });
 
+  it("names circular data, and fetches a socket without it", SLOW, async () => {
+    await on(1, (io) => io.sockets.sockets.forEach(({ data }) => data.loop = { back: data }));
+    const fetched = await on(
+      0,
+      async (io) =>
+        (await io.in("odd").fetchSockets()).map(({ data }) => JSON.stringify(data)).sort(),
+    );
+    assertEquals(fetched, ['{"member":"b"}', '{"member":"d"}']);
+    assertMatch(String(await members[1].call("errors")), /socket.data.loop.back as it is circular/);
+    const failure = await on(1, (io) => {
+      const [{ data }] = io.sockets.sockets.values();
+      return io.serverSideEmitWithAck("ask", data).catch(String).finally(() => delete data.loop);
+    });
+    assertMatch(failure, /loop.back as it is circular/);
+  });
+
   it("logs a packet that is too large, and still emits it locally", SLOW, async () => {
     for (const member of members) assertEquals(await member.call("errors"), []);
     const events = record(clients.slice(0, 2));
     await on(0, (io) => io.emit("large", "x".repeat(5 * 2 ** 20)) && io.emit("end"));
     assertEquals((await events).map(({ length }) => length), [1, 0]);
-    assert(/could not reach.*at most 4194304/.test(String(await members[0].call("errors"))));
+    assert(/could not send.*at most 4194304/.test(String(await members[0].call("errors"))));
   });
 
   // A request that waited for the missing member would fail with a timeout.
@@ -218,7 +234,55 @@ describe("createAdapter", () => {
     await world.advance(100);
     asking.sockets.adapter.publish({ type: 9, data: { requestId: "1", packet: ["ask"] } });
     await world.advance(100);
-    assert(warnings.includes("Socket.IO could not reach the other members"));
+    assert(warnings.includes("Socket.IO could not send a packet to the other members"));
+  });
+
+  it(
+    "delivers a burst beyond a peer's backlog limit, even if the member closes",
+    SLOW,
+    async () => {
+      const { world, members: [a, b] } = await clusterOf("ab");
+      const [sender, receiver] = [serverOf(b), serverOf(a)];
+      const heard = [];
+      receiver.on("part", (i) => heard.push(i));
+      await world.advance(100);
+      for (const i of range(40)) sender.serverSideEmit("part", i, "x".repeat(MIB));
+      await b.close();
+      assertEquals(heard, range(40));
+    },
+  );
+
+  it("holds packets and requests for a pending join, in order", SLOW, async () => {
+    const { world, members: [a], join } = await clusterOf("a");
+    const heard = [];
+    serverOf(a).on("tell", (i, respond) => (heard.push(i), respond?.("heard")));
+    const joining = join("b");
+    const early = serverOf(joining, { timeoutMs: 60_000 });
+    for (const i of range(3)) early.serverSideEmit("tell", i);
+    await joining;
+    early.serverSideEmit("tell", 3);
+    const responses = early.serverSideEmitWithAck("tell", 4);
+    await world.advance(1_000);
+    assertEquals([heard, await responses], [range(5), ["heard"]]);
+  });
+
+  it("fails requests when the join fails or outlasts timeoutMs", async () => {
+    const failed = serverOf(Promise.reject(new Error("the port is taken")));
+    const pending = serverOf(new Promise(() => {}), { timeoutMs: 1 });
+    for (const [io, text] of [[failed, "join() failed: the port"], [pending, "still joining"]]) {
+      io.emit("news");
+      await assertRejects(() => io.fetchSockets(), Error, text);
+      await assertRejects(() => io.serverSideEmitWithAck("ask"), Error, text);
+      assertEquals(await io.local.fetchSockets(), []);
+    }
+  });
+
+  it("stops copying a packet at the size limit", async () => {
+    const { world, members, warnings } = await clusterOf("a");
+    const io = serverOf(members[0]);
+    await world.advance(100);
+    io.serverSideEmit("huge", range(40).reduce((half) => [half, half], "x".repeat(1_000)));
+    assert(warnings.includes("Socket.IO could not send a packet to the other members"));
   });
 
   it("rejects bad arguments", async () => {

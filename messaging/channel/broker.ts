@@ -5,6 +5,7 @@ import { until } from "../../kit/until.ts";
 import { Watchers } from "../../kit/watch.ts";
 import { MAX_DELAY_MS, MAX_TURN_BYTES } from "./limits.ts";
 import { Mesh } from "./mesh.ts";
+import { Outbox } from "./outbox.ts";
 import type { Callbacks } from "./subscriber.ts";
 import { Subscribers } from "./subscribers.ts";
 import type { Subscription } from "./types.ts";
@@ -22,6 +23,10 @@ interface Turn {
 /** The channels of one running member. */
 export class Broker {
   readonly subscribers: Subscribers;
+  readonly outbox: Outbox = new Outbox(
+    (message) => this.#send(message),
+    () => this.#watchers.changedSoon(),
+  );
   published: number = 0;
   readonly #context: RuntimeContext;
   readonly #waiting: <T>(promise: Promise<T>) => Promise<T>;
@@ -37,7 +42,7 @@ export class Broker {
     this.#waiting = waiting;
     this.subscribers = new Subscribers(context);
     this.#mesh = new Mesh(context, this.subscribers, () => this.#watchers.changedSoon());
-    context.drains.add(() => this.#leave());
+    context.drains.add((signal) => this.#leave(signal));
     context.watchers.subscribe(() => this.#mesh.update(), () => this.#close());
   }
 
@@ -52,9 +57,7 @@ export class Broker {
       );
     }
     turn.bytes = bytes;
-    turn.messages.push({ channel, text });
-    this.published++;
-    return turn.sent;
+    return this.#send({ channel, text });
   }
 
   async subscribe(
@@ -97,6 +100,13 @@ export class Broker {
     );
   }
 
+  #send(message: Message): Promise<void> {
+    const turn = this.#turn ??= this.#beginTurn();
+    turn.messages.push(message);
+    this.published++;
+    return turn.sent;
+  }
+
   #beginTurn(): Turn {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#context.defer(() => this.#flush());
@@ -117,7 +127,10 @@ export class Broker {
     });
   }
 
-  async #leave(): Promise<void> {
+  async #leave(signal: AbortSignal): Promise<void> {
+    if (!this.outbox.isEmpty) {
+      await until(this.#watchers, () => this.outbox.isEmpty, "close", signal).catch(() => {});
+    }
     this.#flush();
     this.#isLeaving = true;
     this.subscribers.close();
@@ -134,6 +147,7 @@ export class Broker {
   }
 
   #close(): void {
+    this.outbox.clear();
     this.subscribers.close();
     this.#mesh.close();
     this.#watchers.end();

@@ -61,11 +61,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       assertOptions(action, options, known);
       options.signal?.throwIfAborted();
     }
-    const context = internals.running(action);
-    const { state } = context;
-    if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
-    if (levelOf(state) < 2) throw upgradePending(state, action);
-    return context;
+    return readyMember(internals, action);
   }
 
   return Object.freeze({
@@ -92,6 +88,25 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       return await part.broker!.subscriberCount(name, options.signal);
     },
   });
+}
+
+/**
+ * Publishes through the member's outbox, for an adapter whose library cannot await.
+ *
+ * @throws What `publish()` rejects with.
+ */
+export function enqueue(cluster: Cluster, name: string, message: unknown): void {
+  const internals = internalsOf(cluster, "publish");
+  const text = encodeValue(message, readyMember(internals, "publish"), MAX_MESSAGE_LENGTH);
+  internals.part("channels", channelsPart).broker!.outbox.push({ channel: name, text });
+}
+
+function readyMember(internals: Internals, action: string): MemberContext {
+  const context = internals.running(action);
+  const { state } = context;
+  if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
+  if (levelOf(state) < 2) throw upgradePending(state, action);
+  return context;
 }
 
 /** The broker is set when the member starts. */

@@ -12,6 +12,10 @@ export const MAX_SUBSCRIPTIONS = 100_000;
 export const OVERHEAD_BYTES = 64;
 /** What a member may publish in one turn of the event loop. */
 export const MAX_TURN_BYTES: number = 16 * MIB;
+/** The most that may wait in a member's outbox. */
+export const MAX_OUTBOX_BYTES: number = 128 * MIB;
+/** The outbox releases this much at a time, so a peer is waited for while it takes this much a second. */
+export const OUTBOX_SLICE_BYTES: number = MIB;
 /** A batch ends at this size, and a peer acknowledges once per this size. */
 export const BATCH_BYTES: number = 256 * 1024;
 /** `publish()` waits while a peer has more than this to acknowledge. */

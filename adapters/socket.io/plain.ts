@@ -1,0 +1,101 @@
+/**
+ * Converts Socket.IO's payloads to data that a channel carries.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { types } from "node:util";
+import { ClusterError } from "../../coordination/errors.ts";
+import { MAX_MESSAGE_LENGTH } from "../../messaging/channel/limits.ts";
+
+/**
+ * Copies a value as JSON would, except that binary data becomes a `Buffer`.
+ *
+ * @param name Starts the path in an error.
+ * @returns The copy, and a lower bound of its length as JSON.
+ * @throws {TypeError} When the value is circular.
+ * @throws {ClusterError} `tooLarge`, before more than a message's limit is copied.
+ */
+export function plain<T>(
+  root: T,
+  name: string,
+  keepsDates: boolean,
+): { readonly copy: T; readonly length: number } {
+  const ancestors: unknown[] = [];
+  const path: (string | number)[] = [];
+  let length = 0;
+
+  function count(more: number): void {
+    if ((length += more) <= MAX_MESSAGE_LENGTH) return;
+    throw new ClusterError(
+      "tooLarge",
+      `Cannot encode ${name} as it must have at most ${MAX_MESSAGE_LENGTH} characters as JSON: split it`,
+    );
+  }
+
+  function visit(input: unknown, key: string | number): unknown {
+    if (keepsDates && types.isDate(input)) return new Date(input);
+    const toJSON = (input as { toJSON?: unknown } | null | undefined)?.toJSON;
+    const value = typeof toJSON === "function" && !ArrayBuffer.isView(input)
+      ? toJSON.call(input)
+      : input;
+    if (value === undefined || typeof value === "function" || typeof value === "symbol") return;
+    count(
+      (typeof key === "string" ? key.length : 0) + (typeof value === "string" ? value.length : 1),
+    );
+    if (typeof value === "number") return Number.isFinite(value) ? value : null;
+    if (typeof value !== "object" || value === null) return value;
+    if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) {
+      count(value.byteLength);
+      return Buffer.from(bytesOf(value));
+    }
+    if (Array.isArray(value)) count(value.length);
+    path.push(key);
+    if (ancestors.includes(input)) {
+      const where = path.join(".").slice(0, 200);
+      throw new TypeError(`Cannot encode ${where} as it is circular: remove it, or add toJSON()`);
+    }
+    ancestors.push(input);
+    const copy = Array.isArray(value)
+      ? Array.from(value, (item, i) => visit(item, i) ?? null)
+      : Object.fromEntries(
+        Object.entries(value).map(([key, item]) => [key, visit(item, key)])
+          .filter(([, item]) => item !== undefined),
+      );
+    ancestors.pop();
+    path.pop();
+    return copy;
+  }
+
+  return { copy: visit(root, name) as T, length };
+}
+
+/** Copies a value without the properties that cannot be encoded, such as a timer, and reports those. */
+export function encodablePart(
+  value: unknown,
+  name: string,
+  report: (error: unknown) => void,
+): unknown {
+  try {
+    return plain(value, name, false).copy;
+  } catch (error) {
+    report(error);
+  }
+  // `toJSON()` may exist to hide properties.
+  if (typeof value !== "object" || Array.isArray(value) || "toJSON" in value!) return {};
+  return Object.fromEntries(
+    Object.entries(value!).flatMap(([key, item]) => {
+      try {
+        return [[key, plain(item, name, false).copy]];
+      } catch {
+        return [];
+      }
+    }),
+  );
+}
+
+function bytesOf(value: ArrayBufferView | ArrayBufferLike): Uint8Array {
+  return ArrayBuffer.isView(value)
+    ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+    : new Uint8Array(value);
+}
