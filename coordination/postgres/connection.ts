@@ -7,7 +7,9 @@
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import { KeyValueError } from "../external/key_value.ts";
+import { isStatementFailure } from "./failures.ts";
 import type { PostgresClient, PostgresPool } from "./pool.ts";
+import { CHECKOUT } from "./statements.ts";
 
 /** Options of {@link Connection}. */
 export interface ConnectionOptions {
@@ -22,9 +24,12 @@ const GRACE_MS = 20;
 
 /** Runs queries one at a time, and reconnects on demand. */
 export class Connection {
+  /** The role that the application had set on the latest connection. */
+  inheritedRole: string | undefined;
   readonly #options: ConnectionOptions;
   readonly #closed = new AbortController();
   #client: PostgresClient | undefined;
+  #isPrepared = false;
   /** A checkout cannot be cancelled, so later queries share it instead of queueing more. */
   #checkout: Promise<PostgresClient> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
@@ -45,6 +50,11 @@ export class Connection {
     });
     this.#queue = result.catch(() => {});
     return abortable(result, signal);
+  }
+
+  /** Closes the connection once the queued queries have ended. The next query gets another. */
+  replace(): void {
+    this.#queue = this.#queue.then(() => this.#release(this.#client));
   }
 
   close(): void {
@@ -68,9 +78,16 @@ export class Connection {
     this.#cancelIdle();
     try {
       const silence = "does not answer: it may be paused, overloaded or unreachable";
+      if (!this.#isPrepared) {
+        const results = await this.#within(timeoutMs, client.query(CHECKOUT), silence) as readonly {
+          readonly rows: readonly { readonly role: string | null }[];
+        }[];
+        this.inheritedRole = results.at(-1)!.rows[0]!.role ?? undefined;
+        this.#isPrepared = true;
+      }
       return await this.#within(timeoutMs, client.query(text), silence);
     } catch (error) {
-      if (Object(error).severity !== "ERROR") this.#release(client); // else only the statement failed
+      if (!this.#isPrepared || !isStatementFailure(error)) this.#release(client);
       throw error;
     } finally {
       this.#releaseWhenIdle();
@@ -79,6 +96,7 @@ export class Connection {
 
   async #checkOut(): Promise<PostgresClient> {
     const client = this.#client = await this.#options.pool.connect();
+    this.#isPrepared = false;
     client.on("error", () => this.#release(client));
     if (this.#closed.signal.aborted) this.#release(client);
     this.#releaseWhenIdle();

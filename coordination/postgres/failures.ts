@@ -53,3 +53,9 @@ export function postgresError(error: unknown, table: string): KeyValueError {
 export function isMissingTable(error: unknown): boolean {
   return Object(error).code === "42P01";
 }
+
+/** Whether the connection is still of use. Class 25 is a wrong transaction state, such as read-only. */
+export function isStatementFailure(error: unknown): boolean {
+  const { severity, code } = Object(error);
+  return severity === "ERROR" && !/^25/.test(code);
+}

@@ -19,7 +19,8 @@ export interface PostgresOptions {
   readonly pool: PostgresPool;
   /**
    * `name` or `schema.name`, of letters, digits and underscores, and case-sensitive. The table is
-   * created if it is missing. Clusters with different names can share it.
+   * created if it is missing. Clusters with different names can share it. Without a schema, a member
+   * uses the table that holds its cluster, or else the role's default `search_path`.
    *
    * @default {"ck_cluster"}
    */
@@ -95,11 +96,12 @@ export function postgres(options: PostgresOptions): Coordination {
       const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
       return (strategyOptions) => {
         const { name, clusterName, clock } = strategyOptions;
+        const keys = keysOf("", clusterName);
         return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,
-          keyValue: new PostgresKeyValue({ pool, table, clock, leaseMs }),
-          keys: keysOf("", clusterName),
+          keyValue: new PostgresKeyValue({ pool, table, prefix: keys.prefix, clock, leaseMs }),
+          keys,
           stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
         });
       };

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abortable } from "@std/async";
 import { Buffer } from "node:buffer";
 import type { Clock } from "../../kit/clock.ts";
 import { Durations } from "../../kit/pure/durations.ts";
@@ -18,6 +19,7 @@ import {
 } from "../external/key_value.ts";
 import { Connection } from "./connection.ts";
 import { isMissingTable, postgresError } from "./failures.ts";
+import { type Fields, locate } from "./location.ts";
 import { PollingMirror, type Row, type Summary } from "./polling_mirror.ts";
 import type { PostgresPool } from "./pool.ts";
 import { prelude, Statements } from "./statements.ts";
@@ -26,12 +28,18 @@ import { prelude, Statements } from "./statements.ts";
 export interface PostgresKeyValueOptions {
   readonly pool: PostgresPool;
   readonly table: string;
+  /** The prefix of the cluster's keys, by which its table is recognized. @default {"/"} */
+  readonly prefix?: string;
   readonly clock: Clock;
   readonly leaseMs: number;
 }
 
 type Operation = "get" | "poll" | "load" | "swap" | "create";
-type Fields = Readonly<Record<string, string | null>>;
+
+interface Table {
+  readonly statements: Statements;
+  readonly role: string | undefined;
+}
 
 /** Leaves time to connect and authenticate, however short the lease is. */
 const MIN_TIMEOUT_MS = 500;
@@ -47,7 +55,8 @@ export class PostgresKeyValue implements KeyValue {
   };
   readonly operations: Map<string, Durations> = new Map();
   readonly #options: PostgresKeyValueOptions;
-  readonly #statements: Statements;
+  #table: Promise<Table> | undefined;
+  #replacedMs = -Infinity;
   /** Separate, so that leases are renewed while a commit waits for a disk or a standby. */
   readonly #lanes: Readonly<
     Record<"read" | "write", { readonly connection: Connection; readonly timeout: AdaptiveTimeout }>
@@ -57,7 +66,6 @@ export class PostgresKeyValue implements KeyValue {
 
   constructor(options: PostgresKeyValueOptions) {
     this.#options = options;
-    this.#statements = new Statements(options.table);
     const lane = () => ({
       connection: new Connection({ ...options, idleMs: 2 * options.leaseMs }),
       timeout: new AdaptiveTimeout(4),
@@ -67,14 +75,14 @@ export class PostgresKeyValue implements KeyValue {
   }
 
   async get(key: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    return valueOf((await this.#query("get", this.#statements.get(key), signal))?.[0]);
+    return valueOf((await this.#query("get", (sql) => sql.get(key), signal))?.[0]);
   }
 
   async swap(swap: Swap, signal: AbortSignal): Promise<boolean> {
-    const text = this.#statements.swap(swap);
+    const text = (sql: Statements): string => sql.swap(swap);
     let rows = await this.#query("swap", text, signal);
     if (rows === undefined && swap.expected === undefined) {
-      await this.#query("create", this.#statements.create(), signal);
+      await this.#query("create", (sql) => sql.create(), signal);
       rows = await this.#query("swap", text, signal);
     }
     return sameValue(valueOf(rows?.[0]), swap.value);
@@ -85,11 +93,11 @@ export class PostgresKeyValue implements KeyValue {
     return new PollingMirror({
       ...options,
       poll: async (signal): Promise<Summary> => {
-        const rows = await this.#query("poll", this.#statements.poll(prefix, heartbeatKey), signal);
+        const rows = await this.#query("poll", (sql) => sql.poll(prefix, heartbeatKey), signal);
         return { heartbeat: valueOf(rows?.[0]), sum: BigInt(rows?.[0]?.sum ?? 0) };
       },
       load: async (known, signal): Promise<readonly Row[]> => {
-        const rows = await this.#query("load", this.#statements.load(prefix, known), signal) ?? [];
+        const rows = await this.#query("load", (sql) => sql.load(prefix, known), signal) ?? [];
         return rows.map((row) => ({
           key: row.key!,
           stamp: BigInt(row.stamp!),
@@ -104,8 +112,39 @@ export class PostgresKeyValue implements KeyValue {
     this.#options.pool.off("error", this.#ignore);
   }
 
+  async #query(
+    op: Operation,
+    text: (sql: Statements) => string,
+    signal: AbortSignal,
+  ): Promise<Fields[] | undefined> {
+    signal.throwIfAborted();
+    if (this.#table === undefined) {
+      this.#table = this.#locate();
+      this.#table.catch(() => this.#table = undefined);
+    }
+    const { statements, role } = await abortable(this.#table, signal);
+    return await this.#send(op, text(statements), role, signal);
+  }
+
+  /** Calls share it, so none of them aborts it. */
+  async #locate(): Promise<Table> {
+    const { table, prefix = "/" } = this.#options;
+    const { signal } = new AbortController();
+    const query = async (text: string, role?: string): Promise<Fields[]> =>
+      await this.#send("load", text, role, signal) ?? [];
+    await this.#send("get", "", undefined, signal); // checks out a connection
+    const { inheritedRole } = this.#lanes.read.connection;
+    const { schema, role } = await locate({ table, prefix, inheritedRole, query });
+    return { statements: new Statements(schema, table.split(".").at(-1)!), role };
+  }
+
   /** @returns The rows of the last statement, or `undefined` if the table is missing. */
-  async #query(op: Operation, text: string, signal: AbortSignal): Promise<Fields[] | undefined> {
+  async #send(
+    op: Operation,
+    text: string,
+    role: string | undefined,
+    signal: AbortSignal,
+  ): Promise<Fields[] | undefined> {
     const { clock, leaseMs, table } = this.#options;
     const { connection, timeout } = this.#lanes[/swap|create/.test(op) ? "write" : "read"];
     const usualMs = Math.max(MIN_TIMEOUT_MS, leaseMs / 4) * (op === "load" ? LOAD_FACTOR : 1);
@@ -114,11 +153,18 @@ export class PostgresKeyValue implements KeyValue {
     try {
       // The server gives up first, since its error names the cause.
       const results = await connection.query(
-        prelude(0.8 * timeoutMs) + text,
+        prelude(0.8 * timeoutMs, role) + text,
         timeoutMs,
         signal,
       ) as readonly { readonly rows: Fields[] }[];
-      if (results[1]!.rows[0]!.standby !== "false") {
+      const { standby, read_only } = results.find(({ rows }) => rows.length > 0)!.rows[0]!;
+      // After a failover, the pool's host name may lead to another server. A primary that is
+      // read-only on purpose still serves reads, and is not dialled for each of them.
+      if (standby !== "false" || (read_only === "on" && beganMs - this.#replacedMs > leaseMs / 4)) {
+        this.#replacedMs = beganMs;
+        connection.replace();
+      }
+      if (standby !== "false") {
         throw new KeyValueError(
           "away",
           "PostgreSQL is a standby, whose reads may be stale: connect the pool to the primary",
@@ -128,7 +174,10 @@ export class PostgresKeyValue implements KeyValue {
       return results.at(-1)!.rows;
     } catch (error) {
       signal.throwIfAborted();
-      if (isMissingTable(error)) return undefined;
+      if (isMissingTable(error)) {
+        await this.#send(op, "", role, signal); // the error hides whether this is a standby
+        return undefined;
+      }
       timeout.failed();
       throw postgresError(error, table);
     } finally {

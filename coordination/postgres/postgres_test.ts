@@ -64,8 +64,8 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
   const it = (name: string, run: (server: TestPostgres) => Promise<void>) =>
     test(name, async () => run(await (shared ??= startPostgres())));
   const { signal } = new AbortController();
-  const clientOf = (pool, table: string, leaseMs = 60_000) => {
-    const client = new PostgresKeyValue({ pool, table, leaseMs, clock: systemClock() });
+  const clientOf = (pool, table: string, leaseMs = 60_000, prefix = "/") => {
+    const client = new PostgresKeyValue({ pool, table, prefix, leaseMs, clock: systemClock() });
     return Object.assign(client, { [Symbol.dispose]: () => client.close() });
   };
   const bytes = (...all: number[]) => Uint8Array.from(all);
@@ -112,6 +112,128 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
     );
     locker.release(true);
     assertEquals([...await eventually(() => client.get("/a", signal))], [1]);
+  });
+
+  const write = (client, key) =>
+    client.swap({ key, expected: undefined, value: bytes(1), changes: [] }, signal);
+  const schemasOf = (server, table) =>
+    server.sql(`SELECT string_agg(schemaname, ' ' ORDER BY schemaname) FROM pg_tables
+      WHERE tablename = '${table}' AND schemaname !~ 'pg_temp'`);
+  /** A pool whose two connections were released after a query. */
+  async function usedPool(server, text, config = {}) {
+    const pool = await server.pool(config);
+    const clients = [await pool.connect(), await pool.connect()];
+    for (const client of clients) await client.query(text).catch(() => {});
+    for (const client of clients) client.release();
+    return pool;
+  }
+
+  it("ignores what the application left on a connection", async (server) => {
+    await server.sql("CREATE SCHEMA tenant; CREATE ROLE weak; CREATE TABLE drafts (id int)");
+    const leftovers = [
+      "SET search_path TO tenant",
+      "SET search_path TO ''",
+      "BEGIN; INSERT INTO drafts VALUES (1)",
+      "BEGIN; SELECT 1/0",
+      "BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY; SELECT 1",
+      "SET default_transaction_read_only = on",
+      "SET ROLE weak",
+      "SET SESSION AUTHORIZATION weak",
+      "CREATE TEMP TABLE leftover (key text, value bytea, stamp bigint)",
+    ];
+    for (const [i, text] of leftovers.entries()) {
+      using client = clientOf(await usedPool(server, text), "leftover");
+      assert(await write(client, `/${i}`), text);
+      assert(await client.get("/0", signal), text);
+    }
+    assertEquals(
+      await server.sql("SELECT count(*), (SELECT count(*) FROM drafts) FROM public.leftover"),
+      `${leftovers.length}|0`,
+    );
+    assertEquals(await schemasOf(server, "leftover"), "public");
+  });
+
+  it("finds the table that holds its cluster, and refuses to choose between two", async (server) => {
+    await server.sql(`CREATE SCHEMA "it's ""é"""; CREATE SCHEMA staging;
+      CREATE TABLE "it's ""é""".found (key text COLLATE "C" PRIMARY KEY, value bytea, stamp bigint);
+      INSERT INTO "it's ""é""".found VALUES ('/old/key', 'x', 1)`);
+    const pool = await usedPool(server, "SET client_encoding = 'LATIN1'");
+    using old = clientOf(pool, "found", 60_000, "/old/");
+    using fresh = clientOf(pool, "found", 60_000, "/fresh/");
+    assert(await old.get("/old/key", signal));
+    await write(fresh, "/fresh/key");
+    assertEquals(await schemasOf(server, "found"), `it's "é" public`);
+    using staging = clientOf(
+      await server.pool({ options: "-c search_path=staging" }),
+      "found",
+      60_000,
+      "/old/",
+    );
+    assert(await write(staging, "/old/key"));
+    assertEquals(String(await old.get("/old/key", signal)), "x");
+    await using members = new Members({ pool, table: "found" }, postgres);
+    const error = await assertRejects(
+      () => members.join("a", { clusterName: "old" }),
+      ClusterError,
+      `"staging.found"): set 'table'`,
+    );
+    assertEquals(error.reason, "postgresRefused");
+    using explicit = clientOf(pool, "staging.found", 60_000, "/old/");
+    assertEquals([...await explicit.get("/old/key", signal)], [1]);
+  });
+
+  it("keeps a role or a table that the login needs for access", async (server) => {
+    await server.sql(
+      `CREATE ROLE maker; CREATE USER plain NOINHERIT PASSWORD 'hunter2' IN ROLE maker;
+      CREATE SCHEMA made AUTHORIZATION maker; GRANT USAGE ON SCHEMA made TO plain`,
+    );
+    const connectionString = server.url.replace("app:", "plain:");
+    using bySet = clientOf(
+      await usedPool(server, "SET ROLE maker", { connectionString }),
+      "made.a",
+    );
+    using byOption = clientOf(await server.pool({ options: "-c role=maker" }), "made.b");
+    for (const client of [bySet, byOption]) assert(await write(client, "/key"));
+    assertEquals(
+      await server.sql("SELECT tableowner FROM pg_tables WHERE schemaname = 'made'"),
+      "maker\nmaker",
+    );
+    await server.sql(
+      "CREATE TABLE made.c (LIKE made.a INCLUDING ALL); GRANT ALL ON made.c TO plain",
+    );
+    using granted = clientOf(await server.pool({ connectionString }), "c");
+    assert(await write(granted, "/key"));
+  });
+
+  it("replaces connections to a standby and to a read-only server", async (server) => {
+    await using other = await startPostgres();
+    const pools = [
+      await server.pool(),
+      await other.pool(),
+      await other.pool({ options: "-c default_transaction_read_only=on" }),
+    ];
+    const [primary, standby, readOnly] = pools.map((pool) => pool.on("error", () => {}));
+    let target = readOnly; // where the host name leads
+    const pool = { connect: () => target.connect(), on() {}, off() {} };
+    using client = clientOf(pool, "moved", 500);
+    await eventually(() => assertRejects(() => write(client, "/a"), KeyValueError, "read-only"));
+    assertEquals(await eventually(() => client.get("/a", signal)), undefined);
+    target = primary;
+    await eventually(() => write(client, "/a"));
+    await eventually(async () => assert(await client.get("/a", signal)));
+
+    await other.backUp();
+    await other.stop();
+    await other.restore({ standby: true });
+    await other.start();
+    using second = clientOf(pool, "moved");
+    await second.get("/a", signal);
+    using third = clientOf(pool, "moved");
+    target = standby; // which lacks the table
+    const calls = [() => write(second, "/b"), () => third.get("/a", signal)];
+    for (const call of calls) await assertRejects(call, KeyValueError, "is a standby");
+    target = primary;
+    for (const call of calls) assert(await call());
   });
 
   it("members keep their leases while the application exhausts the pool", async (server) => {

@@ -12,13 +12,26 @@ import { Buffer } from "node:buffer";
 import type { Swap } from "../external/key_value.ts";
 
 /**
- * Starts every query. The timeouts stop abandoned queries from piling up behind a lock, and commits
- * are durable even if the database's default is not.
+ * Runs on checkout, and undoes what {@link prelude} cannot override. `DISCARD ALL` would, through a
+ * pooler, also reset the application's settings. Returns the `role` that the application has set.
  */
-export function prelude(timeoutMs: number): string {
-  return `SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+export const CHECKOUT: string = `ROLLBACK; SET LOCAL statement_timeout = 0;
+  RESET default_transaction_read_only; SET client_encoding = 'UTF8';
+  SELECT nullif(current_user, session_user)::text AS role`;
+
+/**
+ * Starts every query, and overrides the session's state, which behind a pooler can differ each time.
+ * The timeouts stop abandoned queries from piling up behind a lock, and commits are durable even if
+ * the database's default is not. Its only row has `standby` and `read_only`.
+ */
+export function prelude(timeoutMs: number, role: string | undefined): string {
+  return `SET LOCAL statement_timeout = ${Math.ceil(timeoutMs)};
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    SET LOCAL SESSION AUTHORIZATION DEFAULT;
+    SET LOCAL role TO ${role === undefined ? "DEFAULT" : identifier(role)};
+    SET LOCAL search_path TO DEFAULT;
     SELECT pg_is_in_recovery()::text AS standby,
-      set_config('statement_timeout', '${Math.ceil(timeoutMs)}', true),
+      current_setting('transaction_read_only') AS read_only,
       set_config('lock_timeout', '${Math.ceil(timeoutMs)}', true),
       set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), true);`;
 }
@@ -30,9 +43,8 @@ export function prelude(timeoutMs: number): string {
 export class Statements {
   readonly #table: string;
 
-  /** @param table A validated name, optionally with a schema. */
-  constructor(table: string) {
-    this.#table = table.replace(/\w+/g, '"$&"');
+  constructor(schema: string, name: string) {
+    this.#table = `${identifier(schema)}.${identifier(name)}`;
   }
 
   /** The lock serializes members that start together, as `IF NOT EXISTS` does not. */
@@ -87,7 +99,11 @@ function bytes(value: Uint8Array | string): string {
   return `decode('${Buffer.from(value).toString("base64")}', 'base64')`;
 }
 
-function text(value: string): string {
+export function identifier(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
+export function text(value: string): string {
   return `convert_from(${bytes(value)}, 'UTF8')`;
 }
 
@@ -95,7 +111,7 @@ function row(key: string, value: Uint8Array): string {
   return `(${text(key)}, ${bytes(value)}, ${newStamp()})`;
 }
 
-function below(prefix: string): string {
+export function below(prefix: string): string {
   return `key >= ${text(prefix)} AND key < ${text(`${prefix.slice(0, -1)}0`)}`; // "0" follows "/"
 }
 
