@@ -5,6 +5,7 @@
  */
 import type { StoreEntry } from "../cluster/mod.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
+import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../store/client/arguments.ts";
 import type { ClusterOrPromise } from "./_join.ts";
 import type { CacheOptions } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
@@ -48,12 +49,13 @@ export class Entries<V> {
   }
 
   /** The leader confirms a local miss, so that a cache does not recompute what was just stored. */
-  entry(key: string): Promise<StoreEntry<V> | undefined> {
+  entry(key: string, { awaitsPendingWrites = false } = {}): Promise<StoreEntry<V> | undefined> {
     return this.#calls.run(async (store, signal) => {
       const stored = storeKey(key);
+      const options = { signal, [AWAIT_PENDING_WRITES]: awaitsPendingWrites };
       const entry =
         (this.#readsLocally && await store.entry(stored, { from: "nearest", signal })) ||
-        await store.entry(stored, { signal });
+        await store.entry(stored, options);
       return entry && { value: unwrap<V>(key, entry.value), expiresAt: entry.expiresAt };
     });
   }
@@ -84,8 +86,18 @@ export class Entries<V> {
     }
   }
 
+  /** Like {@link set}, but an absent key stays absent. */
+  async replace(key: string, value: V, ttlMs: number): Promise<void> {
+    if (ttlMs <= 0) return await this.delete(key);
+    if (this.#calls.level < 3) return void await this.replaceIf(key, value, ttlMs, () => true);
+    await this.#calls.run((store, signal) => {
+      const options = { ttlMs, signal, [IF_EXISTS]: true };
+      return store.set(storeKey(key), wrap(key, value), options);
+    });
+  }
+
   /** Like {@link set}, but only if the key has a value that `matches`. Returns whether it had. */
-  replace(key: string, value: V, ttlMs: number, matches: (old: V) => boolean): Promise<boolean> {
+  replaceIf(key: string, value: V, ttlMs: number, matches: (old: V) => boolean): Promise<boolean> {
     return this.#calls.run(async (store, signal) => {
       const stored = storeKey(key);
       let isReplaced = false;
@@ -94,11 +106,8 @@ export class Entries<V> {
         if (!isReplaced) return old;
         return ttlMs <= 0 ? undefined : wrap(key, value);
       }, { signal });
-      if (!isReplaced || ttlMs <= 0) return isReplaced;
-      return await store.touch(stored, { ttlMs, signal }).catch((error) => {
-        if (error.reason === "upgradePending") return true; // nothing expires at protocol level 1
-        throw error;
-      });
+      if (!isReplaced || ttlMs <= 0 || this.#calls.level < 2) return isReplaced;
+      return await store.touch(stored, { ttlMs, signal });
     });
   }
 

@@ -8,6 +8,7 @@ import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster, Store, StoreOptions } from "../cluster/mod.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
+import { levelOf } from "../coordination/protocol.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { LogThrottle } from "../kit/logger.ts";
@@ -65,6 +66,11 @@ export class StoreCalls<V> {
   /** The store's name; empty until the member has joined. */
   get name(): string {
     return this.#name;
+  }
+
+  /** The cluster's protocol level; 0 until the member has started. */
+  get level(): number {
+    return this.#context === undefined ? 0 : levelOf(this.#context.state);
   }
 
   /** The member's wall clock, which is virtual with `memory()`. */

@@ -113,7 +113,8 @@ describe("adapters with a pending join", () => {
     const others = callsOf(joining).map((call) => call());
     hits.push(joining.then(() => first.increment("bob")), second.increment("bob"));
     assertEquals((await Promise.all(hits)).map((one) => one.totalHits), [1, 2, 3, 4, 5, 6, 1]);
-    await Promise.all(others);
+    const results = await Promise.all(others);
+    assertEquals([results[1], results[6], results[9]], [{}, "1", "1"]);
     assertEquals((await limiter(a).get("bob")).totalHits, 6);
     assert(first.prefix !== second.prefix);
   });

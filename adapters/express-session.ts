@@ -125,7 +125,8 @@ class ClusterSessionStore extends BaseStore {
 
   get(id: string, callback: Callback<SessionData | null>): void {
     settle(callback, async () => {
-      const entry = await this.#entries.entry(id);
+      // express-session sends a redirect's headers before its write has been committed.
+      const entry = await this.#entries.entry(id, { awaitsPendingWrites: true });
       if (entry === undefined) return null;
       const data = JSON.parse(entry.value);
       this.#origins.set(data, { id, expiresAt: entry.expiresAt });
@@ -143,7 +144,7 @@ class ClusterSessionStore extends BaseStore {
     settle(callback, async () => {
       const [json, ttlMs] = [JSON.stringify(data), withSlack(this.#ttlMs(data))];
       const wasStored = this.#origins.get(data)?.id === id;
-      if (wasStored) await this.#entries.replace(id, json, ttlMs, () => true);
+      if (wasStored) await this.#entries.replace(id, json, ttlMs);
       else await this.#entries.set(id, json, ttlMs);
       if (wasStored || typeof data.save === "function") this.#origins.set(data, { id });
     });
@@ -154,7 +155,7 @@ class ClusterSessionStore extends BaseStore {
       const [json, ttlMs] = [JSON.stringify(data), withSlack(this.#ttlMs(data))];
       const matches = (old: string) =>
         (JSON.parse(old).__fastifySessionMetadata?.generation ?? id) === generation;
-      if (await this.#entries.replace(id, json, ttlMs, matches)) return;
+      if (await this.#entries.replaceIf(id, json, ttlMs, matches)) return;
       const error = new Error("Cannot save a session as it has ended or was regenerated");
       throw Object.assign(error, { code: "ENOENT" });
     });

@@ -2,10 +2,15 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import express from "express";
 import session from "express-session";
 import { once } from "node:events";
+import { get as httpGet } from "node:http";
 import process from "node:process";
+import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { promisify } from "node:util";
-import { range } from "../store/_harness.ts";
+import { Cluster } from "../cluster/mod.ts";
+import { eventually } from "../coordination/etcd/client/_harness.ts";
+import { clusterOf, range } from "../store/_harness.ts";
+import { operation } from "../store/core/operation.ts";
 import { runtimeOf } from "../store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { storeKey } from "./_entries.ts";
@@ -24,6 +29,10 @@ async function site(members, cookie, options = {}) {
       .use(session({ store, cookie, secret: "s", resave: false, saveUninitialized: false }))
       .get("/login", (req, res) => req.session.regenerate(() => res.send(req.session.user = "ada")))
       .get("/logout", (req, res) => req.session.destroy(() => res.send("")))
+      .get("/become/:user/:next", (req, res) => {
+        req.session.user = req.params.user;
+        res.redirect(`/${req.params.next}/me`);
+      })
       .get("/slow", async (req, res) => {
         if ("save" in req.query) await call(req.session, "save");
         if ("reload" in req.query) await call(req.session, "reload");
@@ -63,32 +72,34 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
     assertEquals(await browser.get(`/${alive[1]}/me`), "nobody");
   });
 
-  it("does not write back a session that ended during a slow request", async () => {
-    const { members } = await fiveMembers();
-    await using browser = await site(members, { maxAge: MINUTE });
-    const store = sessionStore(members[3]);
-    for (const path of ["/1/slow", "/1/slow?save", "/1/slow?reload"]) {
-      for (const end of [() => browser.get("/2/logout"), () => call(store, "clear")]) {
-        await browser.get("/0/login");
-        browser.slow.meanwhile = end;
-        await browser.get(path);
-        assertEquals([await browser.get("/4/me"), await call(store, "length")], ["nobody", 0]);
+  for (const maxProtocol of [2, 3]) {
+    it(`does not write back a session that ended during a slow request, at level ${maxProtocol}`, async () => {
+      const { members } = await clusterOf("abcde", { maxProtocol });
+      await using browser = await site(members, { maxAge: MINUTE });
+      const store = sessionStore(members[3]);
+      for (const path of ["/1/slow", "/1/slow?save", "/1/slow?reload"]) {
+        for (const end of [() => browser.get("/2/logout"), () => call(store, "clear")]) {
+          await browser.get("/0/login");
+          browser.slow.meanwhile = end;
+          await browser.get(path);
+          assertEquals([await browser.get("/4/me"), await call(store, "length")], ["nobody", 0]);
+        }
       }
-    }
-    await browser.get("/1/slow?save"); // a new session, cleared after its first save
-    assertEquals(await call(store, "length"), 0);
-  });
+      await browser.get("/1/slow?save"); // a new session, cleared after its first save
+      assertEquals(await call(store, "length"), 0);
+    });
 
-  it("stores each change of a session, and restarts its idle time", async () => {
-    const { world, members } = await fiveMembers();
-    await using browser = await site(members, { maxAge: 5_000 });
-    for (const i of [1, 2, 3]) {
-      assertEquals(await browser.get(`/${i}/slow`), `undefined${"+".repeat(i)}`);
-      await world.advance(4_000);
-    }
-    await world.advance(2_000);
-    assertEquals(await browser.get("/0/slow"), "undefined+");
-  });
+    it(`stores each change of a session, and restarts its idle time, at level ${maxProtocol}`, async () => {
+      const { world, members } = await clusterOf("abcde", { maxProtocol });
+      await using browser = await site(members, { maxAge: 5_000 });
+      for (const i of [1, 2, 3]) {
+        assertEquals(await browser.get(`/${i}/slow`), `undefined${"+".repeat(i)}`);
+        await world.advance(4_000);
+      }
+      await world.advance(2_000);
+      assertEquals(await browser.get("/0/slow"), "undefined+");
+    });
+  }
 
   for (
     const [by, cookie, options] of [["maxAge", { maxAge: MINUTE }], ["ttlMs", {}, {
@@ -108,6 +119,41 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
       assertEquals(await browser.get("/4/me"), "nobody");
     });
   }
+});
+
+describe("sessionStore on real sockets", needs("net", "env", "read", "sys"), () => {
+  it(
+    "has a new or changed session on every copy when a redirect arrives",
+    { timeout: 120_000 },
+    async () => {
+      const options = { listen: "127.0.0.1:0", partitions: 3, logger: false };
+      await using a = await Cluster.join(options);
+      await using b = await Cluster.join({ ...options, seeds: [a.self.addr] });
+      await using c = await Cluster.join({ ...options, seeds: [a.self.addr] });
+      await eventually(() => {
+        assert(runtimeOf(a).state.partitions.every(({ synced }) => synced.length === 3));
+        for (const member of [a, b, c]) {
+          assert(member.partitions.some(({ id }) => member.leadership(id)));
+        }
+      });
+      await using server = await site([a, b, c], {});
+      // Like a browser, it follows a redirect as soon as the headers have arrived.
+      const visit = async (path, cookie = "") =>
+        (await once(httpGet(server.url + path, { headers: { cookie } }), "response"))[0];
+      const lost = [];
+      for (const i of range(54)) {
+        let cookie;
+        for (const user of ["new", "changed"]) {
+          const redirect = await visit(`/${i % 3}/become/${user}/${Math.floor(i / 3) % 3}`, cookie);
+          cookie ??= redirect.headers["set-cookie"][0].split(";")[0];
+          const seen = await text(await visit(redirect.headers.location, cookie));
+          await text(redirect);
+          if (i >= 18 && seen !== user) lost.push(user); // the first ones open the members' connections
+        }
+      }
+      assertEquals(lost, []);
+    },
+  );
 });
 
 describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => {
@@ -199,6 +245,24 @@ describe("sessionStore", () => {
     assertEquals(Object.keys(await call(b, "all")).sort(), ODD_KEYS.toSorted());
     await call(b, "clear");
     assertEquals([await call(a, "length"), await call(admins, "length")], [0, 1]);
+  });
+
+  it("shows another member a write as soon as the leader has received it", async () => {
+    const { members } = await fiveMembers();
+    const leader = members.find((member) => member.isLeader("id"));
+    const writer = members.find((member) => member !== leader);
+    const [here, there] = [writer, leader].map((member) => sessionStore(member));
+    const { data: plane } = runtimeOf(writer);
+    for (const user of ["new", "changed"]) {
+      const changed = Object.assign(await call(here, "get", "id") ?? { ...data }, { user });
+      const saved = call(here, "set", "id", changed);
+      // This request follows the write on its connection, and is refused at once for lack of an id.
+      await new Promise((resolve, reject) =>
+        plane.route(writer.partition("id"), operation("acknowledge", ""), { resolve, reject })
+      );
+      assertEquals((await call(there, "get", "id"))?.user, user);
+      await saved;
+    }
   });
 
   it("reads and writes the format of 0.2.0, also under a hashed id", async () => {

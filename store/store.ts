@@ -14,6 +14,7 @@ import {
   checkedTtlMs,
   checkKey,
   checkName,
+  IF_EXISTS,
   invalid,
   warnOfUnknown,
   warnOnce,
@@ -202,8 +203,10 @@ export function storeOf<V>(
       const { text, expiresAtMs } = await read(enter(options, READ_OPTIONS), key, options);
       return text === null ? undefined : entryOf(decode<V>(text)!, expiresAtMs);
     },
-    set: (key, value, options = NO_OPTIONS) =>
-      value === undefined ? rejectUndefined() : write("set", key, value, options, ignore),
+    set: (key, value, options: WriteOptions & { readonly [IF_EXISTS]?: boolean } = NO_OPTIONS) =>
+      value === undefined
+        ? rejectUndefined()
+        : write(options?.[IF_EXISTS] ? "replace" : "set", key, value, options, ignore),
     add: (key, value, options = NO_OPTIONS) =>
       value === undefined ? rejectUndefined() : write("add", key, value, options, isTrue),
     delete: (key, options = NO_OPTIONS) => write("set", key, undefined, options, ignore),

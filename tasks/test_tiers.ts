@@ -7,7 +7,7 @@
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
   /^examples\//,
-  /^adapters\/(express-session|keyv|rate-limit|unstorage)_test/,
+  /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/data)_test/,

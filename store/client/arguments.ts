@@ -37,6 +37,8 @@ export function checkedTtlMs(ttlMs: unknown): number {
 
 /** An internal option of `get`: the leader waits for the key's uncommitted writes, of any member. */
 export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
+/** An internal option of `set`, from protocol level 3 on: an absent key stays absent. */
+export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
 
 /** Logs a message once for each member. */
 export function warnOnce(context: MemberContext, message: string): void {

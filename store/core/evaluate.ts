@@ -92,6 +92,8 @@ function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
     case "add":
     case "fill":
       return { writes: exists ? [] : [writeOf(key, text, expiresAtMs)], result: String(!exists) };
+    case "replace":
+      return { writes: exists ? [writeOf(key, text, expiresAtMs)] : [], result: String(exists) };
     case "take":
       return { writes: exists ? [[key, null]] : [], result: old.text };
     case "touch":

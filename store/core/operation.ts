@@ -40,6 +40,8 @@ export const OPERATIONS = [
   "query",
   /** A `get` that is logged like a write, so that a retry does not see the writes pipelined behind it. */
   "read",
+  /** A `set` that requires the key to exist, from protocol 3 on. */
+  "replace",
 ] as const;
 
 /** Makes a `get` wait for its key's uncommitted changes. */
