@@ -247,7 +247,7 @@ describe("sessionStore", () => {
     assertEquals([await call(a, "length"), await call(admins, "length")], [0, 1]);
   });
 
-  it("shows another member a write as soon as the leader has received it", async () => {
+  it("shows another member a write once the leader has it, even a partition's first", async () => {
     const { members } = await fiveMembers();
     const leader = members.find((member) => member.isLeader("id"));
     const writer = members.find((member) => member !== leader);
@@ -256,9 +256,9 @@ describe("sessionStore", () => {
     for (const user of ["new", "changed"]) {
       const changed = Object.assign(await call(here, "get", "id") ?? { ...data }, { user });
       const saved = call(here, "set", "id", changed);
-      // This request follows the write on its connection, and is refused at once for lack of an id.
+      // This read follows the write on its connection, and waits for nothing.
       await new Promise((resolve, reject) =>
-        plane.route(writer.partition("id"), operation("acknowledge", ""), { resolve, reject })
+        plane.route(writer.partition("id"), operation("get", "other"), { resolve, reject })
       );
       assertEquals((await call(there, "get", "id"))?.user, user);
       await saved;

@@ -12,7 +12,14 @@ import { levelOf } from "../../coordination/protocol.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
 import { TICK_MS } from "../core/leader.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
-import { ABSENT, done, type Operation, REFUSED, type Result } from "../core/operation.ts";
+import {
+  ABSENT,
+  awaitsWrites,
+  done,
+  type Operation,
+  REFUSED,
+  type Result,
+} from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { ALL_DATA, MemoryBudget } from "../memory/budget.ts";
 import { Evictor } from "../memory/evictor.ts";
@@ -275,6 +282,10 @@ export class DataPlane implements LeaderHost {
 
   #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
     if (this.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
+    const storing = awaitsWrites(operation) ? this.proposals.storing(partition) : undefined;
+    if (storing !== undefined) {
+      return void storing.then(() => this.#execute(partition, operation, reply));
+    }
     const leader = this.#leaders.get(partition);
     if (leader !== undefined) {
       const isCall = operation.type === "call" || operation.type === "query";

@@ -12,7 +12,7 @@ import {
   type SnapshotChunk,
   type SnapshotStart,
 } from "../core/messages.ts";
-import { type Operation, REFUSED, type Result } from "../core/operation.ts";
+import { awaitsWrites, type Operation, REFUSED, type Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { PartitionLimits } from "../memory/partition_limits.ts";
@@ -131,7 +131,8 @@ export class PartitionLeader implements PartitionData {
   execute(operation: Operation, caller: Caller): void {
     if (
       !this.#host.expiryClock.isChecked &&
-      (operation.ttlMs > 0 || this.replica.entries.earliestExpiryMs < Infinity)
+      (operation.ttlMs > 0 || awaitsWrites(operation) ||
+        this.replica.entries.earliestExpiryMs < Infinity)
     ) {
       return this.#host.expiryClock.afterCheck(() => this.execute(operation, caller));
     }

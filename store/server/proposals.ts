@@ -52,6 +52,11 @@ export class Proposals {
     return this.#storing.get(partition)!;
   }
 
+  /** The pending result of {@link markStored}, for which a partition's first writes wait. */
+  storing(partition: number): Promise<unknown> | undefined {
+    return this.#storing.get(partition);
+  }
+
   #store(partition: number, token: number): Promise<unknown> {
     const { state, defer } = this.#context;
     if (levelOf(state) < 2) return this.#propose({ type: "store", partition, token });
