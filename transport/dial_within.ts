@@ -13,7 +13,7 @@ export async function dialWithin(
     () => abort.abort(new UnreachableError(to, `${to} did not respond within ${timeoutMs} ms`)),
   );
   try {
-    return await transport.dial(to, { signal: abort.signal });
+    return await transport.dial(to, { signal: abort.signal, longLived: true });
   } finally {
     clearTimeout(timer);
   }

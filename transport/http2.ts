@@ -7,6 +7,7 @@ import type { Hono as App } from "hono";
 import { type Counters, counters } from "./_counters.ts";
 import { Dialled, type Life } from "./_dialled.ts";
 import { framed } from "./_framed.ts";
+import { Negotiator } from "./http1/negotiator.ts";
 import { Acceptor } from "./http2/acceptor.ts";
 import { suspicionOf } from "./http2/certificate_fault.ts";
 import type { Called } from "./http2/client.ts";
@@ -17,8 +18,8 @@ import {
   resolveHttp2Options,
 } from "./http2/options.ts";
 import { PacketSender } from "./http2/packet_sender.ts";
-import { hintOf, STREAM_PATH } from "./http2/protocol.ts";
-import { silent } from "./http2/connect_failure.ts";
+import { STREAM_PATH } from "./http2/protocol.ts";
+import { silent, statusFailure, VersionError } from "./http2/connect_failure.ts";
 import { reasonOf } from "./http2/reason.ts";
 import type { Session } from "./http2/session.ts";
 import { SessionPool } from "./http2/session_pool.ts";
@@ -39,7 +40,7 @@ export type { ClientTlsOptions, Http2Options, TlsCredentials } from "./http2/opt
 
 /** A {@link Transport} to mount on the user's own server. */
 export interface Http2Transport extends Transport {
-  /** The two endpoints, absolute paths below `/api/v1/ckit/transport/`: mount with `app.route("/", transport.routes())`. */
+  /** The endpoints, absolute paths below `/api/v1/ckit/transport/`: mount with `app.route("/", transport.routes())`. */
   routes(): Hono;
   /** The same as a Fetch-style handler. Pass on what the server passed beside the request: the HTTP version and the sender come of it. */
   fetch(request: Request, env?: unknown): Promise<Response>;
@@ -47,8 +48,9 @@ export interface Http2Transport extends Transport {
 
 /**
  * Creates the HTTP/2 transport: `node:http2` sessions towards peers (`fetch` on Deno), Hono routes for what they send.
+ * Towards a server without HTTP/2 it uses HTTP/1.1.
  *
- * Nothing is listened to: mount {@link Http2Transport.routes} on a server that speaks HTTP/2 and call `serve()`. Packets are lost without
+ * Nothing is listened to: mount {@link Http2Transport.routes} on any server and call `serve()`. Packets are lost without
  * a word when the peer does not answer; see {@link TransportStats}.
  *
  * @example Usage
@@ -90,6 +92,7 @@ class Http2 implements Http2Transport {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters = counters();
   readonly #pool: SessionPool;
+  readonly #negotiator: Negotiator;
   readonly #sender: PacketSender;
   readonly #acceptor: Acceptor;
   readonly #dialled: Dialled;
@@ -102,7 +105,8 @@ class Http2 implements Http2Transport {
     this.#options = options;
     this.#dialled = new Dialled(options.keepAlive);
     this.#pool = new SessionPool(options);
-    this.#sender = new PacketSender({ pool: this.#pool, counters, options });
+    const negotiator = this.#negotiator = new Negotiator(options, counters, this.#open.bind(this));
+    this.#sender = new PacketSender({ pool: this.#pool, negotiator, counters, options });
     this.#acceptor = new Acceptor({ counters, options });
     const app = this.#acceptor.routes();
     this.fetch = async (request, env) => await app.fetch(request, env as object);
@@ -136,13 +140,14 @@ class Http2 implements Http2Transport {
   }
 
   dial(to: string, options: DialOptions = {}): Promise<Conn> {
-    return this.#dialled.dial(to, options, (life) => this.#open(to, life));
+    const prefersHttp1 = options.lowLatency === true || options.longLived === true;
+    return this.#dialled.dial(to, options, (life) => this.#negotiator.dial(to, life, prefersHttp1));
   }
 
-  async #open(to: string, life: Life): Promise<Conn> {
-    let opened = await this.#request(to, life.signal);
+  async #open(to: string, life: Life, cancel: AbortSignal): Promise<Conn> {
+    let opened = await this.#request(to, cancel);
     // The session was on its way out (GOAWAY); the peer promises not to have looked at the request.
-    if (opened === "refused") opened = await this.#request(to, life.signal);
+    if (opened === "refused") opened = await this.#request(to, cancel);
     if (opened === "refused") throw new UnreachableError(to, `${to} takes no more streams`);
     return this.#conn(opened, life);
   }
@@ -154,7 +159,7 @@ class Http2 implements Http2Transport {
       called = session.call(STREAM_PATH);
     } catch (cause) {
       if (session.heard) return "refused";
-      throw new UnreachableError(to, `${to} hung up`, { cause });
+      throw new VersionError(to, `${to} hung up`, { cause });
     }
     const cancelled = Promise.withResolvers<never>();
     const abort = () => {
@@ -170,17 +175,17 @@ class Http2 implements Http2Transport {
       ]);
       if (status === 200) return { session, called };
       called.cancel();
-      if (status > 0) throw new UnreachableError(to, `${to} answered ${status}${hintOf(status)}`);
+      if (status > 0) throw statusFailure(to, status);
       if (refused && session.heard || unsent) return "refused";
       if (unconnected !== undefined) throw unconnected;
       if (session.silentForMs !== undefined) throw silent(to, session.silentForMs);
       const other = this.#options.tls === undefined
         ? "with TLS"
         : suspicionOf(session.credentials?.cert);
-      const hint = session.heard ? "" : `, as a server without HTTP/2 does, or one ${other}`;
+      const hint = session.heard ? "" : `, as a server without HTTP does, or one ${other}`;
       const reason = cause === undefined ? "" : `: ${reasonOf(cause)}`;
       const message = `${to} reset the connection at once${hint}${reason}`;
-      throw new UnreachableError(to, message, { cause });
+      throw new (session.heard ? UnreachableError : VersionError)(to, message, { cause });
     } finally {
       life.removeEventListener("abort", abort);
     }
@@ -218,6 +223,7 @@ class Http2 implements Http2Transport {
       this.#acceptor.close();
       this.#dialled.close();
       this.#pool.close();
+      this.#negotiator.close();
     }
     return Promise.resolve();
   }

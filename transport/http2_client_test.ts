@@ -73,14 +73,14 @@ describe("http2 client", needs("net", "read", "run"), () => {
       await assertRejects(() => transport.dial(server.addr), UnreachableError, "500");
     }));
 
-  it("a server that speaks HTTP/1.1 only is told apart", () =>
+  it("a server that speaks HTTP/1.1 and has no routes is told apart", () =>
     using({}, async (transport) => {
       const server = createHttp1Server((_, response) => response.end("no"));
       await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
       const { port } = server.address() as AddressInfo;
       try {
         const dial = () => transport.dial(`127.0.0.1:${port}`);
-        await assertRejects(dial, UnreachableError, "as a server without HTTP/2 does");
+        await assertRejects(dial, UnreachableError, "another handler takes the request");
       } finally {
         server.closeAllConnections();
         await new Promise<void>((resolve) => server.close(() => resolve()));
@@ -414,9 +414,9 @@ describe("http2 client", needs("net", "read", "run"), () => {
         transport.send(wall.addr, packet);
         await until(() => transport.stats.packetsFailed === i);
       }
-      assertEquals(wall.connections, 1);
+      assertEquals(wall.connections, 2); // one for each HTTP version
       await assertRejects(() => transport.dial(wall.addr), UnreachableError);
-      assertEquals(wall.connections, 2);
+      assertEquals(wall.connections, 4);
     }));
 
   it("callers share one attempt to connect", () =>

@@ -127,7 +127,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
   it("cleartext clients and servers do not understand TLS, and survive it", () =>
     secured(nodeOld, async ({ addr, client, received }) => {
       const plain = client(undefined);
-      const hint = /as a server without HTTP\/2 does, or one with TLS/;
+      const hint = /as a server without HTTP does, or one with TLS/;
       assertMatch(await failure(() => plain.dial(addr, { timeoutMs: 1_000 })), hint);
       const transport = client({ ca: caOld });
       transport.send(addr, Uint8Array.of(1));

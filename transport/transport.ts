@@ -46,6 +46,8 @@ export class ConnResetError extends Error {
 export interface UnreachableErrorOptions extends ErrorOptions {
   /** Whether the system there refused the connection. @default {false} */
   readonly refused?: boolean;
+  /** The HTTP status with which the server responded. @default {undefined} */
+  readonly status?: number;
 }
 
 /** The address did not answer, refused, or timed out while dialling. */
@@ -59,11 +61,14 @@ export class UnreachableError extends Error {
    * addresses: on none of them. `false` for silence, which may hide somebody who lives, and for an answer that is not the wanted one.
    */
   readonly refused: boolean;
+  /** The HTTP status, if a server responded without opening a connection. */
+  readonly status: number | undefined;
   /** Creates the error for one address. */
   constructor(address: string, message: string, options: UnreachableErrorOptions = {}) {
     super(message, options);
     this.address = address;
     this.refused = options.refused ?? false;
+    this.status = options.status;
   }
 }
 
@@ -85,6 +90,8 @@ export interface SendOptions {
 export interface DialOptions {
   /** A hint that the stream carries many small messages and detects a dead peer by itself. @default {false} */
   readonly lowLatency?: boolean;
+  /** A hint that the stream may outlast a server's limits on the size and duration of a request. @default {false} */
+  readonly longLived?: boolean;
   /** Ends the dialling and, later, the connection. */
   readonly signal?: AbortSignal;
   /** How long the connection may live in all, dialling included. Default: no limit. */

@@ -79,7 +79,7 @@ export async function openStream(options: OpenOptions): Promise<OpenStream> {
   );
   let conn: Conn | undefined;
   try {
-    conn = await transport.dial(address, { signal: life.signal });
+    conn = await transport.dial(address, { signal: life.signal, longLived: true });
     await conn.write(encodeHello({
       versions: [MIN_VERSION, MAX_VERSION],
       lane: options.lane,

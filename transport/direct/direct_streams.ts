@@ -4,9 +4,10 @@
  *
  * @module
  */
-import { connect, type Socket } from "node:net";
-import { hostPort, splitHostPort } from "../../kit/ip.ts";
+import type { Socket } from "node:net";
+import { hostPort } from "../../kit/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
+import { connectorFor } from "../_connector.ts";
 import { Dialled, type Life } from "../_dialled.ts";
 import { handOver } from "../_hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
@@ -67,7 +68,8 @@ export class DirectStreams {
           ? this.#dialled.dial(to, options, (life) => this.#dial(to, life)).catch(() =>
             base.dial(to, options)
           )
-          : base.dial(to, options),
+          // A members' port has no limits, and its streams share one HTTP/2 socket.
+          : base.dial(to, { ...options, longLived: false }),
       close,
       [Symbol.asyncDispose]: close,
     };
@@ -82,7 +84,7 @@ export class DirectStreams {
   }
 
   async #dial(to: string, { signal, release }: Life): Promise<Conn> {
-    const socket = await this.#connect(to);
+    const socket = (await connectorFor(this.#tls))(to, this.#tls?.certificates?.() ?? this.#tls);
     if (this.#keepAlive !== undefined) socket.on("close", this.#keepAlive.add(socket));
     const conn = new SocketConn(socket.on("close", release), to);
     signal.addEventListener("abort", () => conn.abort());
@@ -102,17 +104,6 @@ export class DirectStreams {
       conn.abort();
       throw error;
     }
-  }
-
-  async #connect(to: string): Promise<Socket> {
-    const { host, port = 0 } = splitHostPort(to)!;
-    const tls = this.#tls;
-    if (tls === undefined) return connect({ host, port });
-    const [secure, { tlsOptions }] = await Promise.all([
-      import("node:tls"),
-      import("../http2/node_client.ts"),
-    ]);
-    return secure.connect({ host, port, ...tlsOptions(tls, tls.certificates?.() ?? tls) });
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * The server half: ckit's two endpoints as Hono routes.
+ * The server half: ckit's two endpoints, and those for HTTP/1.1, as Hono routes.
  *
  * @module
  */
@@ -8,6 +8,8 @@ import { type Context, Hono } from "hono";
 import type { Counters } from "../_counters.ts";
 import { framed } from "../_framed.ts";
 import { handOver } from "../_hand_over.ts";
+import { Accepted } from "../http1/accepted.ts";
+import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/protocol.ts";
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import { httpVersionMajor, isNodeEnv, remoteAddrOf } from "./http_version.ts";
@@ -28,6 +30,9 @@ import {
 /** How long a request with packets may take to arrive; ckit's own clients give up after 5 s. */
 const RECEIVE_TIMEOUT_MS = 10_000;
 
+/** Browsers and reverse proxies add these. Members reach each other directly, and the public must not. */
+const OUTSIDE_HEADERS = ["origin", "forwarded", "x-forwarded-for", "x-real-ip"];
+
 /** Options of {@link Acceptor}. */
 export interface AcceptorOptions {
   readonly counters: Counters;
@@ -39,6 +44,7 @@ export class Acceptor {
   readonly #counters: Counters;
   readonly #options: ResolvedHttp2Options;
   readonly #conns = new Set<Conn>();
+  readonly #http1 = new Map<string, Accepted>();
   #handlers: TransportHandlers | undefined;
   readonly #receiving = { bytes: 0 };
   #requests = 0;
@@ -67,8 +73,14 @@ export class Acceptor {
   /** The routes. Any method will do, as with ckit. */
   routes(): Hono {
     const app = new Hono();
-    app.all(MESSAGE_PATH, (c) => this.#message(c));
+    app.all(MESSAGE_PATH, (c) => this.#message(c, this.#refusal(c)));
     app.all(STREAM_PATH, (c) => this.#stream(c));
+    app.post(PACKETS_PATH, (c) => this.#message(c, this.#http1Refusal(c)));
+    app.post(OPEN_PATH, (c) => this.#openHttp1(c));
+    app.post(UPLOAD_PATH, async (c) => {
+      const accepted = this.#http1.get(c.req.header(ID_HEADER) ?? "");
+      return new Response(null, { status: await accepted?.upload(c) ?? GONE });
+    });
     app.all(`${BASE_PATH}*`, () => new Response(null, { status: 404 }));
     return app;
   }
@@ -81,14 +93,25 @@ export class Acceptor {
     return undefined;
   }
 
+  #http1Refusal(c: Context): number | undefined {
+    if (OUTSIDE_HEADERS.some((name) => c.req.header(name) !== undefined)) return 421;
+    if (this.#handlers === undefined) return 503;
+    return c.req.header("content-type") === CONTENT_TYPE ? undefined : 400;
+  }
+
+  #limitRefusal(): number | undefined {
+    if (this.#conns.size < this.#options.maxConnections) return undefined;
+    this.#options.onConnectionLimit?.();
+    return 503;
+  }
+
   #refuse(status: number): Response {
     this.#counters.requestsRefused++;
     return new Response(null, { status });
   }
 
-  async #message(c: Context): Promise<Response> {
-    const status = this.#refusal(c) ??
-      (this.#requests >= this.#options.maxRequests ? 503 : undefined);
+  async #message(c: Context, refusal: number | undefined): Promise<Response> {
+    const status = refusal ?? (this.#requests >= this.#options.maxRequests ? 503 : undefined);
     if (status !== undefined) return this.#refuse(status);
     const from = remoteAddrOf(c.req.raw, c.env);
     const intake = new Intake({
@@ -106,7 +129,9 @@ export class Acceptor {
         if (await receiveFromNode(stream, intake) !== 200) this.#counters.requestsRefused++;
         return alreadySent();
       }
-      const status = await receiveFromFetch(c.req.raw.body, intake);
+      // Hono keeps a body that middleware has read.
+      const { body } = c.req.raw.bodyUsed ? new Response(await c.req.arrayBuffer()) : c.req.raw;
+      const status = await receiveFromFetch(body, intake);
       return status === 200 ? new Response(null, { status }) : this.#refuse(status);
     } finally {
       intake.release();
@@ -114,13 +139,23 @@ export class Acceptor {
     }
   }
 
-  #stream(c: Context): Response | Promise<Response> {
-    const status = this.#refusal(c);
+  #openHttp1(c: Context): Response {
+    const status = this.#http1Refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
-    if (this.#conns.size >= this.#options.maxConnections) {
-      this.#options.onConnectionLimit?.();
-      return this.#refuse(503);
-    }
+    const accepted = new Accepted(c, this.#counters, () => {
+      this.#http1.delete(accepted.id);
+      this.#conns.delete(accepted.conn);
+    });
+    this.#http1.set(accepted.id, accepted);
+    this.#conns.add(accepted.conn);
+    this.#counters.connectionsAccepted++;
+    handOver(accepted.conn, this.#handlers);
+    return accepted.response;
+  }
+
+  #stream(c: Context): Response | Promise<Response> {
+    const status = this.#refusal(c) ?? this.#limitRefusal();
+    if (status !== undefined) return this.#refuse(status);
     const gone = Promise.withResolvers<void>();
     const onGone = () => {
       this.#conns.delete(body);
@@ -157,14 +192,19 @@ export class Acceptor {
       onReceived: (bytes) => this.#counters.connectionBytesReceived += bytes,
     });
     handOver(conn, this.#handlers);
-    if (body instanceof FetchConn) return new Response(body.response, { status: 200 });
+    // Without an `etag`, some versions of `etag()` wait for the end of the body.
+    if (body instanceof FetchConn) {
+      return new Response(body.response, { headers: { etag: '"stream"' } });
+    }
     // node-server takes a returned answer as licence to destroy a request that was not read to its end.
     return gone.promise.then(alreadySent);
   }
 }
 
 function nodeStream(c: Context): ServerHttp2Stream | undefined {
-  if (!isNodeEnv(c.env)) return undefined;
+  if (!isNodeEnv(c.env) || (c.env.incoming as { readableDidRead?: boolean }).readableDidRead) {
+    return undefined;
+  }
   return (c.env.outgoing as { stream?: ServerHttp2Stream }).stream;
 }
 

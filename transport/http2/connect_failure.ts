@@ -4,6 +4,7 @@
  * @module
  */
 import { UnreachableError } from "../transport.ts";
+import { hintOf } from "./protocol.ts";
 import { reasonOf } from "./reason.ts";
 
 /** How long the other addresses of a name may take in all to refuse as well. */
@@ -31,6 +32,21 @@ export async function connectFailure(
     cause,
     refused,
   });
+}
+
+/** The peer accepted a socket, and did not serve HTTP/2 on it. */
+export class VersionError extends UnreachableError {}
+
+/** Whether a request that failed over HTTP/2 is worth trying over HTTP/1.1. */
+export function mayLackHttp2(error: unknown): boolean {
+  return error instanceof VersionError || (error instanceof UnreachableError &&
+    (error.status === 505 || /application.?protocol|h2 is not supported/i.test(error.message)));
+}
+
+/** Makes the error of a server that responded without opening a connection. */
+export function statusFailure(address: string, status: number): UnreachableError {
+  const message = `${address} answered ${status}${hintOf(status)}`;
+  return new UnreachableError(address, message, { status });
 }
 
 /** Makes the error of an address that said nothing. */

@@ -8,6 +8,8 @@ import { PacketQueue } from "../_packet_queue.ts";
 import { joined } from "../_joined.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { encodeFrame, payloadBytes } from "../frame.ts";
+import type { Negotiator } from "../http1/negotiator.ts";
+import { mayLackHttp2 } from "./connect_failure.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
 import type { Posted } from "./client.ts";
 import { MESSAGE_PATH } from "./protocol.ts";
@@ -17,6 +19,7 @@ import type { SessionPool } from "./session_pool.ts";
 /** Options of {@link PacketSender}. */
 export interface PacketSenderOptions {
   readonly pool: SessionPool;
+  readonly negotiator: Negotiator;
   readonly counters: Counters;
   readonly options: ResolvedHttp2Options;
 }
@@ -24,6 +27,7 @@ export interface PacketSenderOptions {
 /** The outgoing half of the packet service. */
 export class PacketSender {
   readonly #pool: SessionPool;
+  readonly #negotiator: Negotiator;
   readonly #counters: Counters;
   readonly #options: ResolvedHttp2Options;
   readonly #queue: PacketQueue;
@@ -31,8 +35,9 @@ export class PacketSender {
   readonly #sending = new Set<string>();
   #closed = false;
 
-  constructor({ pool, counters, options }: PacketSenderOptions) {
+  constructor({ pool, negotiator, counters, options }: PacketSenderOptions) {
     this.#pool = pool;
+    this.#negotiator = negotiator;
     this.#counters = counters;
     this.#options = options;
     this.#queue = new PacketQueue({
@@ -66,12 +71,13 @@ export class PacketSender {
 
   async #drain(to: string): Promise<void> {
     while (this.#queue.has(to) && !this.#closed) {
-      let session: Session;
+      let session: Session | undefined;
       try {
-        session = await this.#pool.acquire(to, { heedBackoff: true });
-      } catch {
-        this.#failed(this.#queue.take(to, Infinity, Infinity));
-        continue;
+        if (!this.#negotiator.needsHttp1(to)) {
+          session = await this.#pool.acquire(to, { heedBackoff: true });
+        }
+      } catch (error) {
+        if (!mayLackHttp2(error)) this.#failed(this.#queue.take(to, Infinity, Infinity));
       }
       const frames = this.#queue.take(
         to,
@@ -83,9 +89,13 @@ export class PacketSender {
     this.#sending.delete(to);
   }
 
-  async #deliver(to: string, session: Session, frames: readonly Uint8Array[]): Promise<void> {
+  async #deliver(
+    to: string,
+    session: Session | undefined,
+    frames: readonly Uint8Array[],
+  ): Promise<void> {
     const body = joined(frames);
-    let outcome = await this.#post(session, body);
+    let outcome = session === undefined ? "noHttp2" : await this.#post(session, body);
     if (outcome === "refused" && !this.#closed) {
       try {
         outcome = await this.#post(await this.#pool.acquire(to, { heedBackoff: true }), body);
@@ -93,6 +103,7 @@ export class PacketSender {
         outcome = "failed";
       }
     }
+    if (outcome === "noHttp2" && await this.#negotiator.sendHttp1(to, body)) outcome = "delivered";
     if (outcome !== "delivered") return this.#failed(frames);
     this.#counters.packetsSent += frames.length;
     for (const frame of frames) this.#counters.bytesSent += payloadBytes(frame);
@@ -104,12 +115,15 @@ export class PacketSender {
   }
 
   /** One POST. Settles when its stream is closed, or its time is over. Never rejects. */
-  async #post(session: Session, body: Uint8Array): Promise<"delivered" | "refused" | "failed"> {
+  async #post(
+    session: Session,
+    body: Uint8Array,
+  ): Promise<"delivered" | "refused" | "noHttp2" | "failed"> {
     let posted: Posted;
     try {
       posted = session.post(MESSAGE_PATH, body);
     } catch {
-      return session.heard ? "refused" : "failed";
+      return session.heard ? "refused" : "noHttp2";
     }
     const late = Promise.withResolvers<undefined>();
     const timer = timeout(this.#options.packetTimeoutMs, () => {
@@ -119,7 +133,12 @@ export class PacketSender {
     });
     const answer = await Promise.race([posted.answer, late.promise]);
     clearTimeout(timer);
-    if (answer?.status === 200) return "delivered";
-    return answer?.refused && session.heard || answer?.unsent ? "refused" : "failed";
+    if (answer === undefined) return "failed";
+    const { status, refused, unsent, unconnected } = answer;
+    if (status === 200) return "delivered";
+    if (refused && session.heard || unsent) return "refused";
+    if (unconnected !== undefined) return mayLackHttp2(unconnected) ? "noHttp2" : "failed";
+    const hasHungUp = !session.heard && session.silentForMs === undefined;
+    return status === 505 || hasHungUp ? "noHttp2" : "failed";
   }
 }

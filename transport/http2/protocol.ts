@@ -48,16 +48,26 @@ export const LINGER_MS = 30_000;
 /** What an answer other than 200 most often means, to end a message with. */
 export function hintOf(status: number): string {
   switch (status) {
+    case 200:
+      return ": another handler takes the request. Mount routes() before it";
+    case 301:
+    case 302:
+    case 303:
+    case 307:
+    case 308:
+      return ": middleware redirects the request. Mount routes() before it";
     case 401:
     case 403:
-      return ": something before the node's routes asks for credentials";
+      return ": something before the node's routes asks for credentials. Mount routes() before the login";
     case 404:
-      return ": no node's routes are mounted there";
+      return `: no node's routes are mounted there. Mount routes() at "/" of an app without a basePath`;
+    case 421:
+      return ": the request passed a reverse proxy. Use the address of the node's own server";
     case 503:
       return ": the node there is not started, or stopped, or overloaded";
     case 505:
       return ": something between speaks HTTP/1.1";
     default:
-      return "";
+      return ": middleware or a proxy may refuse the request. Mount routes() before middleware";
   }
 }

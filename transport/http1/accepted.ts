@@ -1,0 +1,98 @@
+import type { Context } from "hono";
+import type { Counters } from "../_counters.ts";
+import { remoteAddrOf } from "../http2/http_version.ts";
+import { CONTENT_TYPE } from "../http2/protocol.ts";
+import {
+  GONE,
+  HEARTBEAT_MS,
+  ID_HEADER,
+  MAX_UPLOAD_BYTES,
+  OFFSET_HEADER,
+  PROBE_HEADER,
+  WINDOW_BYTES,
+} from "./protocol.ts";
+import { RecordConn } from "./record_conn.ts";
+import { encodeRecord, PADDING, PROGRESS } from "./records.ts";
+import { readBody } from "./request_body.ts";
+
+/** Credit keeps less than this in the response's queue, even in records of one byte. */
+const MAX_QUEUED_BYTES = 8 * WINDOW_BYTES;
+
+/** The acceptor's end of one connection over HTTP/1.1. */
+export class Accepted {
+  readonly id: string = crypto.randomUUID();
+  readonly conn: RecordConn;
+  readonly response: Response;
+  #body: ReadableStreamDefaultController<Uint8Array> | undefined;
+  #receivedBytes = 0;
+  /** Responds to the current upload. */
+  #respond: ((status: number) => void) | undefined;
+
+  /** @param onRelease Called once, when the connection has ended. */
+  constructor(c: Context, counters: Counters, onRelease: () => void) {
+    const beat = () => this.#send(Uint8Array.of(PADDING));
+    const heartbeat = setInterval(beat, HEARTBEAT_MS);
+    (heartbeat as { unref?: () => void }).unref?.();
+    this.conn = new RecordConn(remoteAddrOf(c.req.raw, c.env), {
+      send: (record) => this.#send(record),
+      flushed: () => Promise.resolve(),
+      release: () => {
+        clearInterval(heartbeat);
+        this.#body?.close();
+        this.#respond?.(GONE);
+        this.#body = this.#respond = undefined;
+        onRelease();
+      },
+    }, counters);
+    const body = new ReadableStream<Uint8Array>({
+      start: (controller) => void (this.#body = controller),
+      cancel: (reason) => {
+        this.#body = undefined;
+        this.conn.disconnect(reason);
+      },
+    }, { highWaterMark: MAX_QUEUED_BYTES, size: (chunk) => chunk.length });
+    beat(); // Bun sends the headers with the first byte
+    // These keep `etag()`, `compress()` and nginx from waiting for the end of the body.
+    const headers = {
+      etag: '"stream"',
+      "cache-control": "no-transform",
+      "x-accel-buffering": "no",
+    };
+    this.response = new Response(body, {
+      headers: { ...headers, "content-type": CONTENT_TYPE, [ID_HEADER]: this.id },
+    });
+  }
+
+  /** Reads an upload, and resolves to its status. It replaces an earlier one, which the dialler has given up. */
+  upload(c: Context): Promise<number> {
+    const length = Number(c.req.header("content-length"));
+    let offset = Number(c.req.header(OFFSET_HEADER));
+    let probe = Number(c.req.header(PROBE_HEADER));
+    const endOffset = offset + length;
+    const isValid = Number.isInteger(offset) && offset >= 0 && offset <= this.#receivedBytes;
+    if (!(isValid && length > 0 && length <= MAX_UPLOAD_BYTES)) return Promise.resolve(400);
+    const { promise, resolve } = Promise.withResolvers<number>();
+    this.#respond?.(409);
+    this.#respond = resolve;
+    const consume = (chunk: Uint8Array) => {
+      if (this.#respond !== resolve) return false;
+      if (probe > 0) this.#send(encodeRecord(PROGRESS, probe));
+      probe = 0;
+      const repeatedBytes = this.#receivedBytes - offset;
+      offset += chunk.length;
+      this.#receivedBytes = Math.max(this.#receivedBytes, offset);
+      this.conn.receive(repeatedBytes > 0 ? chunk.subarray(repeatedBytes) : chunk);
+      return true;
+    };
+    const end = () => resolve(offset === endOffset ? 200 : 400);
+    readBody(c, length, consume).then(end, end);
+    return promise;
+  }
+
+  #send(record: Uint8Array): void {
+    const body = this.#body;
+    if (body === undefined) return;
+    if (body.desiredSize! > 0) body.enqueue(record);
+    else this.conn.disconnect(new RangeError("The peer gives credit and does not read"));
+  }
+}

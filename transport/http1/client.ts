@@ -1,0 +1,110 @@
+import { timeout } from "../../kit/timeout.ts";
+import { connectorFor } from "../_connector.ts";
+import type { Counters } from "../_counters.ts";
+import type { Life } from "../_dialled.ts";
+import { silent, statusFailure } from "../http2/connect_failure.ts";
+import type { ResolvedHttp2Options } from "../http2/options.ts";
+import type { Conn } from "../transport.ts";
+import { HEARTBEAT_MS, ID_HEADER, OPEN_PATH, PACKETS_PATH } from "./protocol.ts";
+import { RecordConn } from "./record_conn.ts";
+import { SocketPool } from "./socket_pool.ts";
+import { Uploader } from "./uploader.ts";
+
+/** Sends packets and opens connections over HTTP/1.1. */
+export class Http1Client {
+  readonly #options: ResolvedHttp2Options;
+  readonly #counters: Counters;
+  readonly #pool: SocketPool;
+
+  static async create(options: ResolvedHttp2Options, counters: Counters): Promise<Http1Client> {
+    const pool = new SocketPool(options, await connectorFor(options.tls));
+    return new Http1Client(options, counters, pool);
+  }
+
+  constructor(options: ResolvedHttp2Options, counters: Counters, pool: SocketPool) {
+    this.#options = options;
+    this.#counters = counters;
+    this.#pool = pool;
+  }
+
+  /** Posts framed packets. Resolves to the status, or to 0 if there is none. */
+  send(to: string, body: Uint8Array): Promise<number> {
+    return new Promise<number>((resolve) =>
+      this.#pool.post(to, {
+        path: PACKETS_PATH,
+        chunks: [body],
+        length: body.length,
+        timeoutMs: this.#options.packetTimeoutMs,
+        end: (outcome) => resolve(typeof outcome === "number" ? outcome : 0),
+      })
+    ).catch(() => 0);
+  }
+
+  /** Rejects with an `UnreachableError`, or with another error if the peer may lack HTTP/1.1. */
+  dial(to: string, { signal, release }: Life): Promise<Conn> {
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      const { pingAfterMs, pingTimeoutMs, settingsTimeoutMs } = this.#options;
+      const silenceMs = Math.max(pingAfterMs, HEARTBEAT_MS) + pingTimeoutMs;
+      let conn: RecordConn | undefined;
+      let timer: ReturnType<typeof setTimeout> | undefined;
+      let hasReceived = true;
+      const checkSilence = () => {
+        if (!hasReceived) return conn!.disconnect(silent(to, silenceMs));
+        hasReceived = false;
+        timer = timeout(silenceMs, checkSilence);
+        (timer as { unref?: () => void }).unref?.();
+      };
+      const stop = () => {
+        signal.removeEventListener("abort", abort);
+        clearTimeout(timer);
+        response.cancel();
+      };
+      const fail = (error: unknown) => (stop(), reject(error));
+      const abort = () => conn === undefined ? fail(signal.reason) : conn.abort(signal.reason);
+      const response = this.#pool.post(to, {
+        path: OPEN_PATH,
+        chunks: [],
+        length: 0,
+        timeoutMs: settingsTimeoutMs,
+        head: ({ headers }) => {
+          const id = headers.get(ID_HEADER);
+          if (id === undefined) return fail(statusFailure(to, 200));
+          resolve(conn = this.#conn(to, id, () => (stop(), release())));
+          checkSilence();
+        },
+        body: (bytes) => {
+          hasReceived = true;
+          conn!.receive(bytes);
+        },
+        end: (outcome) => {
+          const cause = typeof outcome === "number" ? undefined : outcome;
+          if (conn !== undefined) conn.disconnect(cause);
+          else fail(cause ?? statusFailure(to, outcome as number));
+        },
+      });
+      signal.addEventListener("abort", abort);
+    });
+  }
+
+  close(): void {
+    this.#pool.close();
+  }
+
+  #conn(to: string, id: string, onRelease: () => void): RecordConn {
+    const uploader = new Uploader({
+      id,
+      timeoutMs: this.#options.pingAfterMs + this.#options.pingTimeoutMs,
+      post: (request) => this.#pool.post(to, request),
+      onFailure: (cause) => conn.disconnect(cause),
+    });
+    const conn: RecordConn = new RecordConn(to, {
+      send: (record) => uploader.send(record),
+      flushed: () => uploader.flushed(),
+      onProgress: (probe) => uploader.onProgress(probe),
+      release: () => (uploader.close(), onRelease()),
+    }, this.#counters);
+    this.#counters.connectionsOpened++;
+    return conn;
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Chooses the HTTP version for each peer. HTTP/2 is the default, since Go's ckit and earlier
+ * releases speak nothing else. HTTP/1.1 is used where HTTP/2 fails, and is tried first for
+ * connections with `lowLatency` or `longLived`.
+ *
+ * @module
+ */
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
+import type { Counters } from "../_counters.ts";
+import type { Life } from "../_dialled.ts";
+import { mayLackHttp2, VersionError } from "../http2/connect_failure.ts";
+import type { ResolvedHttp2Options } from "../http2/options.ts";
+import { type Conn, UnreachableError } from "../transport.ts";
+import type { Http1Client } from "./client.ts";
+
+/** An HTTP/2 stream without a status after this long may be held by middleware that reads bodies whole. */
+const STALL_MS = 300;
+/** How long a peer that refused HTTP/1.1 is not asked again. It may be upgraded. */
+const HTTP2_ONLY_MS = 30_000;
+const MAX_PEERS = 4_096;
+
+/** What HTTP/1.1 carries to a peer, or the time until which it carries nothing. */
+type Choice = "everything" | "connections" | number;
+
+/** Opens a connection over HTTP/2. `cancel` ends only the dialling. */
+export type Http2Dial = (to: string, life: Life, cancel: AbortSignal) => Promise<Conn>;
+
+/** See the module. */
+export class Negotiator {
+  readonly #options: ResolvedHttp2Options;
+  readonly #counters: Counters;
+  readonly #dialHttp2: Http2Dial;
+  readonly #choices = new Map<string, Choice>();
+  #client: Promise<Http1Client> | undefined;
+  #isClosed = false;
+
+  constructor(options: ResolvedHttp2Options, counters: Counters, dialHttp2: Http2Dial) {
+    this.#options = options;
+    this.#counters = counters;
+    this.#dialHttp2 = dialHttp2;
+  }
+
+  /** Whether a peer is known to lack HTTP/2. */
+  needsHttp1(to: string): boolean {
+    return this.#choices.get(to) === "everything";
+  }
+
+  /** Posts packets to a peer that seems to lack HTTP/2. Resolves to whether they were delivered. */
+  async sendHttp1(to: string, body: Uint8Array): Promise<boolean> {
+    const status = await this.#post(to, body);
+    if (status === 200 || status === 503) this.#choose(to, "everything");
+    else this.#choices.delete(to);
+    return status === 200;
+  }
+
+  dial(to: string, life: Life, prefersHttp1: boolean): Promise<Conn> {
+    const choice = this.#choices.get(to) ?? 0;
+    return typeof choice === "string" || (prefersHttp1 && performance.now() >= choice)
+      ? this.#http1First(to, life)
+      : this.#http2First(to, life);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#client?.then((client) => client.close(), () => {});
+  }
+
+  async #http1First(to: string, life: Life): Promise<Conn> {
+    try {
+      return await this.#dialHttp1(to, life);
+    } catch (error) {
+      const status = statusOf(error);
+      const isDown = error instanceof UnreachableError && status === undefined;
+      if (life.signal.aborted || isDown || status === 503) throw error;
+      const conn = await this.#dialHttp2(to, life, life.signal).catch((second) => {
+        throw status !== undefined && mayLackHttp2(second) ? error : second;
+      });
+      this.#choose(to, performance.now() + HTTP2_ONLY_MS);
+      return conn;
+    }
+  }
+
+  async #http2First(to: string, life: Life): Promise<Conn> {
+    const attempt = new AbortController();
+    const abort = () => attempt.abort(life.signal.reason);
+    life.signal.addEventListener("abort", abort);
+    let isSettled = false;
+    let timer = setTimeout(async () => {
+      // A peer that is only busy responds to both at about the same time.
+      const status = await this.#post(to, new Uint8Array());
+      // Peers that speak only HTTP/2 respond with 404, and their stream may yet open.
+      if (status === 0 || status === 404 || isSettled) return;
+      const stalled =
+        `${to} holds back streams: mount routes() before middleware that reads bodies`;
+      timer = setTimeout(() => attempt.abort(new VersionError(to, stalled)), STALL_MS);
+    }, STALL_MS);
+    try {
+      return await this.#dialHttp2(to, life, attempt.signal).finally(() => {
+        isSettled = true;
+        clearTimeout(timer);
+        life.signal.removeEventListener("abort", abort);
+      });
+    } catch (error) {
+      if (life.signal.aborted || !mayLackHttp2(error)) throw error;
+      const choice = attempt.signal.aborted ? "connections" : "everything";
+      const conn = await this.#dialHttp1(to, life).catch((second) => {
+        if (statusOf(second) === 503) this.#choose(to, choice);
+        throw life.signal.aborted || statusOf(second) !== undefined ? second : error;
+      });
+      this.#choose(to, choice);
+      return conn;
+    }
+  }
+
+  async #dialHttp1(to: string, life: Life): Promise<Conn> {
+    return await (await this.#load(to)).dial(to, life);
+  }
+
+  #post(to: string, body: Uint8Array): Promise<number> {
+    return this.#load(to).then((client) => client.send(to, body), () => 0);
+  }
+
+  #load(to: string): Promise<Http1Client> {
+    if (this.#isClosed) return Promise.reject(new UnreachableError(to, "The transport is closed"));
+    return this.#client ??= import("./client.ts").then(({ Http1Client }) =>
+      Http1Client.create(this.#options, this.#counters)
+    );
+  }
+
+  #choose(to: string, choice: Choice): void {
+    trimOldest(this.#choices.set(to, choice), MAX_PEERS);
+  }
+}
+
+function statusOf(error: unknown): number | undefined {
+  return error instanceof UnreachableError ? error.status : undefined;
+}

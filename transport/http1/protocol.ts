@@ -1,0 +1,32 @@
+/**
+ * The transport for servers with default options, which may lack HTTP/2 and limit request bodies.
+ *
+ * A connection is one streamed response, and a series of POSTs of bounded length and duration in
+ * the other direction. Only the dialler makes requests.
+ *
+ * @module
+ */
+
+/** Takes packets, in the body format of ckit. */
+export const PACKETS_PATH = "/api/v1/ckit/transport/h1/message";
+/** Opens a connection. The response carries the acceptor's records. */
+export const OPEN_PATH = "/api/v1/ckit/transport/h1/open";
+/** Takes the next bytes of the dialler's records. */
+export const UPLOAD_PATH = "/api/v1/ckit/transport/h1/upload";
+
+/** The unguessable id of a connection, which the acceptor chooses. */
+export const ID_HEADER = "x-ck-connection";
+/** The position of an upload's first byte, so that a failed upload can be repeated. */
+export const OFFSET_HEADER = "x-ck-offset";
+/** Asks for a `PROGRESS` record as soon as the upload's first bytes are read. */
+export const PROBE_HEADER = "x-ck-probe";
+
+/** The status of an upload whose connection has ended. */
+export const GONE = 410;
+
+/** The longest upload. */
+export const MAX_UPLOAD_BYTES: number = 512 * 1024;
+/** The unread data that each end accepts. Bun's server has no back-pressure of its own. */
+export const WINDOW_BYTES: number = 1024 * 1024;
+/** The acceptor sends a byte this often, well within Bun's default idle timeout of 10 s. */
+export const HEARTBEAT_MS = 3_000;

@@ -1,0 +1,61 @@
+import type { IncomingMessage } from "node:http";
+import type { Context } from "hono";
+import { isNodeEnv } from "../http2/http_version.ts";
+
+const READ_BYTES = 64 * 1024;
+
+/** Takes a chunk, which is valid only during the call. Returns whether to go on. */
+type Consumer = (chunk: Uint8Array) => boolean;
+
+/** Reads a request's body as it arrives, in the way that is cheapest on its server. */
+export async function readBody(c: Context, length: number, consume: Consumer): Promise<void> {
+  const incoming = isNodeEnv(c.env) ? c.env.incoming as IncomingMessage : undefined;
+  if (incoming?.readableDidRead === false && !incoming.destroyed) {
+    return await readIncoming(incoming, consume);
+  }
+  // Hono keeps a body that middleware has read.
+  if (c.req.raw.bodyUsed) return void consume(new Uint8Array(await c.req.arrayBuffer()));
+  const { body } = c.req.raw;
+  if (body === null) return;
+  const reusing = "Deno" in globalThis ? byobReaderOf(body) : undefined;
+  if (reusing !== undefined) return await readReusing(reusing, length, consume);
+  for (const reader = body.getReader();;) {
+    const { done, value } = await reader.read();
+    if (done || !consume(value)) return;
+  }
+}
+
+function readIncoming(incoming: IncomingMessage, consume: Consumer): Promise<void> {
+  return new Promise((resolve, reject) => {
+    // Middleware that looked at the body has made a web stream, which pauses the request when it is full.
+    const resume = () => incoming.resume();
+    const onData = (chunk: Uint8Array) => {
+      if (consume(chunk)) return;
+      incoming.off("data", onData).off("pause", resume);
+      resolve();
+    };
+    incoming.on("data", onData).on("pause", resume).on("error", reject);
+    incoming.on("end", resolve).on("close", resolve).resume();
+  });
+}
+
+function byobReaderOf(body: ReadableStream<Uint8Array>): ReadableStreamBYOBReader | undefined {
+  try {
+    return body.getReader({ mode: "byob" });
+  } catch {
+    return undefined; // middleware has replaced the stream
+  }
+}
+
+/** Deno's default reader allocates 64 KiB for each chunk, which triples the cost of a small one. */
+async function readReusing(
+  reader: ReadableStreamBYOBReader,
+  length: number,
+  consume: Consumer,
+): Promise<void> {
+  for (let buffer = new ArrayBuffer(Math.min(length, READ_BYTES));;) {
+    const { done, value } = await reader.read(new Uint8Array(buffer));
+    if (done || !consume(value)) return;
+    buffer = value.buffer;
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * POST requests over kept-alive sockets. `fetch` cannot stream a body of a declared length on all
+ * runtimes, repeats requests by itself, and on Deno leaves Nagle's algorithm on.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import type { Socket } from "node:net";
+import { timeout } from "../../kit/timeout.ts";
+import type { Connector } from "../_connector.ts";
+import { connectFailure, silent } from "../http2/connect_failure.ts";
+import { sameCredentials } from "../http2/credentials.ts";
+import type { ResolvedHttp2Options, TlsCredentials } from "../http2/options.ts";
+import { CONTENT_TYPE } from "../http2/protocol.ts";
+import { UnreachableError } from "../transport.ts";
+import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
+
+/** Less than the 5 s after which Node's server closes an idle socket, which a request could cross. */
+const MAX_IDLE_MS = 3_500;
+const MAX_IDLE_SOCKETS = 8;
+
+/** A request. No callback is called before `post` has returned, or after `cancel`. */
+export interface PostOptions extends Partial<ResponseHandlers> {
+  readonly path: string;
+  /** Further header lines, each with its CRLF. */
+  readonly headers?: string;
+  /** The beginning of the body. */
+  readonly chunks: readonly Uint8Array[];
+  readonly length: number;
+  /** How long the peer may take to send a status and, unless `body` is given, the whole response. */
+  readonly timeoutMs: number;
+  /** Called once: with the status, at once if that is not 200; or with the failure. */
+  readonly end: (outcome: number | Error) => void;
+}
+
+/** A request in progress. */
+export interface Post {
+  /** Sends more of the body. */
+  write(bytes: Uint8Array): void;
+  cancel(): void;
+}
+
+interface Pooled {
+  readonly socket: Socket;
+  readonly credentials: TlsCredentials | undefined;
+  idleSinceMs: number;
+  onData: (chunk: Uint8Array) => void;
+  onClose: (error: Error) => void;
+}
+
+/** See the module. */
+export class SocketPool {
+  readonly #options: ResolvedHttp2Options;
+  readonly #connect: Connector;
+  readonly #open = new Set<Socket>();
+  readonly #idle = new Map<string, Pooled[]>();
+  #sweeper: ReturnType<typeof setTimeout> | undefined;
+  #isClosed = false;
+
+  constructor(options: ResolvedHttp2Options, connect: Connector) {
+    this.#options = options;
+    this.#connect = connect;
+  }
+
+  /** @throws {UnreachableError} When the address is malformed, or the pool is closed. */
+  post(to: string, request: PostOptions): Post {
+    const { path, headers = "", chunks, length, timeoutMs } = request;
+    const pooled = this.#take(to);
+    const { socket } = pooled;
+    let unsentBytes = chunks.reduce((rest, chunk) => rest - chunk.length, length);
+    let isOver = false, isKeptAlive = false;
+    const finish = (outcome?: number | Error) => {
+      if (isOver) return;
+      isOver = true;
+      clearTimeout(timer);
+      untrack?.();
+      if (outcome === 200 && isKeptAlive && unsentBytes === 0) this.#giveBack(to, pooled);
+      else socket.destroy();
+      if (outcome !== undefined) request.end(outcome);
+    };
+    const timer = timeout(timeoutMs, () => finish(silent(to, timeoutMs)));
+    (timer as { unref?: () => void }).unref?.();
+    socket.ref();
+    const untrack = this.#options.keepAlive?.add(socket);
+    const parser = new ResponseParser({
+      head: (head) => {
+        if (head.status !== 200) return finish(head.status);
+        isKeptAlive = head.headers.get("connection")?.toLowerCase() !== "close";
+        if (request.body !== undefined) clearTimeout(timer);
+        if (!isOver) request.head?.(head);
+      },
+      body: (bytes) => void (isOver || request.body?.(bytes)),
+    });
+    pooled.onClose = finish;
+    pooled.onData = (chunk) => {
+      try {
+        parser.push(chunk);
+      } catch (error) {
+        return finish(error as Error);
+      }
+      if (parser.isDone) finish(200);
+    };
+    const head = `POST ${path} HTTP/1.1\r\nhost: ${to}\r\ncontent-type: ${CONTENT_TYPE}\r\n` +
+      `content-length: ${length}\r\n${headers}\r\n`;
+    socket.write(Buffer.concat([Buffer.from(head), ...chunks]));
+    return {
+      write(bytes) {
+        unsentBytes -= bytes.length;
+        if (!isOver) socket.write(bytes);
+      },
+      cancel: () => finish(),
+    };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#sweeper);
+    for (const socket of this.#open) socket.destroy();
+  }
+
+  #take(to: string): Pooled {
+    if (this.#isClosed) throw new UnreachableError(to, "The transport is closed");
+    const credentials = this.#options.tls?.certificates?.() ?? this.#options.tls;
+    for (let pooled; (pooled = this.#idle.get(to)?.pop()) !== undefined;) {
+      if (isFresh(pooled) && sameCredentials(pooled.credentials, credentials)) return pooled;
+      pooled.socket.destroy();
+    }
+    return this.#dial(to, credentials);
+  }
+
+  #dial(to: string, credentials: TlsCredentials | undefined): Pooled {
+    const { connectTimeoutMs, tls } = this.#options;
+    const socket = this.#connect(to, credentials);
+    const pooled: Pooled = { socket, credentials, idleSinceMs: 0, onData() {}, onClose() {} };
+    const timer = timeout(connectTimeoutMs, () => pooled.onClose(silent(to, connectTimeoutMs)));
+    let isConnected = false;
+    let cause: Error | undefined;
+    this.#open.add(socket);
+    socket.once(tls === undefined ? "connect" : "secureConnect", () => {
+      isConnected = true;
+      clearTimeout(timer);
+      socket.setNoDelay(true);
+    });
+    socket.on("data", (chunk: Uint8Array) => pooled.onData(chunk));
+    socket.on("error", (error) => cause ??= error).on("end", () => socket.destroy());
+    socket.on("close", async () => {
+      clearTimeout(timer);
+      this.#open.delete(socket);
+      cause ??= new Error("the socket was closed");
+      pooled.onClose(isConnected ? cause : await connectFailure(to, cause));
+    });
+    return pooled;
+  }
+
+  #giveBack(to: string, pooled: Pooled): void {
+    const idle = this.#idle.get(to) ?? [];
+    pooled.idleSinceMs = performance.now();
+    pooled.onData = pooled.onClose = () => pooled.socket.destroy();
+    pooled.socket.unref();
+    this.#idle.set(to, idle);
+    if (idle.push(pooled) > MAX_IDLE_SOCKETS) idle.shift()!.socket.destroy();
+    if (this.#sweeper === undefined) this.#sweep();
+  }
+
+  #sweep(): void {
+    for (const [to, idle] of this.#idle) {
+      while (idle.length > 0 && !isFresh(idle[0]!)) idle.shift()!.socket.destroy();
+      if (idle.length === 0) this.#idle.delete(to);
+    }
+    this.#sweeper = this.#idle.size > 0 ? setTimeout(() => this.#sweep(), 1_000) : undefined;
+    (this.#sweeper as { unref?: () => void } | undefined)?.unref?.();
+  }
+}
+
+function isFresh({ socket, idleSinceMs }: Pooled): boolean {
+  return socket.writable && performance.now() - idleSinceMs < MAX_IDLE_MS;
+}

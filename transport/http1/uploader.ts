@@ -1,0 +1,142 @@
+import { Queue } from "../../kit/pure/queue.ts";
+import { UnreachableError } from "../transport.ts";
+import { GONE, ID_HEADER, OFFSET_HEADER, PROBE_HEADER, UPLOAD_PATH } from "./protocol.ts";
+import type { Post, PostOptions } from "./socket_pool.ts";
+import { type PlannedUpload, UploadPlan } from "./upload_plan.ts";
+
+/** Enough to halve the longest upload down to the shortest. */
+const MAX_FAILURES = 14;
+
+/** Options of {@link Uploader}. */
+export interface UploaderOptions {
+  readonly id: string;
+  readonly timeoutMs: number;
+  readonly post: (request: PostOptions) => Post;
+  readonly onFailure: (cause: unknown) => void;
+}
+
+interface Upload {
+  readonly planned: PlannedUpload;
+  /** The body so far. It is kept until the response, to be sent again after a failure. */
+  readonly chunks: Uint8Array[];
+  roomBytes: number;
+  completedMs: number;
+  post?: Post;
+  timer?: ReturnType<typeof setTimeout>;
+}
+
+/** Sends the dialler's records, in one POST at a time. */
+export class Uploader {
+  readonly #options: UploaderOptions;
+  readonly #plan = new UploadPlan();
+  #queue = new Queue<Uint8Array>();
+  /** The bytes in the queue and in the current upload. */
+  #unconfirmedBytes = 0;
+  #offset = 0;
+  #failures = 0;
+  #upload: Upload | undefined;
+  #flushed: PromiseWithResolvers<void> | undefined;
+  #isClosed = false;
+
+  constructor(options: UploaderOptions) {
+    this.#options = options;
+  }
+
+  send(record: Uint8Array): void {
+    if (this.#isClosed) return;
+    this.#plan.recordWrite(record.length, performance.now());
+    this.#append(record);
+  }
+
+  /** Resolves once the peer has all records, or this is closed. */
+  flushed(): Promise<void> {
+    if (this.#isClosed || this.#upload === undefined) return Promise.resolve();
+    this.#pad();
+    return (this.#flushed ??= Promise.withResolvers()).promise;
+  }
+
+  onProgress(probe: number): void {
+    const upload = this.#upload;
+    if (upload?.planned.probe === probe && upload.roomBytes > 0) this.#plan.recordStreaming();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#upload?.timer);
+    this.#upload?.post?.cancel();
+    this.#flushed?.resolve();
+  }
+
+  #append(bytes: Uint8Array): void {
+    this.#queue.push(bytes);
+    this.#unconfirmedBytes += bytes.length;
+    if (this.#upload === undefined) this.#start();
+    else this.#fill(this.#upload);
+  }
+
+  /** An upload has room only while the queue is empty, so padding never falls inside a record. */
+  #pad(): void {
+    if (this.#upload?.roomBytes) this.#append(new Uint8Array(this.#upload.roomBytes));
+  }
+
+  #fill(upload: Upload): void {
+    const queue = this.#queue;
+    while (upload.roomBytes > 0 && queue.size > 0) {
+      let bytes = queue.at(0)!;
+      if (bytes.length > upload.roomBytes) {
+        queue.set(0, bytes.subarray(upload.roomBytes));
+        bytes = bytes.subarray(0, upload.roomBytes);
+      } else queue.shift();
+      upload.chunks.push(bytes);
+      upload.post?.write(bytes);
+      if ((upload.roomBytes -= bytes.length) === 0) upload.completedMs = performance.now();
+    }
+  }
+
+  #start(): void {
+    const { id, timeoutMs, post, onFailure } = this.#options;
+    const planned = this.#plan.next(this.#unconfirmedBytes, performance.now());
+    const { length, holdMs, probe } = planned;
+    const upload: Upload = { planned, chunks: [], roomBytes: length, completedMs: 0 };
+    this.#fill(this.#upload = upload);
+    const headers = `${ID_HEADER}: ${id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n` +
+      (probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
+    const end = (outcome: number | Error) => this.#end(upload, outcome);
+    try {
+      const { chunks } = upload;
+      upload.post = post({ path: UPLOAD_PATH, headers, chunks, length, timeoutMs, end });
+    } catch (error) {
+      return onFailure(error);
+    }
+    if (this.#flushed !== undefined) this.#pad();
+    if (upload.roomBytes > 0) upload.timer = setTimeout(() => this.#pad(), holdMs);
+  }
+
+  #end(upload: Upload, outcome: number | Error): void {
+    clearTimeout(upload.timer);
+    this.#upload = undefined;
+    // The acceptor has ended its response, whose last records may still be on their way.
+    if (outcome === GONE) return this.close();
+    if (outcome !== 200 || upload.roomBytes > 0) return this.#retry(upload, outcome);
+    this.#failures = 0;
+    this.#offset += upload.planned.length;
+    this.#unconfirmedBytes -= upload.planned.length;
+    this.#plan.recordRoundTrip(performance.now() - upload.completedMs);
+    if (this.#queue.size > 0) return this.#start();
+    this.#flushed?.resolve();
+    this.#flushed = undefined;
+  }
+
+  #retry({ planned, chunks }: Upload, outcome: number | Error): void {
+    if (outcome instanceof UnreachableError || ++this.#failures > MAX_FAILURES) {
+      return this.#options.onFailure(
+        typeof outcome === "number" ? new Error(`an upload got status ${outcome}`) : outcome,
+      );
+    }
+    const later = this.#queue.slice(0, this.#queue.size);
+    this.#queue = new Queue();
+    for (const bytes of [...chunks, ...later]) this.#queue.push(bytes);
+    this.#plan.recordFailure(planned, performance.now());
+    this.#start();
+  }
+}
