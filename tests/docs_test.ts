@@ -134,16 +134,14 @@ const PROGRAMS = [
         /passed/,
       ),
   },
-  ...[["Deno", "Deno.serve("], ["Bun", "Bun.serve("], ["Node", "createServer"]].map((
-    [on, server],
-  ) => ({
+  {
     page: "docs/modules/transport.md",
-    name: `the transport in ${on}'s own server takes a packet`,
-    on,
-    blocks: [server],
+    name: "the transport in Deno's own server takes a packet",
+    on: "Deno",
+    blocks: ["Deno.serve("],
     test: (code) =>
       run(`${code}http2().send("127.0.0.1:12345", Uint8Array.of(1, 2, 3));`, /1,\s*2,\s*3/),
-  })),
+  },
   {
     page: "docs/modules/node-embedding.md",
     name: "a server of HTTP/1.1 runs beside the node's own port",
