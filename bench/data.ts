@@ -3,7 +3,7 @@
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
  * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
  * `queue`, beside BullMQ on it; `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
- * `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
+ * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause.
  *
  * @module
@@ -17,6 +17,7 @@ import type { Bench, Rows } from "./data/bench.ts";
 import { besideRedis, reads } from "./data/beside_redis.ts";
 import { capacity } from "./data/capacity.ts";
 import { plainRoute } from "./data/http.ts";
+import { mounted } from "./data/mounted.ts";
 import { observed } from "./data/observed.ts";
 import { besideBullmq } from "./data/queue.ts";
 import { syncExample } from "./data/sync_example.ts";
@@ -27,6 +28,7 @@ import { median } from "./raft/results.ts";
 const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["memory", (bench) => besideRedis(bench, false)],
   ["disk", (bench) => besideRedis(bench, true)],
+  ["mounted", mounted],
   ["reads", reads],
   ["capacity", capacity],
   ["backup", backup],

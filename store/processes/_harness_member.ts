@@ -1,6 +1,12 @@
 /** A member with a store, which tests and benchmarks control from another process. */
 import { setTimeout } from "node:timers/promises";
-import { Cluster, raft, type RaftCoordinationOptions } from "../../cluster/mod.ts";
+import { Hono } from "hono";
+import {
+  Cluster,
+  type ClusterOptions,
+  raft,
+  type RaftCoordinationOptions,
+} from "../../cluster/mod.ts";
 
 /** Options of `join`. */
 export interface MemberStart extends RaftCoordinationOptions {
@@ -11,6 +17,8 @@ export interface MemberStart extends RaftCoordinationOptions {
   readonly partitions?: number;
   readonly replicas?: number;
   readonly maxDataBytes?: number;
+  /** Whether it runs in a Hono app on the runtime's default server. @default {false} */
+  readonly isMounted?: boolean;
 }
 
 const silent = () => {};
@@ -18,22 +26,37 @@ const lost: number[] = [];
 /** Set by `join`. */
 export let cluster: Cluster;
 
+async function mounted(options: ClusterOptions, port: number): Promise<Cluster> {
+  const { defaultServer } = await import("../../transport/http1/_harness.ts");
+  const cluster = new Cluster(options);
+  await defaultServer(new Hono().route("/", cluster.routes()).fetch, { port });
+  return cluster;
+}
+
 export const member = {
   async join(
-    { port, seeds, hosts, partitions = 64, replicas = 3, maxDataBytes, ...rest }: MemberStart,
+    { port, seeds, hosts, partitions = 64, replicas = 3, maxDataBytes, isMounted, ...rest }:
+      MemberStart,
   ) {
     const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
-    cluster = await Cluster.join({
+    const options = {
       name: `m${port}`,
-      listen: addrOf(port),
-      seeds: seeds.map(addrOf),
       coordination: raft(rest),
       partitions,
       replicas,
       ...(maxDataBytes !== undefined && { maxDataBytes }),
-      signal: AbortSignal.timeout(90_000),
       logger: { debug: silent, info: silent, warn: silent, error: silent },
-    });
+    };
+    const signal = AbortSignal.timeout(90_000);
+    if (isMounted) {
+      cluster = await mounted({ ...options, advertiseAddr: addrOf(port) }, port);
+      await cluster.start(seeds.map(addrOf), { signal });
+    } else {cluster = await Cluster.join({
+        ...options,
+        listen: addrOf(port),
+        seeds: seeds.map(addrOf),
+        signal,
+      });}
     cluster.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
   },
   /** Waits until `count` members are live and lead their shares, and no replica is missing. */

@@ -12,9 +12,9 @@ export interface DefaultServer {
 /** Serves with `Deno.serve`, `Bun.serve` or `@hono/node-server`. */
 export async function defaultServer(
   fetch: (request: Request, env?: object) => Response | Promise<Response>,
-  tls?: { cert: string; key: string },
+  { port = 0, tls }: { port?: number; tls?: { cert: string; key: string } } = {},
 ): Promise<DefaultServer> {
-  const at = { hostname: "127.0.0.1", port: 0 };
+  const at = { hostname: "127.0.0.1", port };
   if ("Deno" in globalThis) {
     const server = Deno.serve({ ...at, ...tls, onListen() {} }, fetch);
     return { addr: `127.0.0.1:${server.addr.port}`, shutdown: () => server.shutdown() };

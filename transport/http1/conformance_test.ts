@@ -20,7 +20,7 @@ async function fixture(app, hasTls) {
   // Deno's server has HTTP/2, so there the routes refuse it, as they would behind a proxy.
   const b = http2({ httpVersion: () => 1 });
   const tls = hasTls ? { cert: pem("node"), key: pem("node-key") } : undefined;
-  const server = await defaultServer(app.route("/", b.routes()).fetch, tls);
+  const server = await defaultServer(app.route("/", b.routes()).fetch, { tls });
   const sockets = [];
   const hanging = createServer((socket) => sockets.push(socket.on("error", () => {})));
   await new Promise((resolve) => hanging.listen(0, "127.0.0.1", resolve));

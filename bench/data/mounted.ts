@@ -1,0 +1,30 @@
+import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
+
+/** The two clusters take turns, so that a change in the machine's speed affects both. */
+const TURNS = 4;
+
+/** Writes a second by members from `join()`, and by members in the runtime's default server. */
+export async function mounted(bench: Bench): Promise<Rows> {
+  await using joined = new Members(bench);
+  await using embedded = new Members(bench, { isMounted: true });
+  const rate = async ({ all }: Members, processes: number, callers: number, ms: number) => {
+    const writes = all.slice(0, processes).map((one) => one.call("write", callers, ms));
+    return (await together(writes))["a second"]!;
+  };
+  await Promise.all([joined.add(3), embedded.add(3)]);
+  for (const members of [joined, embedded]) await rate(members, 3, bench.callers, WARM_MS);
+  const rows: Rows = {};
+  for (const [processes, callers] of [[3, bench.callers], [3, 8], [1, 1]] as const) {
+    let [byJoin, byMount] = [0, 0];
+    for (let turn = 0; turn < TURNS; turn++) {
+      byJoin += await rate(joined, processes, callers, bench.ms / TURNS) / TURNS;
+      byMount += await rate(embedded, processes, callers, bench.ms / TURNS) / TURNS;
+    }
+    rows[`callers: ${processes * callers}`] = {
+      "`join()`": byJoin,
+      "mounted": byMount,
+      "share, %": 100 * byMount / byJoin,
+    };
+  }
+  return rows;
+}
