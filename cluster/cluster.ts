@@ -147,7 +147,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The fencing token and abort signal of this member's leadership; `undefined` if it is not the leader. */
   leadership(of: string | PartitionId): Held | undefined {
-    return this.#lifecycle.runtime?.leaderships.of(this.#partitionIdOf(of));
+    return this.#lifecycle.runtime?.leaderships.of(this.#partitionIdOf(of), "application");
   }
 
   /** Yields the current view, then the latest after each change. A slow consumer skips intermediate views. */
@@ -288,7 +288,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /**
    * Shuts down gracefully within `drainTimeoutMs`: hands off leaderships and any data that would be lost with this
-   * process. Call it on SIGTERM. Idempotent.
+   * process, and waits for running tasks, jobs, hooks, locks and objects. Calls work until those have ended, and
+   * then throw `StoppedError`. Call it on SIGTERM. Idempotent.
    */
   close(options: CallOptions = {}): Promise<void> {
     return this.#lifecycle.end(!backendOf(this.#lifecycle.options.coordination)!.durable, options);

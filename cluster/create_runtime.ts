@@ -107,6 +107,7 @@ export function createRuntime(
   if (hooks.leaderElected !== undefined) {
     runtime.leaderships.add(
       runtime.soleReplicas.tracked(leaderHookWork(cluster, { hooks, clock, logger })),
+      "application",
     );
   }
   serveOperators(cluster, runtime);

@@ -14,10 +14,12 @@ export interface Internals {
   readonly release: string;
   /** Calls `attach` at startup, before the member contacts any peer, or immediately if it has started. */
   readonly onStart: (attach: (runtime: MemberRuntime) => void) => void;
-  /** @throws {Error} Before the start. @throws {StoppedError} From `close()` on. */
+  /** @throws {Error} Before the start. @throws {StoppedError} Once `close()` has drained all work. */
   readonly running: (action: string) => MemberRuntime;
   /** Advances virtual time, if there is any, until the promise settles. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+  /** Records the signal that is about to shut the member down. */
+  readonly signalled: (signal: "SIGTERM" | "SIGINT") => void;
   /** Hands off as `close()` does, but goes on serving calls. Afterwards only pending calls keep the process alive. */
   readonly standBy: () => Promise<void>;
   /** @throws {ClusterError} `noAgreement` with a strategy that has no consensus. */
@@ -58,7 +60,7 @@ export function internalsOf(cluster: object, action: string): Internals {
   throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
 }
 
-/** For calls that may precede the start. @throws {StoppedError} From `close()` on. */
+/** For calls that may precede the start. @throws {StoppedError} Once `close()` has drained all work. */
 export function assertNotClosed({ running }: Internals, action: string): void {
   try {
     running(action);

@@ -1,14 +1,14 @@
 import { detached } from "../kit/context.ts";
 import { guardListeners } from "../kit/guard.ts";
 import type { CallOptions } from "../kit/calls.ts";
-import { systemClock } from "../kit/clock.ts";
 import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
 import { KEEP_ALIVE } from "../transport/http2/options.ts";
 import { levelOf } from "../coordination/protocol.ts";
-import { handOff } from "./handoff/shutdown.ts";
+import { Shutdown } from "./handoff/shutdown.ts";
+import type { ShutdownCause } from "./handoff/successors.ts";
 import { reachableAt } from "../coordination/environment.ts";
 import { awaitLeaders } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
@@ -46,6 +46,8 @@ export class Lifecycle {
   readonly #startListeners: ((runtime: MemberRuntime) => void)[] = [];
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
+  #shutdown: Shutdown | undefined;
+  #cause: ShutdownCause = "call";
   /** Set by {@link standBy}; closing aborts it. */
   #standby: AbortController | undefined;
   readonly http: MemberHttp;
@@ -81,6 +83,7 @@ export class Lifecycle {
         this.runtime ? attach(this.runtime) : void this.#startListeners.push(attach),
       running: (action) => this.running(action),
       waiting: (promise) => this.waiting(promise),
+      signalled: (signal) => this.#cause = signal,
       standBy: () => this.standBy(),
       assertConsensus: (action) => this.assertConsensus(action),
       addMetrics: (metrics) => {
@@ -124,9 +127,8 @@ export class Lifecycle {
     runtime.isShutdownPending = true;
     runtime.watchers.changedSoon();
     const permanent = !backendOf(options.coordination)!.durable;
-    await this.waiting(
-      handOff(runtime, { ...options, permanent, keepsServing: true, clock: runtime.clock, signal }),
-    );
+    this.#shutdown ??= new Shutdown(runtime, this.#cause);
+    await this.waiting(this.#shutdown.standBy(permanent, signal));
     if (!signal.aborted) this.keepAlive.unref();
   }
 
@@ -139,7 +141,7 @@ export class Lifecycle {
   }
 
   running(action: string): MemberRuntime {
-    if (this.#closing !== undefined) throw new StoppedError(action);
+    if (this.#closing !== undefined && !this.#shutdown?.servesCalls) throw new StoppedError(action);
     if (this.runtime !== undefined) return this.runtime;
     throw new Error(`Cannot ${action} as the member must be started first`);
   }
@@ -214,8 +216,8 @@ export class Lifecycle {
       await this.simulatedHost?.transport.close();
       return;
     }
-    const clock = this.simulatedHost?.clock ?? systemClock();
-    await handOff(runtime, { ...this.options, permanent, clock, signal });
+    this.#shutdown ??= new Shutdown(runtime, this.#cause);
+    await this.#shutdown.drain(permanent, signal);
     await runtime.close(!permanent);
   }
 }

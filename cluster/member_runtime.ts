@@ -25,6 +25,7 @@ import { PeerMonitor } from "../coordination/peer_monitor.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { type AssignmentCall, HandoffCoordinator } from "./handoff/assignments.ts";
 import { Leaderships } from "../coordination/leaderships.ts";
+import { ShutdownWork } from "../coordination/shutdown_work.ts";
 import { Calls } from "../kit/calls.ts";
 import { isPageRequest, PAGE } from "./handoff/entries.ts";
 import { assertPersistentAssignments, createSender } from "./handoff/provider_transfer.ts";
@@ -96,6 +97,7 @@ export class MemberRuntime implements DataContext {
   readonly options: ResolvedOptions;
   readonly rpc: MemberRpc;
   readonly watchers: Watchers = new Watchers();
+  readonly shutdown: ShutdownWork = new ShutdownWork();
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
   readonly shutdownListeners: Set<(drainTimeoutMs: number) => void> = new Set();
   isShutdownPending: boolean = false;
@@ -156,6 +158,7 @@ export class MemberRuntime implements DataContext {
       drainTimeoutMs,
       session: () => this.strategy.holdsLease ? this.strategy.session : undefined,
       untilMs: () => this.strategy.leaseExpiresMs,
+      isShuttingDown: () => this.shutdown.hasBegun,
       release: (tokens) => this.#send({ type: "release", member: this.strategy.member, tokens }),
     });
     this.assignments = new HandoffCoordinator({

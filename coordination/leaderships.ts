@@ -25,6 +25,9 @@ export interface Held {
 /** A task that runs under a leadership until its signal aborts. */
 export type LeaderWork = (partition: number, held: Held) => unknown;
 
+/** In a shutdown, the tasks of a leadership stop in this order, so that each tier can use the later ones. */
+export type Tier = "application" | "objects" | "services";
+
 /** Options of {@link Leaderships}. */
 export interface LeadershipsOptions {
   readonly clock: Clock;
@@ -34,16 +37,28 @@ export interface LeadershipsOptions {
   readonly session: () => number | undefined;
   /** When the lease expires unless renewed. */
   readonly untilMs: () => number;
+  readonly isShuttingDown: () => boolean;
   /** Commits the release of leaderships. */
   readonly release: (tokens: readonly (readonly [partition: number, token: number])[]) => void;
 }
 
-interface Leadership {
+/** One tier of a leadership. */
+interface Scope {
   readonly held: Held;
   readonly abort: AbortController;
   /** Its running tasks. */
   readonly tasks: Set<Promise<void>>;
 }
+
+interface Leadership {
+  readonly token: number;
+  /** Created on first use. */
+  readonly scopes: Partial<Record<Tier, Scope>>;
+  /** Set while its tiers stop one after another. */
+  cancelWindDown?: () => void;
+}
+
+const END_MESSAGE = "Another member leads this partition, or will";
 
 /** The leaderships of one member. */
 export class Leaderships {
@@ -53,14 +68,13 @@ export class Leaderships {
   readonly #givenUp = new Map<number, { readonly token: number; requested: boolean }>();
   /** Tasks that are still running after their leadership ended. */
   readonly #ending = new Map<number, Promise<unknown>>();
-  readonly #work = new Set<LeaderWork>();
+  readonly #work = new Map<LeaderWork, Tier>();
+  readonly #stoppedTiers = new Set<Tier>();
   readonly #counts: number[] = [];
   #state: State | undefined;
   /** The local session at the last update. */
   #session: number | undefined;
   #cancel: () => void = () => {};
-  /** Whether all leaderships were given up for shutdown. */
-  isEnding: boolean = false;
 
   constructor(options: LeadershipsOptions) {
     this.#options = options;
@@ -72,11 +86,11 @@ export class Leaderships {
   }
 
   /** The leadership of a partition, if it is held and the lease is valid now. */
-  of(partition: number): Held | undefined {
+  of(partition: number, tier: Tier = "services"): Held | undefined {
     const leadership = this.#led.get(partition);
-    return leadership !== undefined && this.#options.session() !== undefined
-      ? leadership.held
-      : undefined;
+    if (leadership === undefined || this.#options.session() === undefined) return undefined;
+    const { held } = this.#scope(partition, leadership, tier);
+    return held.signal.aborted ? undefined : held;
   }
 
   /** The token under which this member may write, also while tasks drain during a handoff. */
@@ -97,8 +111,8 @@ export class Leaderships {
   /**
    * Runs a task under every current and future leadership. Returns a function that unregisters it.
    */
-  add(work: LeaderWork): () => void {
-    this.#work.add(work);
+  add(work: LeaderWork, tier: Tier = "services"): () => void {
+    this.#work.set(work, tier);
     for (const [partition, leadership] of this.#led) this.#begin(partition, leadership, work);
     return () => this.#work.delete(work);
   }
@@ -117,11 +131,11 @@ export class Leaderships {
       }
       const own = leader !== undefined && leader.session === session ? leader.token : undefined;
       const before = this.#led.get(partition);
-      if (before !== undefined && before.held.token !== own) this.#end(partition, before);
+      if (before !== undefined && before.token !== own) this.#end(partition, before);
       const given = this.#givenUp.get(partition);
       if (given !== undefined && given.token !== leader?.token) this.#givenUp.delete(partition);
       if (own === undefined || given?.token === own) return;
-      if (next !== undefined) this.#giveUp(partition, own);
+      if (next !== undefined) this.#handOff(partition, own);
       else if (!this.#led.has(partition)) this.#hold(partition, own);
     });
     this.#watch();
@@ -131,26 +145,43 @@ export class Leaderships {
   abandon(partition: number): void {
     const leadership = this.#led.get(partition);
     if (leadership === undefined) return;
-    this.#givenUp.set(partition, { token: leadership.held.token, requested: true });
+    this.#givenUp.set(partition, { token: leadership.token, requested: true });
     this.#end(partition, leadership);
   }
 
   /** Gives up all leaderships for shutdown. */
   releaseAll(): void {
-    this.isEnding = true;
-    for (const [partition, { held }] of [...this.#led]) this.#giveUp(partition, held.token);
+    for (const [partition, { token }] of [...this.#led]) this.#giveUp(partition, token);
+  }
+
+  /** Aborts one tier of all current and future leaderships, for shutdown. */
+  stop(tier: Tier): void {
+    this.#stoppedTiers.add(tier);
+    for (const { scopes } of this.#led.values()) scopes[tier]?.abort.abort(new Error(END_MESSAGE));
+  }
+
+  /** Whether a current leadership has a running task in a tier. */
+  isRunning(tier: Tier): boolean {
+    return this.#led.values().some(({ scopes }) => scopes[tier]?.tasks.size);
   }
 
   #hold(partition: number, token: number): void {
-    const abort = callbackAbortController(this.#options.logger, partition);
-    const held = Object.freeze({ token, signal: abort.signal });
-    const leadership = { held, abort, tasks: new Set<Promise<void>>() };
+    const leadership = { token, scopes: {} };
     this.#led.set(partition, leadership);
-    for (const work of this.#work) this.#begin(partition, leadership, work);
+    for (const work of this.#work.keys()) this.#begin(partition, leadership, work);
+  }
+
+  #scope(partition: number, { token, scopes }: Leadership, tier: Tier): Scope {
+    if (scopes[tier] !== undefined) return scopes[tier];
+    const abort = callbackAbortController(this.#options.logger, partition);
+    if (this.#stoppedTiers.has(tier)) abort.abort(new Error(END_MESSAGE));
+    const held = Object.freeze({ token, signal: abort.signal });
+    return scopes[tier] = { held, abort, tasks: new Set() };
   }
 
   /** Starts a task once the previous leadership's tasks have ended. */
-  #begin(partition: number, { held, tasks }: Leadership, work: LeaderWork): void {
+  #begin(partition: number, leadership: Leadership, work: LeaderWork): void {
+    const { held, tasks } = this.#scope(partition, leadership, this.#work.get(work)!);
     const run = async () => {
       await this.#ending.get(partition);
       if (!held.signal.aborted) await work(partition, held);
@@ -161,15 +192,39 @@ export class Leaderships {
     tasks.add(running);
   }
 
-  #end(partition: number, { abort, tasks }: Leadership): void {
+  #end(partition: number, { scopes, cancelWindDown }: Leadership): void {
     this.#led.delete(partition);
-    abort.abort(new Error("Another member leads this partition, or will"));
-    if (tasks.size === 0) return;
+    cancelWindDown?.();
+    const reason = new Error(END_MESSAGE);
+    for (const { abort } of Object.values(scopes)) abort.abort(reason);
+    const tasks = Object.values(scopes).flatMap(({ tasks }) => [...tasks]);
+    if (tasks.length === 0) return;
     const before = this.#ending.get(partition);
     const ending = Promise.all([before, ...tasks]).then(() => {
       if (this.#ending.get(partition) === ending) this.#ending.delete(partition);
     });
     this.#ending.set(partition, ending);
+  }
+
+  #handOff(partition: number, token: number): void {
+    const leadership = this.#led.get(partition);
+    if (leadership === undefined || !this.#options.isShuttingDown()) this.#giveUp(partition, token);
+    else if (leadership.cancelWindDown === undefined) void this.#windDown(partition, leadership);
+  }
+
+  /** Stops the tiers one after another, then gives the leadership up. */
+  async #windDown(partition: number, leadership: Leadership): Promise<void> {
+    const { clock, drainTimeoutMs } = this.#options;
+    leadership.cancelWindDown = clock.setTimer(drainTimeoutMs, () => {
+      for (const { tasks } of Object.values(leadership.scopes)) tasks.clear();
+      this.#giveUp(partition, leadership.token);
+    });
+    for (const tier of ["application", "objects"] as const) {
+      const { abort, tasks } = this.#scope(partition, leadership, tier);
+      abort.abort(new Error(END_MESSAGE));
+      if (tasks.size > 0) await Promise.all(tasks);
+    }
+    if (this.#led.get(partition) === leadership) this.#giveUp(partition, leadership.token);
   }
 
   /** Stops leading, waits for the tasks to drain, and releases the leadership. */

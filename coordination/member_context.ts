@@ -12,6 +12,7 @@ import type { Command, Outcome } from "./core/commands.ts";
 import type { State } from "./core/state.ts";
 import type { Leaderships } from "./leaderships.ts";
 import type { PeerMonitor } from "./peer_monitor.ts";
+import type { ShutdownWork } from "./shutdown_work.ts";
 import type { Environment, Strategy } from "./strategy.ts";
 import type { ClusterView } from "./view.ts";
 
@@ -34,7 +35,7 @@ export interface MemberContext extends Environment {
   readonly watchers: Pick<Watchers, "subscribe">;
   readonly leaderships: Pick<
     Leaderships,
-    "of" | "tokenOf" | "countOf" | "add" | "abandon" | "isEnding"
+    "of" | "tokenOf" | "countOf" | "add" | "abandon"
   >;
   /** What members report about themselves. */
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise">;
@@ -48,7 +49,9 @@ export interface MemberContext extends Environment {
   readonly isShutdownPending: boolean;
   /** Called before handoff, on `close()` and after a signal, with the time that is left for draining. */
   readonly shutdownListeners: Set<(drainTimeoutMs: number) => void>;
-  /** Work that `close()` awaits after handoff. `signal` aborts after `drainTimeoutMs`. */
+  /** The application's work, which `close()` awaits after handoff while it still serves calls. */
+  readonly shutdown: ShutdownWork;
+  /** Cleanup that `close()` awaits last, when calls are refused. `signal` aborts after `drainTimeoutMs`. */
   readonly drains: Set<(signal: AbortSignal) => unknown>;
   /** Commits a command. When this resolves, {@link state} includes it. */
   propose(command: Command, signal?: AbortSignal): Promise<Outcome>;

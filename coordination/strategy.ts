@@ -12,6 +12,7 @@ import type { Transport } from "../transport/transport.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
+import type { Candidate } from "./seeds/candidates.ts";
 
 /** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {
@@ -119,6 +120,10 @@ export interface Strategy {
     readonly position: readonly number[];
     readonly members: readonly { readonly name: string; readonly addr: string }[];
   } | undefined;
+  /** The addresses at which new members may be starting. */
+  readonly candidates?: readonly Candidate[];
+  /** Queries discovery now, to update {@link candidates}. Never rejects. */
+  refreshCandidates?(): Promise<void>;
   /** Latencies of calls to etcd or PostgreSQL, by operation. */
   readonly operations?: ReadonlyMap<string, Durations>;
   /** Re-bootstraps the cluster without the members that are permanently lost. */

@@ -5,7 +5,6 @@
  */
 import { setMaxListeners } from "node:events";
 import { backendOf } from "../coordination/coordination.ts";
-import { memberOf } from "../coordination/core/state.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { levelOf, upgradePending } from "../coordination/protocol.ts";
@@ -92,6 +91,7 @@ export class JobService {
     });
     context.rpc.respond(JOBS, (message) => this.handle(message));
     context.watchers.subscribe(() => this.#update(), () => {});
+    this.#joinShutdown();
     context.drains.add(() => this.#finish());
     // Calls are aborted before the session is released; watchers are notified only afterwards.
     context.calls.onStop(() => this.#close());
@@ -122,7 +122,7 @@ export class JobService {
    * Declares that this member can run a job or singleton task. @returns Withdraws the declaration.
    */
   declare(partition: number, declaration: Declaration, work: Work): () => void {
-    if (this.#isDraining || this.#context.isShutdownPending) return () => {};
+    if (this.#isDraining || this.#context.shutdown.hasBegun) return () => {};
     if (declaration.kind === "job") {
       this.#watchSkew();
       this.#checkPlan(declaration.name, declaration.plan);
@@ -300,12 +300,31 @@ export class JobService {
     this.#skewWatch ??= watchClockSkew(options);
   }
 
+  #joinShutdown(): void {
+    const { shutdown } = this.#context;
+    shutdown.add("callbacks", {
+      stop: () => this.#withdrawAll(),
+      isRunning: () => this.#runner.isBusy,
+    });
+    let held: readonly HeldGrant[] = [];
+    shutdown.add("locks", {
+      stop: () => {
+        held = [...this.#locks.values()];
+        // The only work that is left does not wait for its own lock, so those waiters are new work.
+        if (held.length !== 1 || shutdown.isRunning("handlers")) return;
+        const { partition, grant } = held[0]!;
+        this.#client(partition).cancelAll(new StoppedError("take a lock"), grant.name);
+      },
+      isRunning: () => held.some(({ hasEnded }) => !hasEnded),
+    });
+    shutdown.add("lastLocks", {
+      stop: () => this.#stopAccepting(),
+      isRunning: () => this.#locks.size > 0,
+    });
+  }
+
   #update(): void {
-    const { state, local } = this.#context;
-    const own = memberOf(state, local.member);
-    const isLeaving = own?.leaving !== undefined && own.session?.number === local.session;
-    if (this.#context.isShutdownPending) this.#withdrawAll();
-    else if (isLeaving) this.#stopAccepting();
+    if (this.#context.shutdown.hasBegun) this.#withdrawAll();
     this.#grants.update();
     this.#schedulers.update();
     this.#sessions.update();

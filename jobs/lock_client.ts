@@ -121,8 +121,10 @@ export class LockClient {
   }
 
   /** Rejects all waiters. */
-  cancelAll(error: unknown): void {
-    for (const id of this.#waiters.keys()) this.cancel(id, error);
+  cancelAll(error: unknown, name?: string): void {
+    for (const [id, waiter] of this.#waiters) {
+      if (name === undefined || waiter.name === name) this.cancel(id, error);
+    }
   }
 
   /** Resolves when no run would be lost with this session, or no leader that stays can tell. A run is stored before its member learns of it. */

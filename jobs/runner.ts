@@ -59,6 +59,11 @@ export class Runner {
     this.#grants = grants;
   }
 
+  /** Whether a job or singleton task is running. */
+  get isBusy(): boolean {
+    return this.#executions.values().some(({ hold }) => !hold.hasEnded);
+  }
+
   /** Whether a run would count as lost if this member ended now. */
   get hasUnreported(): boolean {
     return [...this.#executions.values()].some(({ grant, hold }) =>

@@ -31,6 +31,8 @@ interface LedPartition {
   >;
   scheduler?: Scheduler | undefined;
   store?: StateStore;
+  /** Set in a shutdown, which leaves new singleton grants to the next leader. */
+  isWindingDown?: boolean;
 }
 
 /** Keeps a {@link Scheduler} for each partition that this member leads. */
@@ -41,6 +43,10 @@ export class Schedulers {
   constructor(options: SchedulersOptions) {
     this.#options = options;
     options.context.leaderships.add((partition, held) => this.#lead(partition, held));
+    options.context.leaderships.add(
+      (partition, held) => this.#windDown(partition, held),
+      "application",
+    );
   }
 
   /** The jobs of the partitions that this member leads. */
@@ -107,11 +113,24 @@ export class Schedulers {
     }
   }
 
-  #assign({ scheduler, declared }: LedPartition): void {
-    scheduler?.assign(assign(
+  #assign({ scheduler, declared, isWindingDown }: LedPartition): void {
+    if (scheduler === undefined) return;
+    const assignments = assign(
       [...declared].map(([session, { declarations }]) => [session, declarations]),
       this.#options.context.local.session,
-    ));
+    );
+    scheduler.assign(isWindingDown ? { ...assignments, singletons: new Map() } : assignments);
+  }
+
+  /** In a shutdown, singleton tasks end while their partition still serves locks and objects. */
+  async #windDown(partition: number, { token, signal }: Held): Promise<void> {
+    const { context, stopSingletons } = this.#options;
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    if (!context.shutdown.hasBegun) return;
+    const led = this.#ledPartition(partition, token);
+    led.isWindingDown = true;
+    this.#assign(led);
+    await stopSingletons(partition);
   }
 
   /** Reloads after a failed write, as memory may be ahead of the stored state. */

@@ -45,6 +45,7 @@ export class Host {
       (partitions) => this.gateway.partitionsWithSockets(partitions),
     );
     context.service(OBJECTS_SERVICE, () => liveObjectsOf(this.owner));
+    this.#joinShutdown();
     drains.add((signal) => this.#drain(signal));
     detached(() => this.#tick());
     watchers.subscribe(() => this.gateway.update(), () => this.#close());
@@ -72,6 +73,19 @@ export class Host {
       this.gateway.tick(clock.now());
       this.owner.tick(clock.now());
     });
+  }
+
+  /** Keeps the partitions that no member took over open for the calls of running handlers. */
+  #joinShutdown(): void {
+    const { gateway, owner } = this;
+    const { shutdown } = this.#context;
+    const stop = () => {
+      gateway.isDraining = true;
+      const partitions = [...owner.ownedPartitions.values()];
+      for (const owned of partitions) owned.retain();
+      shutdown.add("objects", { stop: () => partitions.forEach((owned) => owned.release()) });
+    };
+    shutdown.add("handlers", { stop, isRunning: () => owner.isBusy });
   }
 
   /** Runs after handoff: completes the requests in flight, then stops the remaining objects. */

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Hono } from "hono";
 import { spawn } from "node:child_process";
-import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
@@ -10,6 +10,7 @@ import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/listen.ts";
 import { Cluster } from "../cluster.ts";
 import { raft } from "../../coordination/coordination.ts";
+import { eventually, Program } from "../../bench/objects/program.ts";
 import { testTls } from "../http/_harness.ts";
 
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
@@ -45,6 +46,39 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
       ["ready ending saved SIGTERM", "ready ending saved 0", "ready ending SIGINT"],
     );
   });
+
+  it("a signal that the program sends again closes it, and ends the process", async () => {
+    assertEquals(
+      await Promise.all([
+        signalled("vite", ["SIGINT"]),
+        signalled("nest", ["SIGINT"]),
+        signalled("nest", ["SIGTERM"]),
+      ]),
+      ["SIGINT", "SIGINT", "SIGTERM"].map((signal) => `ready ending saved ${signal}`),
+    );
+  });
+
+  it(
+    "deno --watch restarts it, and still ends on SIGTERM",
+    { skip: !("Deno" in globalThis) },
+    async (t) => {
+      const dir = await mkdtemp(`${tmpdir()}/watched-`);
+      t.after(() => rm(dir, { recursive: true }));
+      const file = fileURLToPath(new URL("./testdata/signals_main.ts", import.meta.url));
+      await using watcher = new Program(process.execPath, [
+        "run",
+        "-A",
+        "--no-check",
+        `--watch=${dir}`,
+        file,
+      ]);
+      await eventually("it starts", () => watcher.output.includes("ready"));
+      await writeFile(`${dir}/saved`, "");
+      await eventually("it restarts", () => /ready.*ready/s.test(watcher.output));
+      await watcher.end("SIGTERM");
+      assert(watcher.output.endsWith("saved\n"), watcher.output);
+    },
+  );
 
   it("workers that share a port are refused", async () => {
     let requests = 0;

@@ -1,120 +1,185 @@
 import { abortable } from "@std/async";
-import type { Clock } from "../../kit/clock.ts";
-import type { Logger } from "../../kit/logger.ts";
+import { backendOf } from "../../coordination/coordination.ts";
+import { levelOf } from "../../coordination/protocol.ts";
 import { pause } from "../../kit/pause.ts";
-import type { PartitionRecord } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
-import { awaitOtherReplicas } from "../../store/server/leaving.ts";
-
-/** Options of {@link handOff}. */
-export interface HandoffOptions {
-  /** Whether the member leaves permanently, and so hands off its replicas too. */
-  readonly permanent: boolean;
-  /** Whether the member goes on serving calls, and so keeps the leaderships that no member takes. */
-  readonly keepsServing?: boolean;
-  readonly drainTimeoutMs: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly signal: AbortSignal | undefined;
-}
-
-/** Waits while a condition holds, until the deadline or a loss of quorum. */
-type Wait = (condition: () => boolean) => Promise<void>;
+import { handOffPartitions, type Wait } from "./partitions.ts";
+import { PeerProgress, type PeerStatus, type Progress } from "./peer_progress.ts";
+import {
+  expectedSuccessors,
+  hasData,
+  lastReplicaCount,
+  type ShutdownCause,
+  stayingMembers,
+} from "./successors.ts";
 
 const POLL_MS = 20;
+const DISCOVERY_TIMEOUT_MS = 1_000;
+/** Shorter waits for a successor are not logged. */
+const WARN_AFTER_MS = 1_000;
 
-/** Hands off leaderships and replicas. Gives up at the deadline, or if no member can take them. */
-export async function handOff(runtime: MemberRuntime, options: HandoffOptions): Promise<void> {
-  const { permanent, keepsServing, drainTimeoutMs, clock, logger, signal } = options;
-  const { strategy, requests } = runtime;
-  const limit = new AbortController();
-  const stop = () => limit.abort(signal?.reason);
-  signal?.addEventListener("abort", stop, { once: true });
-  if (signal?.aborted) stop();
-  const cancel = clock.setTimer(drainTimeoutMs, stop);
-  for (const listener of runtime.shutdownListeners) listener(drainTimeoutMs);
-  const wait: Wait = async (condition) => {
-    while (condition() && strategy.hasQuorum && !limit.signal.aborted) {
-      await pause(clock, POLL_MS);
-    }
-  };
-  try {
-    const isServing = strategy.session !== 0 && strategy.hasQuorum;
-    if (isServing) await handOffPartitions(runtime, permanent, wait);
-    if (keepsServing) return;
-    if (isServing) {
-      const untilMs = clock.now() + strategy.leaseMs;
-      await wait(() => requests.size > 0 && clock.now() < untilMs);
-      if (!limit.signal.aborted) await stopLeading(runtime, wait);
-    }
-    if (limit.signal.aborted && !signal?.aborted) {
-      logger.warn(
-        `closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${describeUnfinished(runtime)}`,
-      );
-    }
-    const drained = [...runtime.drains].map(async (drain) => await drain(limit.signal));
-    await abortable(Promise.allSettled(drained), limit.signal).catch(() => {});
-  } finally {
-    cancel();
-    signal?.removeEventListener("abort", stop);
+/** The graceful shutdown of one member. */
+export class Shutdown {
+  /** Whether the application's calls still work. */
+  servesCalls: boolean = true;
+  readonly #runtime: MemberRuntime;
+  readonly #cause: ShutdownCause;
+  readonly #peers: PeerProgress;
+  /** Counted from the signal, like the platform's grace period. It leaves time to stop the work. */
+  readonly #successorDeadlineMs: number;
+  #discoveryDeadlineMs: number;
+  #warnAtMs: number | undefined;
+  #hasGivenUp = false;
+  /** `undefined` in standby. */
+  #progress: Progress | undefined;
+
+  constructor(runtime: MemberRuntime, cause: ShutdownCause) {
+    const { clock, shutdown, strategy, options: { drainTimeoutMs } } = this.#runtime = runtime;
+    this.#cause = cause;
+    this.#peers = new PeerProgress(
+      runtime,
+      () => this.#progress ?? (shutdown.isRunning("callbacks") ? "working" : "done"),
+    );
+    this.#successorDeadlineMs = clock.now() + drainTimeoutMs -
+      Math.min(strategy.leaseMs, drainTimeoutMs / 4);
+    // Discovery is polled, so a successor may have been listed since.
+    const refreshed = hasData(runtime.state) ? strategy.refreshCandidates?.() : undefined;
+    this.#discoveryDeadlineMs = refreshed ? clock.now() + DISCOVERY_TIMEOUT_MS : -Infinity;
+    void refreshed?.then(() => this.#discoveryDeadlineMs = -Infinity);
+    shutdown.hasBegun = true;
+    for (const listener of runtime.shutdownListeners) listener(drainTimeoutMs);
   }
-}
 
-async function handOffPartitions(
-  runtime: MemberRuntime,
-  permanent: boolean,
-  wait: Wait,
-): Promise<void> {
-  const { strategy, persistence, options: { provide } } = runtime;
-  const { member } = strategy;
-  const staying = () =>
-    runtime.state.members.filter(({ id, session, leaving }) =>
-      id !== member && session !== undefined && leaving === undefined
-    );
-  if (staying().length === 0) return;
-  const { durable, disk } = persistence.profile;
-  const holds = ({ synced }: PartitionRecord) => synced.some((one) => one.member === member);
-  const wouldBeLost = (partition: PartitionRecord) =>
-    ((partition.stored !== undefined && !disk) || (provide !== undefined && !durable)) &&
-    partition.synced.length === 1 && holds(partition);
-  // The planner moves a last replica only for a member that leaves permanently.
-  let movesReplicas = permanent || runtime.state.partitions.some(wouldBeLost);
-  let isAnnounced = false;
-  const announce = () =>
-    runtime.propose({ type: "leave", member, returns: !movesReplicas }).then(
-      () => isAnnounced = true,
-      () => {},
-    );
-  const isNeeded = () => {
-    const targets = new Set(staying().flatMap(({ id, weight }) => weight > 0 ? id : []));
-    const own = runtime.state.partitions.filter(holds);
-    const left = ({ synced }: PartitionRecord) =>
-      synced.filter((one) => targets.has(one.member)).length;
-    // When many members stop at once, the rest need enough replicas to keep accepting writes.
-    const short = own.filter((one) => {
-      const { floor = 1 } = one;
-      return floor > 1 && floor <= targets.size && left(one) < floor;
+  /** Hands off, and keeps the leaderships that no member takes. */
+  standBy(permanent: boolean, signal: AbortSignal): Promise<void> {
+    return this.#withDeadline(signal, (wait) => this.#handOff(permanent, wait));
+  }
+
+  /**
+   * Hands off, then waits for the application's work. Gives up after `drainTimeoutMs`.
+   *
+   * @param permanent Whether the member leaves permanently, and so hands off its replicas too.
+   */
+  drain(permanent: boolean, signal: AbortSignal | undefined): Promise<void> {
+    const runtime = this.#runtime;
+    const { strategy, requests, clock, logger, options: { drainTimeoutMs } } = runtime;
+    const workDeadlineMs = clock.now() + drainTimeoutMs -
+      Math.min(strategy.leaseMs / 2, drainTimeoutMs / 8);
+    this.#progress = "working";
+    return this.#withDeadline(signal, async (wait, limit) => {
+      const waitWithQuorum: Wait = (holds) => wait(() => strategy.hasQuorum && holds());
+      if (strategy.session !== 0) {
+        await this.#handOff(permanent, wait);
+        await this.#finishWork(wait, workDeadlineMs);
+      }
+      this.servesCalls = false;
+      if (strategy.session !== 0 && strategy.hasQuorum) {
+        const untilMs = clock.now() + strategy.leaseMs;
+        await waitWithQuorum(() => requests.size > 0 && clock.now() < untilMs);
+        if (!limit.aborted) await stopLeading(runtime, waitWithQuorum);
+      }
+      if (limit.aborted && !signal?.aborted) {
+        logger.warn(
+          `closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${
+            describeUnfinished(runtime)
+          }`,
+        );
+      }
+      const drained = [...runtime.drains].map(async (drain) => await drain(limit));
+      await abortable(Promise.allSettled(drained), limit).catch(() => {});
     });
-    if (!movesReplicas && short.some((one) => left(one) === 0)) {
-      movesReplicas = true;
-      void announce();
+  }
+
+  async #withDeadline(
+    signal: AbortSignal | undefined,
+    act: (wait: Wait, limit: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    const { clock, options } = this.#runtime;
+    const limit = new AbortController();
+    const stop = () => limit.abort(signal?.reason);
+    signal?.addEventListener("abort", stop, { once: true });
+    if (signal?.aborted) stop();
+    const cancel = clock.setTimer(options.drainTimeoutMs, stop);
+    try {
+      await act(async (condition) => {
+        while (!limit.signal.aborted && condition()) await pause(clock, POLL_MS);
+      }, limit.signal);
+    } finally {
+      cancel();
+      signal?.removeEventListener("abort", stop);
     }
-    if (movesReplicas) return targets.size > 0 && own.length > 0;
-    return short.length > 0 || own.some((one) => one.leader?.member === member && left(one) > 0);
-  };
-  if (movesReplicas) await awaitOtherReplicas(runtime, runtime.options, wait);
-  void announce();
-  await wait(() => staying().length > 0 && (!isAnnounced || isNeeded() || strategy.hasVote));
-  const remaining = staying().filter(({ weight }) => weight > 0).length;
-  const blocks = (one: PartitionRecord) => holds(one) && (one.floor ?? 1) > remaining;
-  if (!movesReplicas && remaining > 0 && runtime.state.partitions.some(blocks)) {
-    runtime.logger.warn(
-      "fewer than minReplicas members remain, so writes wait until this member returns or is evicted: use leave() if it will not return, add a member, or set minReplicas: 1",
-    );
+  }
+
+  #handOff(permanent: boolean, wait: Wait): Promise<void> {
+    return handOffPartitions(this.#runtime, permanent, wait, () => this.#awaitsSuccessor());
+  }
+
+  #awaitsSuccessor(): boolean {
+    const runtime = this.#runtime;
+    const { clock, logger, coordination } = runtime;
+    if (this.#hasGivenUp || backendOf(coordination)!.hasConsensus === false) return false;
+    const successors = expectedSuccessors(runtime, this.#peers, this.#cause);
+    const nowMs = clock.now();
+    if (successors.length === 0) return nowMs < this.#discoveryDeadlineMs;
+    if (nowMs >= this.#successorDeadlineMs) {
+      this.#hasGivenUp = true;
+      const partitions = lastReplicaCount(runtime);
+      if (partitions > 0) {
+        logger.error(
+          "no successor took over the last replicas in time, so data that is not on disk is lost: stop old members only when the new ones are ready, or raise 'drainTimeoutMs'",
+          { partitions, successors },
+        );
+      }
+    } else if (nowMs >= (this.#warnAtMs ??= nowMs + WARN_AFTER_MS)) {
+      this.#warnAtMs = Infinity;
+      logger.warn("waiting for a successor to take over this member's data or vote", {
+        successors,
+        timeoutMs: Math.round(this.#successorDeadlineMs - nowMs),
+      });
+    }
+    return !this.#hasGivenUp;
+  }
+
+  /** @param deadlineMs Work that hangs delays the later stages only until then. */
+  async #finishWork(wait: Wait, deadlineMs: number): Promise<void> {
+    const { shutdown, leaderships, strategy, clock } = this.#runtime;
+    const waitWhileServing: Wait = (holds) =>
+      wait(() => (strategy.hasQuorum || strategy.holdsLease) && holds());
+    const waitInTime: Wait = (holds) => waitWhileServing(() => clock.now() < deadlineMs && holds());
+    const hasCallbacks = () =>
+      shutdown.isRunning("callbacks") || leaderships.isRunning("application");
+    shutdown.stop("callbacks");
+    leaderships.stop("application");
+    await waitInTime(hasCallbacks);
+    shutdown.stop("locks");
+    await waitInTime(() => shutdown.isRunning("locks"));
+    this.#progress = "handlers";
+    await waitInTime(() => this.#servesPeer(["working"]));
+    shutdown.stop("handlers");
+    leaderships.stop("objects");
+    await waitInTime(() => shutdown.isRunning("handlers"));
+    this.#progress = "objects";
+    await waitInTime(() => this.#servesPeer(["working", "handlers"]));
+    shutdown.stop("objects");
+    await waitWhileServing(() => leaderships.isRunning("objects"));
+    shutdown.stop("lastLocks");
+    await waitWhileServing(() => hasCallbacks() || shutdown.isRunning("lastLocks"));
+    this.#progress = "done";
+    await waitInTime(() => this.#servesPeer(["working", "handlers", "objects"]));
+  }
+
+  /** When all members stop together, the work of each needs the partitions and votes of the others. */
+  #servesPeer(statuses: readonly PeerStatus[]): boolean {
+    const { state, local, coordination } = this.#runtime;
+    if (levelOf(state) < 3 || backendOf(coordination)!.hasConsensus === false) return false;
+    if (stayingMembers(this.#runtime).some(({ weight }) => weight > 0)) return false;
+    return state.members.filter(({ id, session }) => id !== local.member && session !== undefined)
+      .map(({ addr }) => this.#peers.statusOf(addr))
+      .some((status) => status === undefined || statuses.includes(status));
   }
 }
 
-/** Releases the leaderships that no member took over, so that their work can save its state. */
+/** Releases the leaderships that no member took over, so that their services can save their state. */
 async function stopLeading(runtime: MemberRuntime, wait: Wait): Promise<void> {
   const { strategy, leaderships } = runtime;
   const tokens = runtime.state.partitions.map((_, id) => leaderships.tokenOf(id));

@@ -16,24 +16,38 @@ interface Globals {
 /** Watches the program's listeners. Create it after the member has added its own. */
 export class ProgramListeners {
   /** A `once` listener may already be removed when the member's listener runs. */
-  readonly #once: readonly NodeJS.Signals[];
+  readonly #once: Set<NodeJS.Signals>;
+  /** The signals that the program has had a listener for. */
+  readonly #handled: Set<NodeJS.Signals>;
   readonly #native = new Map<string, Set<() => void>>();
   readonly #undo: (() => void)[] = [];
 
   constructor(signals: readonly NodeJS.Signals[]) {
     const { process } = globalThis;
-    this.#once = signals.filter((signal) =>
-      process.rawListeners(signal).some((one) => "listener" in one)
+    this.#once = new Set(
+      signals.filter((signal) => process.rawListeners(signal).some((one) => "listener" in one)),
     );
     for (const signal of signals) this.#native.set(signal, new Set());
+    this.#handled = new Set(signals.filter((signal) => this.#has(signal)));
     this.#observeDeno("addSignalListener", "add");
     this.#observeDeno("removeSignalListener", "delete");
   }
 
-  /** Whether the program decides what a signal does. */
-  has(signal: NodeJS.Signals): boolean {
+  /**
+   * Classifies a signal that has arrived. `handled`: the program decides what it does. `passedOn`: the
+   * program has removed its listener, and may have sent the signal again to end the process.
+   */
+  receive(signal: NodeJS.Signals, isFirst: boolean): "handled" | "passedOn" | "unhandled" {
+    const isHandled = this.#has(signal);
+    this.#once.delete(signal);
+    if (!isHandled) return !isFirst && this.#handled.delete(signal) ? "passedOn" : "unhandled";
+    this.#handled.add(signal);
+    return "handled";
+  }
+
+  #has(signal: NodeJS.Signals): boolean {
     const others = globalThis.process.listeners(signal).filter((one) => !(MEMBER_LISTENER in one));
-    return this.#once.includes(signal) || this.#native.get(signal)!.size > 0 ||
+    return this.#once.has(signal) || this.#native.get(signal)!.size > 0 ||
       others.length > passiveListenerCount();
   }
 

@@ -3,12 +3,15 @@
  *
  * @module
  */
+import { isatty } from "node:tty";
 import { keepAliveDuring } from "../../kit/keep_alive.ts";
 import type { Closable } from "../facade.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
+import { hasData } from "../handoff/successors.ts";
+import { raise } from "./raise.ts";
 import { MEMBER_LISTENER, passiveListenerCount, ProgramListeners } from "./program_listeners.ts";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
@@ -17,48 +20,61 @@ const RESTART_MS = 60_000;
 
 /**
  * Closes a member on SIGTERM or SIGINT, then raises the signal again. If the program handles the signal too, the
- * member stands by instead while the program drains. A second SIGINT skips the graceful shutdown.
+ * member stands by instead while the program drains, or until the program removes its listener and sends the
+ * signal again. Any other second SIGINT skips the graceful shutdown.
  *
  * @returns A function that removes the listeners.
  */
 export function closeOnSignals(cluster: Closable): () => void {
   const { process } = globalThis;
   const force = new AbortController();
-  let closing = false;
+  let first: { readonly atMs: number; readonly awaitsPeer: boolean } | undefined;
+  /** The signal that ends the process once the member has closed. */
+  let fatal: NodeJS.Signals | undefined;
+  let closed: Promise<void> | undefined;
   let endStandby = () => {};
   const stop = () => {
     program.close();
     for (const signal of SIGNALS) process.removeListener(signal, onSignal);
     endStandby();
   };
-  const onSignal = Object.assign((signal: NodeJS.Signals) => {
-    const isProgramListening = program.has(signal);
-    const end = () => {
-      stop();
-      // Of several members the last one ends the process.
-      if (!isProgramListening && process.listenerCount(signal) <= passiveListenerCount()) {
-        process.kill(process.pid, signal);
-      }
-    };
-    const runtime = runtimeOf(cluster);
-    // Decided now: members that get the signal together are not restarting.
-    const awaitsPeer = runtime !== undefined && expectsRestartingPeer(runtime);
-    const close = () => {
-      const closed = awaitsPeer
+  const end = () => {
+    stop();
+    // Of several members the last one ends the process.
+    if (fatal !== undefined && process.listenerCount(fatal) <= passiveListenerCount()) {
+      void raise(fatal, performance.now() - first!.atMs);
+    }
+  };
+  const close = () => {
+    endStandby();
+    closed ??= keepAliveDuring(
+      first!.awaitsPeer
         ? closeAfterSignal(cluster, force)
-        : cluster.close({ signal: force.signal });
-      keepAliveDuring(closed).then(end, end);
-    };
-    if (!closing) {
-      if (isProgramListening && runtime?.strategy.session) {
+        : cluster.close({ signal: force.signal }),
+    ).then(end, end);
+  };
+  const onSignal = Object.assign((signal: NodeJS.Signals) => {
+    const kind = program.receive(signal, first === undefined);
+    if (first === undefined) {
+      const runtime = runtimeOf(cluster);
+      const isCtrlC = signal === "SIGINT" && isatty(0);
+      // Decided now: members that get the signal together are not restarting.
+      const awaitsPeer = !isCtrlC && runtime !== undefined && expectsRestartingPeer(runtime);
+      first = { atMs: performance.now(), awaitsPeer };
+      internalsOf(cluster, "close").signalled(signal as typeof SIGNALS[number]);
+      if (kind !== "handled") fatal = signal;
+      if (kind === "handled" && runtime?.strategy.session) {
         endStandby = standBy(cluster, runtime, close);
       } else close();
+    } else if (kind === "passedOn") {
+      fatal = signal;
+      close();
     } else if (signal === "SIGINT") {
+      if (kind === "unhandled") fatal = signal;
       force.abort();
       close();
       end();
     }
-    closing = true;
   }, { [MEMBER_LISTENER]: true });
   // First, as Bun does not tell which were added with `once`; Deno does, but ignores the order.
   for (const signal of SIGNALS) process.prependListener(signal, onSignal);
@@ -79,11 +95,7 @@ function standBy(
   const { process } = globalThis;
   const cancel = () => {
     cancelTimer();
-    process.removeListener("beforeExit", onIdle);
-  };
-  const onIdle = () => {
-    cancel();
-    close();
+    process.removeListener("beforeExit", close);
   };
   const cancelTimer = clock.setTimer(drainTimeoutMs, () => {
     logger.warn(
@@ -91,10 +103,10 @@ function standBy(
         drainTimeoutMs / 1_000
       } s after the signal: call close() when your program has drained, or raise 'drainTimeoutMs'`,
     );
-    onIdle();
+    close();
   });
-  process.on("beforeExit", onIdle);
-  internalsOf(cluster, "close").standBy().catch(onIdle);
+  process.on("beforeExit", close);
+  internalsOf(cluster, "close").standBy().catch(close);
   return cancel;
 }
 
@@ -127,8 +139,7 @@ export async function closeAfterSignal(
 
 function expectsRestartingPeer({ state, strategy, options, wallMs }: RuntimeContext): boolean {
   const { durable, hasConsensus: hasConsensus = true } = backendOf(options.coordination)!;
-  const hasData = state.settings.length > 0 || state.partitions.some(({ data }) => data);
-  return hasConsensus && !durable && hasData && strategy.hasQuorum &&
+  return hasConsensus && !durable && hasData(state) && strategy.hasQuorum &&
     isLast(state, strategy.member) &&
     state.departed.some(({ reason, lastSeenMs }) =>
       reason === "left" && wallMs() - lastSeenMs < RESTART_MS

@@ -4,6 +4,7 @@
  * @module
  */
 import { ClusterError } from "../errors.ts";
+import { type Candidate, Candidates } from "../seeds/candidates.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
@@ -55,6 +56,7 @@ export class BootstrapDriver {
   readonly #foreign = new Set<string>();
   readonly #list: SeedList;
   readonly #watch: SeedWatch;
+  readonly #candidates: Candidates;
   #seeds: readonly string[] = [];
   #running = false;
   /** Whether the last round sent any probe. */
@@ -67,11 +69,13 @@ export class BootstrapDriver {
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
+    this.#candidates = new Candidates(options.seeds);
     this.#watch = new SeedWatch(options.watching, () => this.changed());
     this.#list = new SeedList({
       ...options,
       listed: (seeds) => {
         this.#seeds = seeds.addrs;
+        this.#candidates.setListed(seeds.addrs);
         this.#feed({ type: "seeds", ...seeds });
         this.changed();
       },
@@ -92,6 +96,14 @@ export class BootstrapDriver {
     return this.#bootstrap.responses(-Infinity);
   }
 
+  get candidates(): readonly Candidate[] {
+    return this.#candidates.list(this.#options.clock.now());
+  }
+
+  refreshCandidates(): Promise<void> {
+    return this.#list.refresh();
+  }
+
   start(): void {
     this.#running = true;
     this.#list.start();
@@ -100,6 +112,7 @@ export class BootstrapDriver {
 
   /** Resumes probing, since there may be a new target. */
   changed(): void {
+    this.#candidates.setMembers(this.#options.members());
     if (!this.#idle || !this.#running) return;
     const { clock } = this.#options;
     this.#idle = false;
@@ -130,6 +143,9 @@ export class BootstrapDriver {
     if (hello === undefined || !this.#running) return undefined;
     const isOurs = hello.clusterName === this.#options.clusterName;
     if (isOurs) this.#feed({ type: "hello", hello });
+    if (isOurs && hello.cluster === undefined && hello.addr !== this.#options.addr) {
+      this.#candidates.addHello(hello.addr, this.#options.clock.now());
+    }
     return this.#bootstrap.hello(this.#options.clock.now());
   }
 
@@ -139,6 +155,7 @@ export class BootstrapDriver {
     const live = members.filter(({ session }) => session !== undefined);
     const names = new Set(live.map(({ name }) => name));
     const aliases = [...this.#aliases].flatMap(([addr, name]) => names.has(name) ? addr : []);
+    for (const addr of aliases) this.#candidates.exclude(addr);
     const addrs = [...live.map(({ addr }) => addr), ...aliases];
     return {
       hello,
@@ -206,6 +223,7 @@ export class BootstrapDriver {
       }) as PeerResponse;
       const hello = response.type === "hello" ? readHello(response.hello) : undefined;
       if (!this.#running) return;
+      if (hello?.clusterName !== clusterName || hello.cluster) this.#candidates.exclude(addr);
       if (hello?.clusterName !== clusterName) {
         if (hello !== undefined) this.#foreignAt(addr, hello.clusterName);
         const why = hello === undefined

@@ -202,6 +202,12 @@ export class RaftGroup {
     }
   }
 
+  /** Spares the only member of a group its election timeout. */
+  campaignIfAlone(): void {
+    const { id, config: { voters, addresses } } = this.node.status;
+    if (addresses.length === 1 && voters[0] === id) this.node.campaign();
+  }
+
   /** Becomes the leader of a one-member group, and commits the bootstrap commands. */
   async bootstrap(): Promise<void> {
     this.node.campaign();

@@ -11,6 +11,7 @@ import { JsonRpc } from "../../compat/transport/json_rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
+import type { Candidate } from "../seeds/candidates.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
@@ -215,6 +216,14 @@ export class RaftStrategy implements Strategy {
       : [`has halted and must be restarted: ${failure.message}`];
   }
 
+  get candidates(): readonly Candidate[] {
+    return this.#bootstrapDriver.candidates;
+  }
+
+  refreshCandidates(): Promise<void> {
+    return this.#bootstrapDriver.refreshCandidates();
+  }
+
   start(signal?: AbortSignal): Promise<void> {
     return this.#session.open(async () => {
       const { clock, newTransport, profile } = this.#options;
@@ -240,7 +249,9 @@ export class RaftStrategy implements Strategy {
       }
       this.#isLoaded = true;
       this.#loaded.resolve();
-      if (!this.#closed) this.#bootstrapDriver.start();
+      if (this.#closed) return;
+      this.#bootstrapDriver.start();
+      this.#identity.group?.campaignIfAlone();
     }, signal);
   }
 
@@ -262,7 +273,9 @@ export class RaftStrategy implements Strategy {
     if (this.#closed) return;
     this.#bootstrapDriver.stop();
     this.#session.abandon();
-    if (this.hasQuorum && this.#identity.state.members.length > 1) await this.#depart(returns);
+    // A lone member ends its session too, or its next start would wait for that to expire.
+    const isRemembered = returns || this.#identity.state.members.length > 1;
+    if (this.hasQuorum && isRemembered) await this.#depart(returns);
     this.#closed = true;
     this.#session.close();
     this.#loaded.reject(new StoppedError("start"));

@@ -48,6 +48,7 @@ export class SeedList {
   readonly #many = new Set<string>();
   #failing = new Set<string>();
   #stopped = false;
+  #listing: Promise<void> | undefined;
   #cancel: () => void = () => {};
 
   constructor(options: SeedListOptions) {
@@ -56,9 +57,17 @@ export class SeedList {
 
   /** Publishes the first list synchronously. */
   start(): void {
-    const { seeds, discovery, listed } = this.#options;
-    listed(this.#seeds());
-    if (discovery !== undefined || seeds.some((seed) => this.#isName(seed))) void this.#list();
+    this.#options.listed(this.#seeds());
+    void this.refresh();
+  }
+
+  /** Queries the sources now, unless a query is in progress. */
+  async refresh(): Promise<void> {
+    const { seeds, discovery } = this.#options;
+    const canChange = discovery !== undefined || seeds.some((seed) => this.#isName(seed));
+    if (this.#stopped || !canChange) return;
+    if (this.#listing === undefined) this.#cancel();
+    await (this.#listing ??= this.#list());
   }
 
   stop(): void {
@@ -96,9 +105,13 @@ export class SeedList {
       }),
     ]);
     cancel();
+    this.#listing = undefined;
     if (this.#stopped) return;
     this.#failing = failing;
-    this.#cancel = clock.setTimer(hasQuorum() ? WORKING_MS : SEARCHING_MS, () => void this.#list());
+    this.#cancel = clock.setTimer(
+      hasQuorum() ? WORKING_MS : SEARCHING_MS,
+      () => void this.refresh(),
+    );
     listed(this.#seeds());
   }
 

@@ -85,7 +85,8 @@ export async function serve(backend: Backend): Promise<void> {
     request.session.regenerate((error) => {
       if (error) return next(error);
       loginOf(request).user = user;
-      response.json({ user });
+      // Left to itself, express-session responds with 200 even if the session could not be saved.
+      request.session.save((error) => error ? next(error) : response.json({ user }));
     });
   });
   app.post("/logout", (request, response, next) => {

@@ -185,9 +185,7 @@ describe("closing", () => {
     const { members: [a, b, c], world } = await clusterOf("abc", { drainTimeoutMs: 10_000 });
     queue(b, "q").work(async ({ data }) => {
       await elapse(b, data === "long" ? 60_000 : 2_000);
-      if (data === "refused") {
-        await b.store("s").set("k", 1).catch((cause) => Promise.reject(new Error("no", { cause })));
-      }
+      if (data === "refused") throw new Error("The database pool has ended");
     }, { concurrency: 3 });
     for (const data of ["short", "long", "refused"]) await queue(a, "q").add(data, { attempts: 1 });
     await world.advance(100);

@@ -211,7 +211,7 @@ export class TaskWorker {
   #fail(attempt: Attempt, error: unknown): void {
     if (!this.#running.has(attempt)) return;
     const { name, token, number } = attempt;
-    // A member that is closing refuses its handlers' calls, which is no fault of the task.
+    // The application may have closed what the handler needs, which is no fault of the task.
     if (this.#isShuttingDown) return this.#end(attempt, [name, token, "released"]);
     this.#log("error", "a task failed", { id: parseTaskName(name).id, attempt: number, error });
     this.#end(attempt, [

@@ -19,6 +19,7 @@ export class Workers {
   };
   #lastClaimId = 0;
   #drained: Promise<unknown> | undefined;
+  #isDraining = false;
   #cancelRelease: (() => void) | undefined;
 
   constructor(context: StoreContext) {
@@ -32,11 +33,7 @@ export class Workers {
     context.watchers.subscribe(() => this.#workers.forEach(({ update }) => update()), () => {});
     context.shutdownListeners.add((drainTimeoutMs) => this.#drain(drainTimeoutMs));
     context.drains.add(() => this.#drained);
-    // The last member keeps its leaderships until its workers' reports are committed.
-    context.leaderships.add(async (_, { signal }) => {
-      await new Promise((resolve) => signal.addEventListener("abort", resolve));
-      if (context.leaderships.isEnding) await this.#drained;
-    });
+    context.shutdown.add("callbacks", { isRunning: () => this.#isDraining });
     // Calls are aborted before the session is released; watchers are notified only afterwards.
     context.calls.onStop(() => this.#stop());
   }
@@ -44,9 +41,7 @@ export class Workers {
   /** `undefined`: the member is shutting down. */
   start(settings: WorkerSettings): TaskWorker | undefined {
     const context = this.#context;
-    if (this.#drained || this.#stopped.signal.aborted || context.isShutdownPending) {
-      return undefined;
-    }
+    if (this.#stopped.signal.aborted || context.shutdown.hasBegun) return undefined;
     const worker = new TaskWorker(context, settings, this.#shared);
     this.#workers.add(worker);
     return worker;
@@ -75,9 +70,10 @@ export class Workers {
 
   /** Tasks that outlast the drain are released early enough for that to commit. */
   #drain(drainTimeoutMs: number): void {
-    if (this.#drained !== undefined) return;
+    this.#isDraining = true;
     const { clock, local } = this.#context;
-    this.#drained = Promise.all([...this.#workers].map((worker) => worker.drain()));
+    this.#drained = Promise.all([...this.#workers].map((worker) => worker.drain()))
+      .then(() => this.#isDraining = false);
     this.#cancelRelease = clock.setTimer(
       drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2),
       () => this.#workers.forEach((worker) => worker.release(new StoppedError("finish a task"))),

@@ -1,4 +1,4 @@
-import { memberNamed, memberOf } from "../../coordination/core/state.ts";
+import { memberNamed } from "../../coordination/core/state.ts";
 import type { DataContext } from "../../store/partition_data.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { Link } from "../wire/link.ts";
@@ -31,13 +31,18 @@ export class Owner implements ConnectionOwner {
       deactivationTokens: new Map(),
       isClosing: () => this.#isClosing,
     };
-    context.leaderships.add((partition, held) => this.#lead(partition, held));
+    context.leaderships.add((partition, held) => this.#lead(partition, held), "objects");
   }
 
   get #isClosing(): boolean {
-    const { state, local, leaderships } = this.#context;
-    return this.#isClosed || leaderships.isEnding ||
-      memberOf(state, local.member)?.leaving !== undefined;
+    return this.#isClosed || this.#context.shutdown.hasBegun;
+  }
+
+  /** Whether a handler is running. */
+  get isBusy(): boolean {
+    return this.ownedPartitions.values().some(({ activations }) =>
+      activations.some(({ isBusy }) => isBusy)
+    );
   }
 
   accept(link: Link): void {

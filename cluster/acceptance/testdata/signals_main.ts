@@ -1,6 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
- * A member whose work ends slowly: `plain`, `listens` (to SIGTERM), or `hangs`.
+ * A member whose work ends slowly: `plain`, `listens` (to SIGTERM), `hangs`, or one whose program
+ * sends its signal again, as `vite` and `nest` do.
  *
  * @module
  */
@@ -9,6 +10,8 @@ import { Cluster, raft } from "../../mod.ts";
 
 const mode = process.argv[2];
 if (mode === "listens") process.once("SIGTERM", () => {});
+if (mode === "vite") process.once("SIGINT", () => process.kill(process.pid, "SIGINT"));
+if (mode === "vite" || mode === "nest") setInterval(() => {}, 1_000); // its server
 await Cluster.join({
   listen: "127.0.0.1:0",
   partitions: 1,
@@ -23,4 +26,9 @@ await Cluster.join({
     },
   },
 });
+for (const signal of mode === "nest" ? ["SIGINT", "SIGTERM"] as const : []) {
+  process.on(signal, function cleanUp() {
+    setTimeout(() => process.off(signal, cleanUp).kill(process.pid, signal));
+  });
+}
 console.log("ready");

@@ -1,0 +1,35 @@
+/**
+ * Ends the process by the signal that a member has handled.
+ *
+ * `deno --watch` calls the SIGTERM listeners without a real signal, and discards the program 500 ms
+ * later. A real signal would end the watcher, so it is raised only if the program outlives that.
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import { systemClock } from "../../kit/clock.ts";
+import { isGranted } from "../../kit/environment.ts";
+import { pause } from "../../kit/pause.ts";
+
+const WATCHER_GRACE_MS = 500;
+const COMMAND_LINE = "/proc/self/cmdline";
+
+/** @param elapsedMs The time since the signal arrived. */
+export async function raise(signal: NodeJS.Signals, elapsedMs: number): Promise<void> {
+  const { process } = globalThis;
+  if (signal === "SIGTERM" && mayBeWatched()) {
+    await pause(systemClock(), Math.max(0, WATCHER_GRACE_MS - elapsedMs));
+    await pause(systemClock(), 100); // after a stall, the watcher's overdue timer fires first
+  }
+  process.kill(process.pid, signal);
+}
+
+/** Deno has no API for its own flags, so only Linux can rule a watcher out. */
+function mayBeWatched(): boolean {
+  if (!("Deno" in globalThis)) return false;
+  try {
+    return !isGranted({ name: "read" }) || /watch|hmr/.test(readFileSync(COMMAND_LINE, "utf8"));
+  } catch {
+    return true;
+  }
+}
