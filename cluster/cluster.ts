@@ -249,7 +249,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /**
    * Loads a {@link backup} into a cluster of any size, partition count and coordination that has no data of stores
    * or objects. Meanwhile their calls fail with `restoring`, and jobs and locks wait. A failed restore deletes what
-   * it has loaded.
+   * it has loaded. Entries of stores with `evict` do not count as data, and are deleted. The stream may be gzipped.
    *
    * @throws {ClusterError} `notEmpty`, `badBackup`, `full`, `restoring`, `noLeader`, `upgradePending`.
    */

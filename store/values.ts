@@ -15,6 +15,9 @@ export const MAX_VALUE_LENGTH: number = 1024 * 1024;
 const TAG = "$bytes";
 const MAX_DEPTH = 500;
 const PARTS_PER_CHUNK = 4_096;
+/** A value that grows beyond this length is measured, which refuses it much sooner than writing would. */
+const MEASURE_AFTER_LENGTH = 128 * 1024;
+const MIN_TAGGED_LENGTH = `{"${TAG}":{"Set":[]}}`.length;
 
 /** Decides which types may be encoded: all members must be able to read them. */
 export interface Readers {
@@ -74,6 +77,30 @@ function estimateLength(value: unknown, depth: number, maxLength: number): numbe
   return length;
 }
 
+/** A lower bound of the length with tags. It stops growing beyond `maxLength`. `NaN`: the value is too deep. */
+function minLength(value: unknown, depth: number, maxLength: number): number {
+  if (typeof value === "string") return value.length + 2;
+  if (typeof value === "bigint" || value instanceof Date) return MIN_TAGGED_LENGTH;
+  if (typeof value !== "object" || value === null) return 1;
+  if (depth > MAX_DEPTH) return NaN;
+  let length = 1;
+  if (Array.isArray(value) || value instanceof Set || value instanceof Map) {
+    for (const item of value) {
+      length += 1 + minLength(item, depth + 1, maxLength - length);
+      if (!(length <= maxLength)) break;
+    }
+  } else if (value instanceof Uint8Array) length += value.length;
+  else if (isPlainObject(value)) {
+    for (const name of Object.keys(value)) {
+      const item = value[name];
+      if (item === undefined) continue;
+      length += name.length + 4 + minLength(item, depth + 1, maxLength - length);
+      if (!(length <= maxLength)) break;
+    }
+  }
+  return length;
+}
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
@@ -88,6 +115,7 @@ class ValueWriter {
   #parts: string[] = [];
   #text = "";
   #length = 0;
+  #isMeasured = false;
 
   constructor(readers: Readers | undefined, maxLength: number) {
     this.#readers = readers;
@@ -190,6 +218,9 @@ class ValueWriter {
     if (this.#parts.push(part) < PARTS_PER_CHUNK) return;
     this.#text += this.#parts.join("");
     this.#parts = [];
+    if (this.#isMeasured || this.#length < MEASURE_AFTER_LENGTH) return;
+    this.#isMeasured = true;
+    checkLength(minLength(this.#ancestors[0], 0, this.#maxLength), this.#maxLength);
   }
 }
 

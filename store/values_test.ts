@@ -87,6 +87,18 @@ describe("values", () => {
     );
   });
 
+  it("are measured before most of a large one is written, and never overestimated", () => {
+    let written = 0;
+    const at = Object.assign(new Date(5), { valueOf: () => (written++, 5) });
+    assertThrows(() => encodeValue(Array(200_000).fill({ at }), READERS, 2e6), Error, "at most");
+    assert(written < 10_000, `${written} rows`);
+    for (const item of [{ a: "", b: undefined, c: [0] }, at, 0n, RICH]) {
+      const rows = Array(10_000).fill(item);
+      const length = 1 + rows.length * (encodeValue(item, READERS).length + 1);
+      assertEquals(encodeValue(rows, READERS, length).length, length);
+    }
+  });
+
   it("may repeat a part, but not contain themselves", () => {
     const repeated = Array(500).fill(RICH);
     assertEquals(decodeValue(encodeValue(repeated, READERS)), repeated);
