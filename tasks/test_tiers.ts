@@ -13,7 +13,7 @@ const SLOW: readonly RegExp[] = [
   /^client\/(call|client|data\/data)_test/,
   /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
-  /^cluster\/(strategies|http\/forward|start\/environment|handoff\/(durable|provide)|status\/status)_test/,
+  /^cluster\/(strategies|http\/forward|start\/environment|handoff\/(durable|provide|successors)|status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|gossip|join|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|membership|moves|partial_failures|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(lifecycle|wire\/codec))_test/,
@@ -33,7 +33,7 @@ const SLOW: readonly RegExp[] = [
   /^sim\/(campaign|churn|determinism|shrink)_test/,
   /^(store\/(guarantees|wal\/rollback)|cluster\/backup\/backup|coordination\/raft\/original)_test/,
   /^tasks\/(sim|usage|runtimes)_test/,
-  /^tests\/(cluster|cluster_members|docs|monitoring|readme|sharded_cache|interop\/driver)_test/,
+  /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|sharded_cache|interop\/driver)_test/,
   /^transport\/(http2\w*|listen_faults)_test/,
 ];
 
