@@ -99,6 +99,14 @@ describe("the commands of a queue", () => {
     assertEquals(pages.flatMap(({ tasks }) => tasks.map(({ name }) => name)).sort(), names);
   });
 
+  it("end the list of failed tasks although its page has room", () => {
+    const partition = new Partition();
+    for (const command of [ADD, CLAIM, CRASH]) partition.run(command);
+    const tail = new LogTail(partition.replica, 0, 0);
+    const { tasks, cursor } = evaluateQuery(tail, partition.index, { type: "failed", cursor: 0 });
+    assertEquals([tasks.length, cursor], [1, END_CURSOR]);
+  });
+
   it("are rejected if any one field is invalid", () => {
     const others = [{ type: "cancel", session: 1, id: 1 }, { type: "failed", cursor: 0 }, {
       type: "find",
