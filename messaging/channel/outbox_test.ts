@@ -24,4 +24,7 @@ it("an outbox releases one slice at a time, in order, and is bounded", async () 
   outbox.clear();
   await acknowledge();
   assertEquals(sent, [0, 1, 2, 3]);
+  for (const channel of ["large", "next"]) outbox.push({ channel, text: text.repeat(3) });
+  await acknowledge();
+  assertEquals(sent.slice(4), ["large", "next"]);
 });
