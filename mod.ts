@@ -90,6 +90,6 @@ export type { Key, Operation, Peer, PeerState, Sharder } from "./shard/mod.ts";
 
 // How bytes move.
 export { http2 } from "./transport/http2.ts";
-export { listen } from "./transport/listen.ts";
-export { memoryNetwork } from "./transport/memory.ts";
+export { listen } from "./transport/server/listen.ts";
+export { memoryNetwork } from "./transport/memory/memory.ts";
 export type { Http2Options, Listener, ListenOptions, Transport } from "./transport/mod.ts";

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Server } from "socket.io";
 import { Cluster } from "../cluster/mod.ts";
-import { serveCalls } from "../store/processes/_harness_remote.ts";
+import { serveCalls } from "../tests/support/remote.ts";
 import { createAdapter } from "./socket.io.ts";
 
 const errors: string[] = [];

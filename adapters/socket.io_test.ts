@@ -5,7 +5,7 @@ import { Server } from "socket.io";
 import { io as connect, type Socket } from "socket.io-client";
 import { Cluster, memory } from "../cluster/mod.ts";
 import { clusterOf, MIB, range } from "../store/_harness.ts";
-import { Remote, thisRuntime } from "../store/processes/_harness_remote.ts";
+import { Remote, thisRuntime } from "../tests/support/remote.ts";
 import { needs } from "../tests/_needs.ts";
 import type { functions } from "./_harness_socket.io.ts";
 import { createAdapter } from "./socket.io.ts";

@@ -12,12 +12,12 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
-import { startCopies } from "./app/copies.ts";
+import { startCopies } from "../tests/support/app/copies.ts";
 import { median, soak } from "./app/soak.ts";
-import { CALLERS, Visitors } from "./app/visitors.ts";
+import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
 import { closedLoop } from "./objects/load.ts";
 import { installPeers } from "./objects/peers/packages.ts";
-import { endProgramsAtExit, type Usage } from "./objects/program.ts";
+import { endProgramsAtExit, type Usage } from "../tests/support/program.ts";
 import { type Redis, startRedis } from "./objects/redis.ts";
 import { head, MIB, row, sum, timed } from "./objects/table.ts";
 

@@ -7,7 +7,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { Remote } from "../store/processes/_harness_remote.ts";
+import { Remote } from "../tests/support/remote.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
@@ -16,7 +16,7 @@ import type { Load } from "./channels/load.ts";
 import type { functions as memberFunctions } from "./channels/member.ts";
 import type { functions as clientFunctions } from "./channels/redis_client.ts";
 import { installPeers } from "./objects/peers/packages.ts";
-import { endProgramsAtExit } from "./objects/program.ts";
+import { endProgramsAtExit } from "../tests/support/program.ts";
 import { startRedis } from "./objects/redis.ts";
 import { median } from "./raft/results.ts";
 

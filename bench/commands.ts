@@ -1,4 +1,4 @@
-import { thisRuntime } from "../store/processes/_harness_remote.ts";
+import { thisRuntime } from "../tests/support/remote.ts";
 import { fromSource, runtime } from "../tasks/runtimes.ts";
 
 /** The command that runs a source file, for each runtime. */

@@ -14,7 +14,7 @@ import * as beside from "./objects/beside.ts";
 import { chosen, runtimeNamed } from "./objects/command_line.ts";
 import * as figures from "./objects/figures.ts";
 import { installPeers } from "./objects/peers/packages.ts";
-import { endProgramsAtExit } from "./objects/program.ts";
+import { endProgramsAtExit } from "../tests/support/program.ts";
 
 const ACTION = "measure objects";
 

@@ -4,8 +4,13 @@
  * for traffic, next to SWIM. Prints each row when it is measured. One of a thousand nodes takes
  * minutes of a core, and 2 GB; all others take seconds.
  */
-import { churn, crashMs, spreadRounds, traffic } from "../gossip/scuttlebutt/_harness_scale.ts";
-import { World } from "../gossip/swim/_harness.ts";
+import {
+  churn,
+  crashMs,
+  spreadRounds,
+  traffic,
+} from "../gossip/scuttlebutt/tests/_harness_scale.ts";
+import { World } from "../gossip/swim/tests/_harness.ts";
 import { swim } from "../gossip/swim/swim.ts";
 import { help } from "../tasks/usage.ts";
 

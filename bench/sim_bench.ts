@@ -15,7 +15,7 @@ import type { GossipContext } from "../gossip/strategy.ts";
 import { swim } from "../gossip/swim/swim.ts";
 import type { Peer } from "../shard/peer.ts";
 import { ring } from "../shard/ring.ts";
-import { joined } from "../sim/campaign.ts";
+import { joined } from "../sim/campaign/campaign.ts";
 import { clusterOf } from "../sim/cluster.ts";
 import { patchedSources } from "../sim/planted/load.ts";
 import type { Patch } from "../sim/planted/patch.ts";
@@ -23,13 +23,13 @@ import type { AnyProtocol } from "../sim/protocol.ts";
 import { plantedBugs } from "../sim/planted/all.ts";
 import { swim as played } from "../sim/protocols/swim.ts";
 import { protocols } from "../sim/protocols/all.ts";
-import { reportOf } from "../sim/report.ts";
-import { SituationCounter } from "../sim/situations.ts";
-import { draw } from "../sim/swarm.ts";
+import { reportOf } from "../sim/campaign/report.ts";
+import { SituationCounter } from "../sim/campaign/situations.ts";
+import { draw } from "../sim/campaign/swarm.ts";
 import { world } from "../sim/world.ts";
-import { seedJobs, weightOf } from "../tasks/sim_jobs.ts";
-import { huntAll, markdownOf, record, summaryOf } from "../tasks/sim_planted.ts";
-import { doRest } from "../tasks/sim_kept.ts";
+import { seedJobs, weightOf } from "../tasks/sim/jobs.ts";
+import { huntAll, markdownOf, record, summaryOf } from "../tasks/sim/planted.ts";
+import { doRest } from "../tasks/sim/kept.ts";
 
 const GOSSIP_INTERVAL_MS = 200;
 
@@ -40,12 +40,12 @@ const sharing: readonly Patch[] = [{
   replace:
     "this.#table = (context as unknown as { shared: { table?: MemberTable } }).shared.table ??= new MemberTable(context.random);",
 }, {
-  file: "swim/peer_view.ts",
+  file: "swim/members/peer_view.ts",
   search: "readonly #sorted: Peer[] = [];",
   replace:
     "readonly #sorted: Peer[] = (globalThis as unknown as { simulatedView: readonly Peer[] }).simulatedView.slice();",
 }, {
-  file: "swim/probe.ts",
+  file: "swim/detection/probe.ts",
   search: "    this.#tickAt = turn.now",
   replace:
     "    this.#index = Math.floor(turn.random() * (globalThis as unknown as { simulatedView: readonly unknown[] }).simulatedView.length);\n    this.#tickAt = turn.now",

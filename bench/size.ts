@@ -9,7 +9,7 @@
  */
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Remote } from "../store/processes/_harness_remote.ts";
+import { Remote } from "../tests/support/remote.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";

@@ -8,7 +8,7 @@ import { basicAuth } from "hono/basic-auth";
 import { Cluster, memory } from "../cluster/mod.ts";
 import type { Status } from "../dashboard/status.ts";
 import { needs } from "../tests/_needs.ts";
-import { listen, type ListenOptions } from "../transport/listen.ts";
+import { listen, type ListenOptions } from "../transport/server/listen.ts";
 import { exits, program, Started } from "./_harness.ts";
 
 const secret = "for this test";

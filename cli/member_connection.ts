@@ -11,7 +11,7 @@ import {
 } from "../cluster/operator/protocol.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { timeout } from "../kit/timeout.ts";
-import { dialWithin } from "../transport/dial_within.ts";
+import { dialWithin } from "../transport/conn/dial_within.ts";
 import { http2 } from "../transport/http2.ts";
 import { NotServedError } from "../transport/protocols/greeting.ts";
 import { Protocols } from "../transport/protocols/protocols.ts";

@@ -4,7 +4,7 @@ import type { CallOptions } from "../kit/calls.ts";
 import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
-import { withLongLivedStreams } from "../transport/long_lived.ts";
+import { withLongLivedStreams } from "../transport/conn/long_lived.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
 import { KEEP_ALIVE } from "../transport/http2/options.ts";
 import { levelOf } from "../coordination/protocol.ts";

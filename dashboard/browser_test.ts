@@ -8,7 +8,7 @@ import { exclusive, once } from "../objects/mod.ts";
 import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { MemberProcess } from "../tests/_harness_members.ts";
-import { listen } from "../transport/listen.ts";
+import { listen } from "../transport/server/listen.ts";
 
 const SLOW = { timeout: 120_000 };
 

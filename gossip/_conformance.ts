@@ -7,7 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import type { GossipCore, GossipEffect, GossipInput, GossipStrategy } from "./strategy.ts";
-import { World, type WorldNode } from "./swim/_harness.ts";
+import { World, type WorldNode } from "./swim/tests/_harness.ts";
 import { seeded } from "../kit/pure/_harness_seeded.ts";
 
 /** What a protocol keeps in another way, and why. */

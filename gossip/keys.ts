@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { LocalWrite, NodeMetadata, NodeState } from "./scuttlebutt/model.ts";
+import type { LocalWrite, NodeMetadata, NodeState } from "./scuttlebutt/state/model.ts";
 import type { GossipCore } from "./strategy.ts";
 
 /** A core whose nodes own keys. A `Node` finds these members by their names, and serves `node.keys` from them. */

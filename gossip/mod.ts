@@ -18,7 +18,7 @@ export type {
   StrategyEvent,
 } from "./strategy.ts";
 export type { KeyOwningCore } from "./keys.ts";
-export type { Entry, LocalWrite, NodeMetadata, NodeState } from "./scuttlebutt/model.ts";
+export type { Entry, LocalWrite, NodeMetadata, NodeState } from "./scuttlebutt/state/model.ts";
 export type { Prng } from "../kit/pure/prng.ts";
 export { PhiEstimator } from "./phi.ts";
 export type { PhiOptions } from "./phi.ts";

@@ -1,22 +1,22 @@
 import type { Address, GossipCore } from "../gossip/strategy.ts";
 import type { NodeMetrics } from "../metrics/node_metrics.ts";
 import type { Transport } from "../transport/transport.ts";
-import { driverHost } from "./_driver_host.ts";
-import { metricsOf } from "./_metrics_of.ts";
-import { Admission } from "./admission.ts";
+import { driverHost } from "./driver/host.ts";
+import { metricsOf } from "./status/node_metrics.ts";
+import { Admission } from "./lifecycle/admission.ts";
 import { Calls } from "../kit/calls.ts";
-import { Driver } from "./driver.ts";
-import type { NodeAdmission } from "./events.ts";
-import { Goodbye } from "./goodbye.ts";
-import { Isolation } from "./isolation.ts";
-import { Joining } from "./joining.ts";
+import { Driver } from "./driver/driver.ts";
+import type { NodeAdmission } from "./view/events.ts";
+import { Goodbye } from "./lifecycle/leave.ts";
+import { Isolation } from "./lifecycle/isolation.ts";
+import { Joining } from "./lifecycle/joining.ts";
 import { KeyValues } from "./key_values.ts";
 import type { ResolvedNodeOptions } from "./options.ts";
-import { Reachability } from "./reachability.ts";
-import { Residence } from "./residence.ts";
-import { Reports } from "./reports.ts";
+import { Reachability } from "./lifecycle/reachability.ts";
+import { Residence } from "./lifecycle/local_names.ts";
+import { Reports } from "./status/reports.ts";
 import { Tally } from "../kit/pure/tally.ts";
-import { View } from "./view.ts";
+import { View } from "./view/view.ts";
 
 /** What the parts of a node need of the node itself. */
 export interface NodeSelf {

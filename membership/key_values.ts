@@ -8,7 +8,7 @@ import type { KeyOwningCore } from "../gossip/keys.ts";
 import type { GossipCore } from "../gossip/strategy.ts";
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
 import type { Clock } from "../kit/clock.ts";
-import type { Reports } from "./reports.ts";
+import type { Reports } from "./status/reports.ts";
 import { watch, Watchers } from "../kit/watch.ts";
 import type { WatchOptions } from "../kit/watch.ts";
 

@@ -7,7 +7,7 @@ export type { CallOptions } from "../kit/calls.ts";
 export { cryptoRandom } from "../kit/random.ts";
 export { systemClock } from "../kit/clock.ts";
 export type { Clock } from "../kit/clock.ts";
-export type { DriverStats } from "./driver.ts";
+export type { DriverStats } from "./driver/driver.ts";
 export { JoinError, LeaveError, StateTransitionError } from "./errors.ts";
 export { StoppedError } from "../kit/stopped_error.ts";
 export type { JoinFailure } from "./errors.ts";
@@ -21,17 +21,17 @@ export type {
   NodeLifeEvent,
   NodeReplacement,
   UpsertKeyEvent,
-} from "./events.ts";
-export type { DiscoveryHealth, LastError, NodeHealth } from "./health.ts";
+} from "./view/events.ts";
+export type { DiscoveryHealth, LastError, NodeHealth } from "./status/health.ts";
 export { logtape } from "../kit/logger.ts";
 export type { LogFields, Logger } from "../kit/logger.ts";
 export { Node } from "./node.ts";
 export type { NodeKeys } from "./node_keys.ts";
-export { participantObserver } from "./observers.ts";
-export type { Observer } from "./observers.ts";
+export { participantObserver } from "./view/observers.ts";
+export type { Observer } from "./view/observers.ts";
 export type { NodeLimits, NodeOptions, NodeTransport } from "./options.ts";
 export type { NodePageOptions } from "./status/routes.ts";
-export type { NodeStats } from "./stats.ts";
+export type { NodeStats } from "./status/stats.ts";
 export type {
   Entry,
   LocalWrite,
@@ -40,5 +40,5 @@ export type {
   ScuttlebuttEvent,
 } from "../gossip/scuttlebutt/mod.ts";
 export type { AddressFailure } from "../gossip/strategy.ts";
-export type { StreamCounts } from "./streams.ts";
+export type { StreamCounts } from "./driver/streams.ts";
 export type { Peer, PeerState } from "../shard/peer.ts";

@@ -12,20 +12,20 @@ import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/
 import type { Peer, PeerState } from "../shard/peer.ts";
 import type { Sharder } from "../shard/sharder.ts";
 import type { Hono } from "../transport/http2.ts";
-import { begin, declare, end } from "./_node_life.ts";
+import { begin, declare, end } from "./lifecycle/lifecycle.ts";
 import { nodeParts } from "./_node_parts.ts";
 import type { NodeParts } from "./_node_parts.ts";
-import { checkJoinAddresses } from "./addresses.ts";
+import { checkJoinAddresses } from "./lifecycle/addresses.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { TypedEventTarget } from "../kit/typed_event_target.ts";
-import type { NodeEventMap } from "./events.ts";
-import { healthOf, type NodeHealth } from "./health.ts";
+import type { NodeEventMap } from "./view/events.ts";
+import { healthOf, type NodeHealth } from "./status/health.ts";
 import { NodeKeys } from "./node_keys.ts";
-import type { Observer } from "./observers.ts";
+import type { Observer } from "./view/observers.ts";
 import { checkState, resolveNodeOptions } from "./options.ts";
 import type { NodeOptions, ResolvedNodeOptions } from "./options.ts";
-import { type NodeStats, nodeStats } from "./stats.ts";
+import { type NodeStats, nodeStats } from "./status/stats.ts";
 
 /**
  * One member of an eventually consistent cluster: it knows who is alive and in which state, and who owns a key.

@@ -5,9 +5,9 @@
  */
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
 import type { CallOptions } from "../kit/calls.ts";
-import { leave } from "./_node_life.ts";
+import { leave } from "./lifecycle/lifecycle.ts";
 import type { NodeParts } from "./_node_parts.ts";
-import { joinAddresses } from "./addresses.ts";
+import { joinAddresses } from "./lifecycle/addresses.ts";
 
 /** What {@link NodeKeys} need of the life of their node. */
 export interface NodeKeysHost {

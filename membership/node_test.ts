@@ -1,7 +1,7 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
-import { keptLog, RecordingTransport, settle, VirtualClock } from "./_harness.ts";
-import { addressOf, names, states, world, worlds } from "./_harness_world.ts";
+import { keptLog, RecordingTransport, settle, VirtualClock } from "./tests/_harness.ts";
+import { addressOf, names, states, world, worlds } from "./tests/_harness_world.ts";
 import { jump } from "../shard/jump.ts";
 import { JoinError } from "./errors.ts";
 import { Node } from "./node.ts";

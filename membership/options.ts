@@ -17,7 +17,7 @@ import { ring } from "../shard/ring.ts";
 import type { Algorithm } from "../shard/placement.ts";
 import { http2 } from "../transport/http2.ts";
 import type { ClientTlsOptions, Hono } from "../transport/http2.ts";
-import { checkClientTls } from "../transport/http2/credentials.ts";
+import { checkClientTls } from "../transport/tls/credentials.ts";
 import type { Transport } from "../transport/transport.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import { systemClock } from "../kit/clock.ts";

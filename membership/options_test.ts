@@ -5,7 +5,7 @@ import { scuttlebutt } from "../gossip/scuttlebutt/mod.ts";
 import type { GossipStrategy } from "../gossip/strategy.ts";
 import { swim } from "../gossip/swim/mod.ts";
 import { ring } from "../shard/ring.ts";
-import { RecordingTransport, VirtualClock } from "./_harness.ts";
+import { RecordingTransport, VirtualClock } from "./tests/_harness.ts";
 import { Node } from "./node.ts";
 import { resolveNodeOptions } from "./options.ts";
 import type { NodeOptions } from "./options.ts";

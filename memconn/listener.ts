@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type MemConn, memConnPair } from "../transport/memory_conn.ts";
+import { type MemConn, memConnPair } from "../transport/memory/memory_conn.ts";
 
 /** Options of {@link memListener}. */
 export interface MemListenerOptions {

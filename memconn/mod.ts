@@ -3,8 +3,8 @@
  *
  * @module
  */
-export { memConnPair } from "../transport/memory_conn.ts";
-export type { MemConn, MemConnOptions } from "../transport/memory_conn.ts";
+export { memConnPair } from "../transport/memory/memory_conn.ts";
+export type { MemConn, MemConnOptions } from "../transport/memory/memory_conn.ts";
 export { memListener } from "./listener.ts";
 export type { MemListener, MemListenerOptions, MemWaitOptions } from "./listener.ts";
 export { memFetch } from "./fetch.ts";

@@ -12,15 +12,15 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { internalsOf } from "../cluster/internals.ts";
 import { hostPort, splitHostPort } from "../kit/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { ServerCertificates } from "../transport/http2/credentials.ts";
+import { ServerCertificates } from "../transport/tls/credentials.ts";
 import {
   clientsAsked,
   credentialsOf,
   hold,
   isAdmitted,
-} from "../transport/http2/server_sockets.ts";
+} from "../transport/server/server_sockets.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
-import type { Listener, ServerTlsOptions } from "../transport/listen.ts";
+import type { Listener, ServerTlsOptions } from "../transport/server/listen.ts";
 import { type MigrationHandler, migrationHandler } from "./handler.ts";
 import { ACTION, checkOptions, type MigrationOptions } from "./context.ts";
 

@@ -5,7 +5,7 @@
  */
 import { type Clock, systemClock } from "../kit/clock.ts";
 import { cryptoRandom } from "../kit/random.ts";
-import type { NodeEventMap } from "../membership/events.ts";
+import type { NodeEventMap } from "../membership/view/events.ts";
 import type { TypedEventTarget } from "../kit/typed_event_target.ts";
 import type { Peer } from "../shard/peer.ts";
 import type { Prng } from "./core/options.ts";

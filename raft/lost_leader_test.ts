@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { type NodeEventMap } from "../membership/events.ts";
+import { type NodeEventMap } from "../membership/view/events.ts";
 import { TypedEventTarget } from "../kit/typed_event_target.ts";
 import type { Peer } from "../shard/peer.ts";
 import { Group } from "./node/_harness_nodes.ts";

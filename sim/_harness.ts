@@ -2,10 +2,10 @@
 import { sharder } from "../shard/sharder.ts";
 import { ring } from "../shard/ring.ts";
 import type { Peer } from "../shard/peer.ts";
-import { Network } from "./network.ts";
+import { Network } from "./network/network.ts";
 import type { Facts, Life, Packet } from "./observation.ts";
 import { Simulation } from "./simulation.ts";
-import type { Weather } from "./weather.ts";
+import type { Weather } from "./network/conditions.ts";
 
 /** A life without a process. */
 export type FakeLife = { -readonly [Key in keyof Life]: Life[Key] };

@@ -2,8 +2,8 @@ import type { Address, GossipStrategy } from "../gossip/strategy.ts";
 import type { Algorithm } from "../shard/placement.ts";
 import type { Peer, PeerState } from "../shard/peer.ts";
 import { Hub } from "./hub.ts";
-import { MemberProcess } from "./member_process.ts";
-import { Network, type NetworkOptions } from "./network.ts";
+import { MemberProcess } from "./process/member_process.ts";
+import { Network, type NetworkOptions } from "./network/network.ts";
 import type { Ending, Facts, Life, Watcher } from "./observation.ts";
 import { Simulation } from "./simulation.ts";
 

@@ -1,7 +1,7 @@
 import type { Prng } from "../kit/pure/prng.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Details } from "./plan.ts";
-import type { Skies } from "./weather.ts";
+import type { Details } from "./campaign/plan.ts";
+import type { Skies } from "./network/conditions.ts";
 
 /** What a fault may know when it draws itself. */
 export interface Scope {

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { generationTag } from "../gossip/swim/generation.ts";
-import { VERSIONS } from "../gossip/swim/member.ts";
+import { generationTag } from "../gossip/swim/members/generation.ts";
+import { VERSIONS } from "../gossip/swim/members/member.ts";
 import type { PacketMessage, PushNodeState } from "../gossip/swim/messages.ts";
 import { swimSettings } from "../gossip/swim/options.ts";
 import { encodeMessage } from "../gossip/swim/wire/messages_codec.ts";

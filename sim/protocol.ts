@@ -9,9 +9,9 @@ import type { Prng } from "../kit/pure/prng.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Fault } from "./fault.ts";
 import type { Watcher } from "./observation.ts";
-import type { Plan } from "./plan.ts";
-import type { Outcome } from "./play.ts";
-import type { SituationCounter } from "./situations.ts";
+import type { Plan } from "./campaign/plan.ts";
+import type { Outcome } from "./campaign/play.ts";
+import type { SituationCounter } from "./campaign/situations.ts";
 
 /** Settings of a protocol, as plain data: what a plan holds, prints and replays. */
 export type Settings = { readonly [name: string]: string | number | boolean };

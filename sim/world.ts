@@ -3,7 +3,7 @@ import { swim } from "../gossip/swim/swim.ts";
 import type { Algorithm } from "../shard/placement.ts";
 import { ring } from "../shard/ring.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
-import type { MemberProcess } from "./member_process.ts";
+import type { MemberProcess } from "./process/member_process.ts";
 import { ViolationError } from "./violation.ts";
 import { Member, type WorldNode } from "./world_node.ts";
 

@@ -1,10 +1,10 @@
 import type { Address } from "../gossip/strategy.ts";
-import type { Observer } from "../membership/observers.ts";
+import type { Observer } from "../membership/view/observers.ts";
 import type { Key } from "../shard/key.ts";
 import type { Operation, Peer, PeerState } from "../shard/peer.ts";
 import type { LookupOptions } from "../shard/placement.ts";
 import type { Cluster } from "./cluster.ts";
-import type { MemberProcess } from "./member_process.ts";
+import type { MemberProcess } from "./process/member_process.ts";
 
 /** One node of a `World`. It survives its processes: a crash ends one, a restart begins another. */
 export interface WorldNode {

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { swim } from "../gossip/swim/swim.ts";
-import { participantObserver } from "../membership/observers.ts";
+import { participantObserver } from "../membership/view/observers.ts";
 import { ViolationError } from "./violation.ts";
 import { type World, world, type WorldOptions } from "./world.ts";
 

@@ -7,7 +7,7 @@ import { encodeHex } from "@std/encoding";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { fuzzInput, type FuzzTarget, fuzzTargets } from "../gossip/swim/wire/_harness_fuzz.ts";
-import { fuzzTargets as scuttlebuttTargets } from "../gossip/scuttlebutt/_harness_fuzz.ts";
+import { fuzzTargets as scuttlebuttTargets } from "../gossip/scuttlebutt/tests/_harness_fuzz.ts";
 import { raftTargets } from "../raft/wire/_harness_fuzz.ts";
 import { help, understood, usage, whole } from "./usage.ts";
 import { seeded } from "../kit/pure/_harness_seeded.ts";

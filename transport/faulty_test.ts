@@ -4,12 +4,12 @@ import { RaftNode } from "../raft/node/raft_node.ts";
 import { MemorySnapshotStore } from "../raft/snapshot/memory_snapshot_store.ts";
 import { MemoryLogStore } from "../raft/wal/memory_log_store.ts";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { transportConformance } from "./_conformance.ts";
-import { http2Fixture } from "./_harness.ts";
+import { transportConformance } from "./tests/_conformance.ts";
+import { http2Fixture } from "./tests/_harness.ts";
 import { faulty } from "./faulty.ts";
-import { listen } from "./listen.ts";
-import { until } from "./_harness_conformance.ts";
-import { memoryNetwork } from "./memory.ts";
+import { listen } from "./server/listen.ts";
+import { until } from "./tests/_harness_conformance.ts";
+import { memoryNetwork } from "./memory/memory.ts";
 import {
   type Conn,
   ConnResetError,

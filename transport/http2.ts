@@ -5,11 +5,11 @@
  */
 import type { Hono as App } from "hono";
 import { type Counters, counters } from "./_counters.ts";
-import { Dialled, type Life } from "./_dialled.ts";
-import { framed } from "./_framed.ts";
+import { Dialled, type Life } from "./conn/dialled.ts";
+import { framed } from "./conn/framed.ts";
 import { Negotiator } from "./http1/negotiator.ts";
 import { Acceptor } from "./http2/acceptor.ts";
-import { suspicionOf } from "./http2/certificate_fault.ts";
+import { suspicionOf } from "./tls/certificate_fault.ts";
 import type { Called } from "./http2/client.ts";
 import {
   type Http2Options,

@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assertRejects, assertThrows } from "@std/assert";
-import { memoryNetwork } from "./memory.ts";
+import { memoryNetwork } from "./memory/memory.ts";
 import { shareTransport } from "./shared.ts";
 import { UnreachableError } from "./transport.ts";
 

@@ -5,10 +5,10 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { closedLoop } from "../objects/load.ts";
-import type { Usage } from "../objects/program.ts";
+import type { Usage } from "../../tests/support/program.ts";
 import { head, MIB, row } from "../objects/table.ts";
-import type { Copies } from "./copies.ts";
-import { CALLERS, type Visitors } from "./visitors.ts";
+import type { Copies } from "../../tests/support/app/copies.ts";
+import { CALLERS, type Visitors } from "../../tests/support/app/visitors.ts";
 
 const SAMPLES = 30;
 const REQUESTS_PER_SECOND = 600;

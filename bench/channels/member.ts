@@ -1,7 +1,7 @@
 /** A member that publishes and subscribes. */
 import { type Channel, channel } from "../../messaging/mod.ts";
-import { cluster, member } from "../../store/processes/_harness_member.ts";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { cluster, member } from "../../tests/support/store_member.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 import { type Event, loadOn } from "./load.ts";
 
 let events: Channel<Event>;

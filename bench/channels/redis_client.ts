@@ -1,5 +1,5 @@
 /** An application that publishes and subscribes with ioredis. The commands of one turn share a pipeline. */
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 import { requirePeer } from "../objects/peers/packages.ts";
 import { loadOn } from "./load.ts";
 

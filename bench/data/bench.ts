@@ -1,6 +1,6 @@
 /** What the parts of the benchmark share. */
-import type { MemberStart } from "../../store/processes/_harness_member.ts";
-import { Remote } from "../../store/processes/_harness_remote.ts";
+import type { MemberStart } from "../../tests/support/store_member.ts";
+import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { median } from "../raft/results.ts";
 import type { Done } from "./load.ts";

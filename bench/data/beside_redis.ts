@@ -1,4 +1,4 @@
-import { Remote } from "../../store/processes/_harness_remote.ts";
+import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
 import type { Done } from "./load.ts";

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { Remote } from "../../store/processes/_harness_remote.ts";
+import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
 import type { functions } from "./http_server.ts";

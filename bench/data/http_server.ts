@@ -1,8 +1,8 @@
 /** One Hono route, served by `listen()` or by `@hono/node-server`. Neither replaces globals. */
 import { serve } from "@hono/node-server";
 import { Hono } from "hono";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
-import { listen } from "../../transport/listen.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
+import { listen } from "../../transport/server/listen.ts";
 
 const { fetch } = new Hono().get("/:id", (c) => c.text(`page ${c.req.param("id")}`));
 

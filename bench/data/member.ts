@@ -6,8 +6,8 @@ import { Readable, Writable } from "node:stream";
 import { setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
 import { internalsOf } from "../../cluster/internals.ts";
-import { cluster, member } from "../../store/processes/_harness_member.ts";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { cluster, member } from "../../tests/support/store_member.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 import { ENTRY_OVERHEAD_BYTES } from "../../store/table/table.ts";
 import { type Done, flatOut, randomText, steadily, VALUE } from "./load.ts";
 

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:http2";
 import type { Readable, Writable } from "node:stream";
 import { setImmediate } from "node:timers";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 import { flatOut, VALUE } from "./load.ts";
 
 const WRITE = 1, DONE = 2, APPEND = 3, ACK = 4;

@@ -1,5 +1,5 @@
 /** What metrics and tracing cost the write rate. */
-import { Remote } from "../../store/processes/_harness_remote.ts";
+import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
 import type { functions } from "./observed_member.ts";

@@ -1,8 +1,8 @@
 /** A member with the OpenTelemetry SDK, whose writes are observed or not. */
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { internalsOf } from "../../cluster/internals.ts";
-import { cluster, member } from "../../store/processes/_harness_member.ts";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { cluster, member } from "../../tests/support/store_member.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 import { CallStats } from "../../store/stats.ts";
 import { type Done, flatOut, VALUE } from "./load.ts";
 

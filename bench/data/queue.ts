@@ -1,6 +1,6 @@
 /** `queue` on three members, beside BullMQ in three processes on one Redis without replicas or persistence. */
 import { setTimeout } from "node:timers/promises";
-import { Remote } from "../../store/processes/_harness_remote.ts";
+import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { installPeers } from "../objects/peers/packages.ts";
 import { startRedis } from "../objects/redis.ts";

@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { Remote } from "../../store/processes/_harness_remote.ts";
+import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import type { Bench } from "./bench.ts";
 import type { functions } from "./redis_client.ts";

@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import { setImmediate } from "node:timers";
 import { Queue } from "../../kit/pure/queue.ts";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 import { flatOut, randomText, VALUE } from "./load.ts";
 
 interface Batch extends PromiseWithResolvers<string> {

@@ -3,7 +3,7 @@ import { Hono } from "hono";
 import process from "node:process";
 import { Cluster, raft } from "../../cluster/mod.ts";
 import { objects } from "../../objects/mod.ts";
-import { listen } from "../../transport/listen.ts";
+import { listen } from "../../transport/server/listen.ts";
 
 const [name, root, ...all] = process.argv.slice(2) as [string, string, ...string[]];
 const cluster = await Cluster.join({

@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Protocol } from "./clients.ts";
 import { Fleet } from "./fleet.ts";
 import { type Timing, timingOf } from "./load.ts";
-import { Program, type Usage } from "./program.ts";
+import { Program, type Usage } from "../../tests/support/program.ts";
 import { startRedis } from "./redis.ts";
 import { head, MIB, row, type Run, sum, timed } from "./table.ts";
 

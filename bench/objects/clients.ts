@@ -5,7 +5,7 @@ import { WebSocket } from "ws";
 import { serveCommands } from "./commands.ts";
 import { forEachBelow, openLoop, timingOf } from "./load.ts";
 import { requirePeer } from "./peers/packages.ts";
-import { eventually } from "./program.ts";
+import { eventually } from "../../tests/support/program.ts";
 
 type Send = (text: string) => void;
 

@@ -1,6 +1,6 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { ANSWER, type Usage } from "./program.ts";
+import { ANSWER, type Usage } from "../../tests/support/program.ts";
 
 function usage(): Usage {
   const { user, system } = process.cpuUsage();

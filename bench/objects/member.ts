@@ -8,7 +8,7 @@ import { serveCommands } from "./commands.ts";
 import type { Settings } from "./fleet.ts";
 import { counter, document, journal, limit, pipe, room } from "./kinds.ts";
 import { forEachBelow, loadCommands } from "./load.ts";
-import { eventually } from "./program.ts";
+import { eventually } from "../../tests/support/program.ts";
 
 const settings: Settings = JSON.parse(env.SETTINGS!);
 const { name, seeds, dir, leaseMs = 2_500, partitions = 64 } = settings;

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { eventually, Program, type Usage } from "./program.ts";
+import { eventually, Program, type Usage } from "../../tests/support/program.ts";
 
 /** One Redis without replicas. */
 export interface Redis extends AsyncDisposable {

@@ -8,7 +8,7 @@ import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { Cluster, raft } from "../../mod.ts";
 import { objects } from "../../objects/mod.ts";
-import { serveCalls } from "../../store/processes/_harness_remote.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 
 /** What all members share. */
 export interface Settings {

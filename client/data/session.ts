@@ -9,7 +9,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import { decodeError } from "../../objects/wire/errors.ts";
-import { dialWithin } from "../../transport/dial_within.ts";
+import { dialWithin } from "../../transport/conn/dial_within.ts";
 import { http2 } from "../../transport/http2.ts";
 import { NotServedError, Protocols } from "../../transport/protocols/protocols.ts";
 import { SecretError, secured } from "../../transport/rpc/secret.ts";

@@ -7,10 +7,10 @@ import process from "node:process";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { needs } from "../../tests/_needs.ts";
-import { listen } from "../../transport/listen.ts";
+import { listen } from "../../transport/server/listen.ts";
 import { Cluster } from "../cluster.ts";
 import { raft } from "../../coordination/coordination.ts";
-import { eventually, Program } from "../../bench/objects/program.ts";
+import { eventually, Program } from "../../tests/support/program.ts";
 import { testTls } from "../http/_harness.ts";
 
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

@@ -4,7 +4,7 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { endToEnd } from "../../transport/_headers.ts";
+import { endToEnd } from "../../transport/server/headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import type { ClusterView, Member } from "../../coordination/view.ts";
 import type { ForwardOutcome } from "./counts.ts";

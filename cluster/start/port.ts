@@ -14,7 +14,7 @@ import {
   type ListenOptions,
   listenWith,
   type ServerTlsOptions,
-} from "../../transport/listen.ts";
+} from "../../transport/server/listen.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
 import { listenHost } from "./listen_host.ts";
 

@@ -15,7 +15,7 @@ import { once } from "node:events";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { Started } from "../../cli/_harness.ts";
-import { listen } from "../../transport/listen.ts";
+import { listen } from "../../transport/server/listen.ts";
 import { needs } from "../../tests/_needs.ts";
 import { eventually, formed, Machine, mainFile, report, serversOf } from "./_harness.ts";
 

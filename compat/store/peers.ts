@@ -3,7 +3,7 @@ import type { ReplicaRequest, ReplicaResponse } from "../../store/core/messages.
 import type { Operation, Result } from "../../store/core/operation.ts";
 import type { Envelope } from "../../store/wire/methods.ts";
 import type { PeerHandlers, Peers } from "../../store/wire/peers.ts";
-import { JsonRpc } from "../transport/json_rpc.ts";
+import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Transport } from "../../transport/transport.ts";
 import {
   decodeRequest,

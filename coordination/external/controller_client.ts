@@ -6,7 +6,7 @@
 import { within } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
-import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Holder } from "./controller_key.ts";
 import type { Election } from "./election.ts";
 

@@ -13,7 +13,7 @@ import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { ControllerInfo, Strategy } from "../strategy.ts";
-import { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { Election } from "./election.ts";
 import { LocalState } from "./local_state.ts";

@@ -18,7 +18,7 @@ import {
 import { MemberRoster } from "./core/roster.ts";
 import { idOf, OWN_SESSION, StateBuilder } from "./core/state.ts";
 import { GossipJoin } from "./join.ts";
-import { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Strategy, StrategyOptions } from "../strategy.ts";
 
 /** The gossip key of a member's announcement. */

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { Inbox } from "../../transport/_inbox.ts";
+import { Inbox } from "../../transport/conn/inbox.ts";
 import { type Conn, ConnResetError } from "../../transport/transport.ts";
 import type { SimNetwork, SimTransport } from "./network.ts";
 

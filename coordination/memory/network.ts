@@ -5,7 +5,7 @@
  * @module
  */
 import type { Prng } from "../../kit/pure/prng.ts";
-import { handOver } from "../../transport/_hand_over.ts";
+import { handOver } from "../../transport/conn/hand_over.ts";
 import {
   type Conn,
   type DialOptions,

@@ -7,7 +7,7 @@ import { ClusterError } from "../errors.ts";
 import { type Candidate, Candidates } from "../seeds/candidates.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
-import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
 import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
 import { type Hello, readHello } from "../core/bootstrap/hello.ts";

@@ -1,4 +1,4 @@
-import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Controller } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { pause } from "../../kit/pause.ts";

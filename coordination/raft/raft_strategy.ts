@@ -7,7 +7,7 @@ import { abortable } from "@std/async";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
-import { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";

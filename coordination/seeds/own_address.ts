@@ -1,7 +1,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Transport } from "../../transport/transport.ts";
-import { JsonRpc } from "../../compat/transport/json_rpc.ts";
+import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 
 /** Options of {@link assertOwnAddress}. */
 export interface OwnAddressOptions {

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually, Program } from "../../bench/objects/program.ts";
+import { eventually, Program } from "../../tests/support/program.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 
 /** One copy of an example. */

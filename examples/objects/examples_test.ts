@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import type { Page } from "playwright-core";
-import { eventually } from "../../bench/objects/program.ts";
+import { eventually } from "../../tests/support/program.ts";
 import { needsBrowser, openBrowser } from "../../tests/_harness_browser.ts";
 import { needs } from "../../tests/_needs.ts";
 import { type Copy, ownsAny, withCopies } from "./_harness.ts";

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { Connection } from "../../bench/app/connection.ts";
-import { startCopies } from "../../bench/app/copies.ts";
-import { openSocket } from "../../bench/app/visitors.ts";
-import { eventually } from "../../bench/objects/program.ts";
+import { Connection } from "../../tests/support/app/connection.ts";
+import { startCopies } from "../../tests/support/app/copies.ts";
+import { openSocket } from "../../tests/support/app/visitors.ts";
+import { eventually } from "../../tests/support/program.ts";
 import { needsBrowser, openBrowser } from "../../tests/_harness_browser.ts";
 import { needs } from "../../tests/_needs.ts";
 

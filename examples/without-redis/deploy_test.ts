@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { setTimeout as pace } from "node:timers/promises";
-import { Connection } from "../../bench/app/connection.ts";
-import { eventually, Program } from "../../bench/objects/program.ts";
+import { Connection } from "../../tests/support/app/connection.ts";
+import { eventually, Program } from "../../tests/support/program.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 

@@ -1,5 +1,5 @@
 import type { GossipContext } from "../strategy.ts";
-import { parseAddress } from "../swim/address.ts";
+import { parseAddress } from "../swim/members/address.ts";
 import { MAX_LABEL_BYTES } from "./wire/codec.ts";
 import { utf8Length } from "./wire/lengths.ts";
 

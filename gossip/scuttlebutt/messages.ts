@@ -1,4 +1,4 @@
-import type { Entry } from "./model.ts";
+import type { Entry } from "./state/model.ts";
 
 /** One line of a digest: what its sender holds of one node. */
 export interface DigestEntry {

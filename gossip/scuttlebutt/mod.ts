@@ -9,7 +9,13 @@ export { ScuttlebuttCore } from "./core.ts";
 export type { ScuttlebuttOptions, ScuttlebuttSettings } from "./options.ts";
 export type { ExchangeResult, ScuttlebuttStats } from "./stats.ts";
 export type { DurationStats } from "../../kit/pure/durations.ts";
-export type { Entry, LocalWrite, NodeMetadata, NodeState, ScuttlebuttEvent } from "./model.ts";
+export type {
+  Entry,
+  LocalWrite,
+  NodeMetadata,
+  NodeState,
+  ScuttlebuttEvent,
+} from "./state/model.ts";
 export type {
   Block,
   DigestEntry,

@@ -1,11 +1,11 @@
 import type { Address } from "../strategy.ts";
-import type { DigestPager } from "./digest.ts";
-import type { Lack } from "./delta.ts";
+import type { DigestPager } from "./exchange/digest.ts";
+import type { Lack } from "./exchange/delta.ts";
 import type { Block, DigestEntry, Packet, Prefix, Source, StreamMessage } from "./messages.ts";
 import type { ScuttlebuttSettings } from "./options.ts";
-import type { Self } from "./self.ts";
+import type { Self } from "./state/self.ts";
 import type { Counts } from "./stats.ts";
-import type { NodeTable } from "./table.ts";
+import type { NodeTable } from "./state/table.ts";
 import type { Turn } from "./turn.ts";
 import { encodeFrame } from "./wire/codec.ts";
 

@@ -1,5 +1,5 @@
 import type { DurationStats } from "../../kit/pure/durations.ts";
-import type { ScuttlebuttEvent } from "./model.ts";
+import type { ScuttlebuttEvent } from "./state/model.ts";
 
 /**
  * What became of an exchange by stream that this node began:

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { addressOf, block, entry, LABEL, listed, Solo, source } from "./_harness.ts";
+import { addressOf, block, entry, LABEL, listed, Solo, source } from "./tests/_harness.ts";
 import { REJECT_OVERLOADED, type StreamMessage } from "./messages.ts";
 
 const none = { answered: 0, self: 0, overloaded: 0, unreachable: 0, cluster: 0, name: 0 };

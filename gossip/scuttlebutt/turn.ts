@@ -1,6 +1,6 @@
 import type { GossipCounter, GossipEffect } from "../strategy.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import type { ScuttlebuttEvent } from "./model.ts";
+import type { ScuttlebuttEvent } from "./state/model.ts";
 
 /** Refusals that one step reports. */
 const MAX_REFUSALS = 256;

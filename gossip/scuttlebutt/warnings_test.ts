@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import type { GossipEffect } from "../strategy.ts";
-import { block, entry, listed, Solo } from "./_harness.ts";
+import { block, entry, listed, Solo } from "./tests/_harness.ts";
 
 const SWEEP_MS = 6000;
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import type { Hono } from "hono";
-import { worlds } from "../../membership/_harness_world.ts";
+import { worlds } from "../tests/_harness_world.ts";
 import type { Status } from "../../dashboard/status.ts";
 
 const statusOf = async (page: Hono): Promise<Status> =>

@@ -4,7 +4,7 @@
  * @module
  */
 import { misuse } from "../../kit/pure/options.ts";
-import { assertSendable, relayedHeaders } from "../../transport/_headers.ts";
+import { assertSendable, relayedHeaders } from "../../transport/server/headers.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
 
 /** Bounds the measuring of a stream that produces small chunks without ever waiting. */

@@ -6,7 +6,7 @@
 import { HTTPException } from "hono/http-exception";
 import { ClusterError } from "../../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../../store/values.ts";
-import { relayedHeaders } from "../../transport/_headers.ts";
+import { relayedHeaders } from "../../transport/server/headers.ts";
 import { joined } from "../../transport/_joined.ts";
 import { headersOf, listOf, type Message } from "./messages.ts";
 

@@ -5,7 +5,7 @@
  */
 import { setImmediate } from "node:timers";
 import type { Clock } from "../../kit/clock.ts";
-import { memoryNetwork } from "../../transport/memory.ts";
+import { memoryNetwork } from "../../transport/memory/memory.ts";
 import {
   type Conn,
   type DialOptions,

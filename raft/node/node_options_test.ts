@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { memoryNetwork } from "../../transport/memory.ts";
+import { memoryNetwork } from "../../transport/memory/memory.ts";
 import { Journal } from "./_harness_nodes.ts";
 import { COMMAND_OVERHEAD_BYTES, createCore } from "../driver/core_adapter.ts";
 import type { Entry } from "../core/entry.ts";

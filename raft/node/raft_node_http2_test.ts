@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Node, swim } from "../../mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import { http2, type Http2Transport } from "../../transport/http2.ts";
-import { listen, type Listener } from "../../transport/listen.ts";
+import { listen, type Listener } from "../../transport/server/listen.ts";
 import { shareTransport } from "../../transport/shared.ts";
 import { Journal, line } from "./_harness_nodes.ts";
 import { RaftNode } from "./raft_node.ts";

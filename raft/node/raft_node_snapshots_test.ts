@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { abc, Group, line, wrapped } from "./_harness_nodes.ts";
-import { SimDisk } from "../../sim/disk.ts";
+import { SimDisk } from "../../sim/disk/disk.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import type { SnapshotStore } from "../log_store.ts";
 import { FileSnapshotStore } from "../snapshot/file_snapshot_store.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { type ClientTlsOptions, http2 } from "../../transport/http2.ts";
-import { listen } from "../../transport/listen.ts";
+import { listen } from "../../transport/server/listen.ts";
 import { Journal, line } from "./_harness_nodes.ts";
 import { RaftNode } from "./raft_node.ts";
 import { MemorySnapshotStore } from "../snapshot/memory_snapshot_store.ts";

@@ -4,7 +4,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { setImmediate } from "node:timers";
-import { drawnCrash, loseAll, SimDisk } from "../../sim/disk.ts";
+import { drawnCrash, loseAll, SimDisk } from "../../sim/disk/disk.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { needs } from "../../tests/_needs.ts";
 import { SnapshotCorruptError } from "../storage_error.ts";

@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { type CrashPolicy, drawnCrash, keepAll, loseAll, SimDisk } from "../../sim/disk.ts";
+import { type CrashPolicy, drawnCrash, keepAll, loseAll, SimDisk } from "../../sim/disk/disk.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { entriesFrom, entryAt, hard, persistOf, plain, snapshotAt } from "../wal/_conformance.ts";
 import { filesOn } from "../wal/_harness_files.ts";

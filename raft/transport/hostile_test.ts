@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { fuzzInput } from "../../gossip/swim/wire/_harness_fuzz.ts";
 import { needs } from "../../tests/_needs.ts";
 import { http2 } from "../../transport/http2.ts";
-import { listen } from "../../transport/listen.ts";
+import { listen } from "../../transport/server/listen.ts";
 import type { Conn } from "../../transport/transport.ts";
 import { Journal, line } from "../node/_harness_nodes.ts";
 import type { Message } from "../core/message.ts";

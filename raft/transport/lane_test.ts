@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
-import { memConnPair } from "../../transport/memory_conn.ts";
+import { memConnPair } from "../../transport/memory/memory_conn.ts";
 import { Bench } from "../driver/_harness.ts";
 import { EMPTY_BODY, MAX_VERSION } from "../wire/frame.ts";
 import { FrameReader } from "./frames.ts";

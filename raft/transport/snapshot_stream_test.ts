@@ -1,6 +1,6 @@
 import { assert } from "@std/assert";
 import { describe, it } from "node:test";
-import { memoryNetwork } from "../../transport/memory.ts";
+import { memoryNetwork } from "../../transport/memory/memory.ts";
 import { end, stored } from "./_harness.ts";
 
 describe("raft transport snapshots", () => {

@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { settle, VirtualClock } from "../../membership/_harness.ts";
+import { settle, VirtualClock } from "../../membership/tests/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { http2 } from "../../transport/http2.ts";
-import { listen } from "../../transport/listen.ts";
-import { memoryNetwork } from "../../transport/memory.ts";
+import { listen } from "../../transport/server/listen.ts";
+import { memoryNetwork } from "../../transport/memory/memory.ts";
 import { shareTransport } from "../../transport/shared.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { SnapshotSink } from "../log_store.ts";

@@ -1,5 +1,5 @@
 /** A simulated disk as a file system, for the stores that are driven with promises. */
-import { DiskFault, type SimDisk } from "../../sim/disk.ts";
+import { DiskFault, type SimDisk } from "../../sim/disk/disk.ts";
 import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 
 /** Paths are names on the disk, as they are. */

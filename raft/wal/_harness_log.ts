@@ -1,9 +1,9 @@
 /** A log that is written, crashed and read back on a simulated disk, next to a model of what it must say. */
 import { assert, assertEquals } from "@std/assert";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { type CrashPolicy, drawnCrash, keepAll, loseAll, SimDisk } from "../../sim/disk.ts";
+import { type CrashPolicy, drawnCrash, keepAll, loseAll, SimDisk } from "../../sim/disk/disk.ts";
 import { between, chance } from "../../sim/draw.ts";
-import { LogOnDisk } from "../../sim/log_on_disk.ts";
+import { LogOnDisk } from "../../sim/disk/log_on_disk.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type { Persist, RecoveredLog } from "../log_store.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { SimDisk } from "../../sim/disk.ts";
+import { SimDisk } from "../../sim/disk/disk.ts";
 import type { LockOwner, ProcessTable } from "../../kit/lock/process_table.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "./_harness_files.ts";

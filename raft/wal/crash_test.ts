@@ -1,8 +1,8 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { keepAll, type SimDisk } from "../../sim/disk.ts";
+import { keepAll, type SimDisk } from "../../sim/disk/disk.ts";
 import { chance } from "../../sim/draw.ts";
-import { LogOnDisk } from "../../sim/log_on_disk.ts";
+import { LogOnDisk } from "../../sim/disk/log_on_disk.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { livesOf, LogLives, smallLog } from "./_harness_log.ts";
 

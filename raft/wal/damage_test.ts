@@ -6,8 +6,8 @@ import { entriesFrom, hard, persistOf } from "./_conformance.ts";
 import { LogModel, smallLog } from "./_harness_log.ts";
 import { BatchBuffer, BatchReader, saltOf } from "./core/batch.ts";
 import { castagnoli, ieee } from "./core/checksum.ts";
-import { LogOnDisk } from "../../sim/log_on_disk.ts";
-import { SECTOR_BYTES, SimDisk } from "../../sim/disk.ts";
+import { LogOnDisk } from "../../sim/disk/log_on_disk.ts";
+import { SECTOR_BYTES, SimDisk } from "../../sim/disk/disk.ts";
 import { recoverWal, type WalRecovery } from "./core/recover.ts";
 import { decodeSegmentHeader, encodeSegmentHeader } from "./core/segment.ts";
 

@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { loseAll } from "../../sim/disk.ts";
+import { loseAll } from "../../sim/disk/disk.ts";
 import { StoragePoisonedError } from "../storage_error.ts";
 import { entriesFrom, persistOf } from "./_conformance.ts";
 import { newDisk, onDisk } from "./_harness_store.ts";

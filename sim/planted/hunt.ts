@@ -1,4 +1,4 @@
-import { campaign, drawn, type Failure } from "../campaign.ts";
+import { campaign, drawn, type Failure } from "../campaign/campaign.ts";
 import type { AnyProtocol } from "../protocol.ts";
 import type { PlantedBug } from "./patch.ts";
 

@@ -7,11 +7,11 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A delta that begins above what is held is applied all the same.",
     caughtBy: ["prefix"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "} else if (block.from > record.version) {",
       replace: "} else if (block.from < 0) {",
     }, {
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "if (block.from > 0) return this.#refuseGap(block, 0);",
       replace: "",
     }],
@@ -21,7 +21,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "An entry that is older than what is held is applied again.",
     caughtBy: ["prefix", "versions-grow", "events-replay"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "if (entry.version <= record.version) continue;",
       replace: "if (entry.version === record.version) continue;",
     }],
@@ -31,7 +31,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "The marker of a compaction removes nothing.",
     caughtBy: ["prefix"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "record.removeUpTo(Number(entry.value))",
       replace: "record.removeUpTo(-1)",
     }],
@@ -41,7 +41,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A compaction forgets the key that was written last.",
     caughtBy: ["own-keys", "prefix", "maps-agree"],
     patches: [{
-      file: "scuttlebutt/self.ts",
+      file: "scuttlebutt/state/self.ts",
       search: "for (const { key, value, internal } of kept) this.#put(",
       replace: "for (const { key, value, internal } of kept.slice(0, -1)) this.#put(",
     }],
@@ -51,7 +51,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "An entry that does not fit is left out, and later ones are sent around it.",
     caughtBy: ["prefix"],
     patches: [{
-      file: "scuttlebutt/delta.ts",
+      file: "scuttlebutt/exchange/delta.ts",
       search: "      if (bytes > (this.#entries.length === 0 ? most : share)) break;\n",
       replace:
         "      if (bytes > (this.#entries.length === 0 ? most : share)) {\n        const after = record.next(next.entry.version);\n        if (after === undefined) break;\n        next = after;\n        continue;\n      }\n",
@@ -62,7 +62,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "What is too large for packets is not fetched by a stream.",
     caughtBy: ["maps-agree", "converges"],
     patches: [{
-      file: "scuttlebutt/packets.ts",
+      file: "scuttlebutt/exchange/packets.ts",
       search: "if (applyDelta(this.#parts, delta)) this.#parts.more(source.addr);",
       replace: "applyDelta(this.#parts, delta);",
     }],
@@ -72,16 +72,16 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A life that was removed is taken in again without a new sign of life.",
     caughtBy: ["no-ghosts", "falls-silent", "maps-agree", "converges"],
     patches: [{
-      file: "scuttlebutt/graveyard.ts",
+      file: "scuttlebutt/state/tombstones.ts",
       search: "return sign.heartbeat <= grave.heartbeat;",
       replace: "return sign.heartbeat < 0;",
     }, {
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search:
         "return !record.down || this.#turn.clock < record.expiry! - this.#settings.downExpiryMs / 2;",
       replace: "return record.version >= 0;",
     }, {
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "    return !record.left && !record.down;\n  }\n\n  /** Whether peers hold more",
       replace: "    return !record.left;\n  }\n\n  /** Whether peers hold more",
     }],
@@ -91,7 +91,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node that hears of a later life of its own name stays at its generation.",
     caughtBy: ["converges", "maps-agree"],
     patches: [{
-      file: "scuttlebutt/self.ts",
+      file: "scuttlebutt/state/self.ts",
       search: "record.generation = generation + 1;",
       replace: "record.generation = Math.max(record.generation, 1);",
     }],
@@ -111,7 +111,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "Only what a node says of itself counts as a sign of its life.",
     caughtBy: ["no-blameless-death", "converges"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "    this.#heard(record, heartbeat);\n    if (entry.left)",
       replace: "    if (entry.left)",
     }],
@@ -121,7 +121,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node that is down does not come back when it is heard.",
     caughtBy: ["converges"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "if (record.down ? !record.heard :",
       replace: "if (record.down ? record.heard || !record.heard :",
     }],
@@ -131,7 +131,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A key that only got a new version is told as if its value had changed.",
     caughtBy: ["events-replay"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "} else if (!live || old.value !== value) {",
       replace: "} else {",
     }],
@@ -141,7 +141,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A tombstone over a key that is not there is told as a deletion.",
     caughtBy: ["events-replay"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "if (live) this.#turn.event(",
       replace: "this.#turn.event(",
     }],
@@ -151,7 +151,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "A key set to the empty text after its deletion stays deleted, as in piko.",
     caughtBy: ["own-keys"],
     patches: [{
-      file: "scuttlebutt/self.ts",
+      file: "scuttlebutt/state/self.ts",
       search: "return entry === undefined || entry.deleted ? undefined : entry;",
       replace: "return entry;",
     }],
@@ -161,7 +161,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "That a node left is told, and forgotten.",
     caughtBy: ["events-replay", "converges"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search: "    record.left = true;\n    record.down = false;",
       replace: "    record.down = false;",
     }],
@@ -171,7 +171,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "The keys of an older life stay when a newer one begins.",
     caughtBy: ["events-replay", "prefix", "versions-grow"],
     patches: [{
-      file: "scuttlebutt/table.ts",
+      file: "scuttlebutt/state/table.ts",
       search:
         "if (record !== undefined) this.#remove(record);\n      record = this.#create(block);",
       replace:
@@ -193,7 +193,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     what: "The digest of an answer is fitted without the delta before it.",
     caughtBy: ["canonical"],
     patches: [{
-      file: "scuttlebutt/packets.ts",
+      file: "scuttlebutt/exchange/packets.ts",
       search: "const digest = this.#digest(room - delta.bytes, wants);",
       replace: "const digest = this.#digest(room, wants);",
     }],

@@ -7,7 +7,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node that hears that it is suspected or dead does not object.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "    own.incarnation = self.raiseIncarnation(accused);",
       replace:
         "    if (accused >= 0) return;\n    own.incarnation = self.raiseIncarnation(accused);",
@@ -18,7 +18,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A broadcast is never carried often enough.",
     caughtBy: ["queues-drain", "bounded"],
     patches: [{
-      file: "swim/broadcast_queue.ts",
+      file: "swim/dissemination/broadcast_queue.ts",
       search: "if (entry.transmits < limit)",
       replace: "if (entry.transmits < limit || limit >= 0)",
     }],
@@ -43,7 +43,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
       "A node that is told of its own death objects with the incarnation that was declared dead.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
-      file: "swim/self.ts",
+      file: "swim/members/self.ts",
       search: "Math.max(this.#incarnation, accused) + 1;",
       replace: "Math.max(this.#incarnation, accused, 1);",
     }],
@@ -53,7 +53,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "Who suspects a node raises its incarnation, to be believed.",
     caughtBy: ["incarnations-grow"],
     patches: [{
-      file: "swim/probe.ts",
+      file: "swim/detection/probe.ts",
       search: 'verdicts.suspect({ type: "suspect", incarnation, node',
       replace: 'verdicts.suspect({ type: "suspect", incarnation: incarnation + 1, node',
     }],
@@ -63,7 +63,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node that hears of its own death believes it.",
     caughtBy: ["view-well-formed"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search:
         "    if (known.name === self.name && !self.leaving) return this.refute(news.incarnation);\n    dissemination.broadcast(known.name, news, finished);",
       replace: "    dissemination.broadcast(known.name, news, finished);",
@@ -74,7 +74,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "What a push/pull tells of nodes is not taken in.",
     caughtBy: ["converges"],
     patches: [{
-      file: "swim/exchanges.ts",
+      file: "swim/dissemination/exchanges.ts",
       search: "mergeNodes(message.nodes, { verdicts, self: self.name });",
       replace: "void [mergeNodes, verdicts, self];",
     }],
@@ -84,7 +84,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A name whose record was collected is believed by whatever echo of it comes.",
     caughtBy: ["no-return"],
     patches: [{
-      file: "swim/collected.ts",
+      file: "swim/members/tombstones.ts",
       search: "if (tombstone === undefined || news.generation === undefined)",
       replace: "if (tombstone === undefined || news.generation !== undefined)",
     }],
@@ -94,11 +94,11 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "News that a node is alive is believed at an older incarnation as well.",
     caughtBy: ["views-grow", "no-return"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "} else if (news.incarnation <= known.incarnation && !evicts) return;",
       replace: "}",
     }, {
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "return news.incarnation <= known.incarnation && known.port",
       replace:
         "return news.incarnation === known.incarnation && known.state === ALIVE && known.port",
@@ -109,11 +109,11 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "News that a node is alive revives a dead one at the incarnation at which it died.",
     caughtBy: ["no-return", "converges"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "} else if (news.incarnation <= known.incarnation && !evicts) return;",
       replace: "} else if (news.incarnation < known.incarnation && !evicts) return;",
     }, {
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "return news.incarnation <= known.incarnation && known.port",
       replace:
         "return (news.incarnation < known.incarnation || known.state === ALIVE) && news.incarnation <= known.incarnation && known.port",
@@ -124,7 +124,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A former life of a name is taken for news of the present one.",
     caughtBy: ["views-grow", "no-return", "converges"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "if (comparable && generation < lived) {",
       replace: "if (comparable && generation < lived && lived < 0) {",
     }],
@@ -144,7 +144,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A suspicion never becomes a death.",
     caughtBy: ["converges"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search:
         'this.dead({ type: "dead", node, incarnation, from: self.name });\n    });\n  }\n\n  #clear',
       replace: "void [node, incarnation, self];\n    });\n  }\n\n  #clear",
@@ -155,7 +155,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A suspicion that was refuted runs on to its end.",
     caughtBy: ["suspected-first"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "    this.#clearSuspicion(member);\n    const port = portOf(news);",
       replace: "    const port = portOf(news);",
     }],
@@ -165,7 +165,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node acknowledges the pings of whoever had its address before.",
     caughtBy: ["converges", "no-return"],
     patches: [{
-      file: "swim/answers.ts",
+      file: "swim/detection/probe_responses.ts",
       search: 'if (ping.node !== "" && ping.node !== self.name) {',
       replace: 'if (ping.node === "" && self.name === "") {',
     }],
@@ -195,7 +195,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "News of a member is queued beside the older news that it replaces.",
     caughtBy: ["bounded", "queues-drain", "views-grow", "no-return", "incarnations-grow"],
     patches: [{
-      file: "swim/broadcast_queue.ts",
+      file: "swim/dissemination/broadcast_queue.ts",
       search: "    this.drop(broadcast.name);\n",
       replace: "    this.#byName.delete(broadcast.name);\n",
     }],
@@ -205,7 +205,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "An older declaration of a node's state replaces a newer one.",
     caughtBy: ["converges", "queues-drain"],
     patches: [{
-      file: "swim/peer_states.ts",
+      file: "swim/members/peer_states.ts",
       search: "if (time < known.time) return undefined;",
       replace: "if (time < 0n) return undefined;",
     }],
@@ -215,7 +215,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "New peers are listed last, not in the order of their names.",
     caughtBy: ["view-well-formed"],
     patches: [{
-      file: "swim/peer_view.ts",
+      file: "swim/members/peer_view.ts",
       search: "this.#sorted.splice(at, replaces ? 1 : 0, ",
       replace: "this.#sorted.splice(replaces ? at : this.#sorted.length, replaces ? 1 : 0, ",
     }],
@@ -225,7 +225,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "An address that does not answer leaves the join that dialled it waiting.",
     caughtBy: ["operations-end", "converges"],
     patches: [{
-      file: "swim/exchanges.ts",
+      file: "swim/dissemination/exchanges.ts",
       search: "    own.join.ended(own.to, reason);",
       replace: "    if (reason !== undefined) return;\n    own.join.ended(own.to, reason);",
     }],
@@ -235,7 +235,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A newer life of a name is kept at the address of the older one.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
-      file: "swim/verdicts.ts",
+      file: "swim/members/transitions.ts",
       search: "    member.address = address;\n    const updated",
       replace: "    if (member.address === '') member.address = address;\n    const updated",
     }],

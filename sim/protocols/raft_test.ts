@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { describePlan, type Plan } from "../plan.ts";
-import { playAny } from "../play.ts";
+import { describePlan, type Plan } from "../campaign/plan.ts";
+import { playAny } from "../campaign/play.ts";
 import regression from "../testdata/regression_raft.json" with { type: "json" };
 import { raft } from "./raft.ts";
 

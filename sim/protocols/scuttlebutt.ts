@@ -12,7 +12,7 @@ import { bounded } from "../invariants/bounded.ts";
 import { noBlamelessDeath } from "../invariants/no_blameless_death.ts";
 import type { Watcher } from "../observation.ts";
 import type { Bounds, Protocol, Settings } from "../protocol.ts";
-import { SITUATIONS } from "../situations.ts";
+import { SITUATIONS } from "../campaign/situations.ts";
 import { agreement } from "./scuttlebutt/agreement.ts";
 import { scuttlebuttFaults } from "./scuttlebutt/faults/all.ts";
 import { memory } from "./scuttlebutt/memory.ts";

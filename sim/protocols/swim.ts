@@ -11,7 +11,7 @@ import { between, chance, oneOf } from "../draw.ts";
 import { faults } from "../faults/all.ts";
 import { invariants } from "../invariants/all.ts";
 import type { Bounds, Protocol, Settings } from "../protocol.ts";
-import { SITUATIONS } from "../situations.ts";
+import { SITUATIONS } from "../campaign/situations.ts";
 import { incarnationsGrow } from "./swim/incarnations_grow.ts";
 import { noReturn } from "./swim/no_return.ts";
 import { SWIM_SITUATIONS, SwimSituations } from "./swim/situations.ts";

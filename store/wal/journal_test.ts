@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "../../raft/wal/_harness_files.ts";
-import { drawnCrash, SimDisk } from "../../sim/disk.ts";
+import { drawnCrash, SimDisk } from "../../sim/disk/disk.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { Replicas } from "../server/replicas.ts";

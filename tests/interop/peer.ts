@@ -12,7 +12,7 @@ import { swim } from "../../gossip/swim/mod.ts";
 import { Node } from "../../membership/mod.ts";
 import type { Operation, Peer, PeerState } from "../../shard/peer.ts";
 import { ring, type Sharder, sharder } from "../../shard/mod.ts";
-import { listen, type Listener } from "../../transport/listen.ts";
+import { listen, type Listener } from "../../transport/server/listen.ts";
 import { algorithm, bench, type BenchRequest } from "./bench_request.ts";
 
 interface Request {

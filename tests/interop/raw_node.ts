@@ -15,7 +15,7 @@ import type {
 import { decodeStateMessage, encodeStateMessage } from "../../gossip/swim/wire/ckit.ts";
 import { encodeMessage, PacketCodec, StreamCodec } from "../../gossip/swim/wire/mod.ts";
 import { VERSIONS } from "../../gossip/swim/wire/versions.ts";
-import { listen, type Listener } from "../../transport/listen.ts";
+import { listen, type Listener } from "../../transport/server/listen.ts";
 import { http2, type Http2Transport } from "../../transport/http2.ts";
 
 /** A message that the raw node heard. */

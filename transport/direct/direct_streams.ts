@@ -7,9 +7,9 @@
 import type { Socket } from "node:net";
 import { hostPort } from "../../kit/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
-import { connectorFor } from "../_connector.ts";
-import { Dialled, type Life } from "../_dialled.ts";
-import { handOver } from "../_hand_over.ts";
+import { connectorFor } from "../conn/connector.ts";
+import { Dialled, type Life } from "../conn/dialled.ts";
+import { handOver } from "../conn/hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
 import type { Conn, Transport, TransportHandlers } from "../transport.ts";
 import { PREFACE } from "./sniff.ts";

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { http2 } from "../http2.ts";
 import { KeepAlive } from "../../kit/keep_alive.ts";
-import { listenWith } from "../listen.ts";
+import { listenWith } from "../server/listen.ts";
 import { UnreachableError } from "../transport.ts";
 import { DirectStreams } from "./direct_streams.ts";
 

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { Inbox } from "../_inbox.ts";
+import { Inbox } from "../conn/inbox.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 

@@ -1,7 +1,7 @@
 import { timeout } from "../../kit/timeout.ts";
-import { connectorFor } from "../_connector.ts";
+import { connectorFor } from "../conn/connector.ts";
 import type { Counters } from "../_counters.ts";
-import type { Life } from "../_dialled.ts";
+import type { Life } from "../conn/dialled.ts";
 import { silent, statusFailure } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import type { Conn } from "../transport.ts";

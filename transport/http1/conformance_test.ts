@@ -7,8 +7,8 @@ import { secureHeaders } from "hono/secure-headers";
 import { timeout } from "hono/timeout";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { transportConformance } from "../_conformance.ts";
-import { nobody } from "../_harness.ts";
+import { transportConformance } from "../tests/_conformance.ts";
+import { nobody } from "../tests/_harness.ts";
 import { http2 } from "../http2.ts";
 import { defaultServer } from "./_harness.ts";
 

@@ -4,10 +4,10 @@ import { bodyLimit } from "hono/body-limit";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { counters } from "../_counters.ts";
-import { CKIT } from "../_harness.ts";
-import { Arrivals, pattern, readExactly, until } from "../_harness_conformance.ts";
+import { CKIT } from "../tests/_harness.ts";
+import { Arrivals, pattern, readExactly, until } from "../tests/_harness_conformance.ts";
 import { http2 } from "../http2.ts";
-import { listen } from "../listen.ts";
+import { listen } from "../server/listen.ts";
 import { ConnResetError, UnreachableError } from "../transport.ts";
 import { defaultServer } from "./_harness.ts";
 import {

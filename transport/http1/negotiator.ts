@@ -7,7 +7,7 @@
  */
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Counters } from "../_counters.ts";
-import type { Life } from "../_dialled.ts";
+import type { Life } from "../conn/dialled.ts";
 import { mayLackHttp2, VersionError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import { type Conn, UnreachableError } from "../transport.ts";

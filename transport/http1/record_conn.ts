@@ -1,6 +1,6 @@
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Counters } from "../_counters.ts";
-import { Inbox } from "../_inbox.ts";
+import { Inbox } from "../conn/inbox.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 import { WINDOW_BYTES } from "./protocol.ts";

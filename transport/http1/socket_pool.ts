@@ -7,9 +7,9 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { timeout } from "../../kit/timeout.ts";
-import type { Connector } from "../_connector.ts";
+import type { Connector } from "../conn/connector.ts";
 import { connectFailure, silent } from "../http2/connect_failure.ts";
-import { sameCredentials } from "../http2/credentials.ts";
+import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "../http2/options.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { UnreachableError } from "../transport.ts";

@@ -6,8 +6,8 @@
 import type { ServerHttp2Stream } from "node:http2";
 import { type Context, Hono } from "hono";
 import type { Counters } from "../_counters.ts";
-import { framed } from "../_framed.ts";
-import { handOver } from "../_hand_over.ts";
+import { framed } from "../conn/framed.ts";
+import { handOver } from "../conn/hand_over.ts";
 import { Accepted } from "../http1/accepted.ts";
 import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/protocol.ts";
 import type { Conn, TransportHandlers } from "../transport.ts";

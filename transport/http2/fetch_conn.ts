@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Inbox } from "../_inbox.ts";
+import { Inbox } from "../conn/inbox.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 
 const READ_AHEAD_BYTES = 64 * 1024;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Http2Stream } from "node:http2";
-import { Inbox } from "../_inbox.ts";
+import { Inbox } from "../conn/inbox.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 import { CANCEL } from "./protocol.ts";
 

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
 import { needs } from "../../tests/_needs.ts";
-import { readAll } from "../_harness_conformance.ts";
+import { readAll } from "../tests/_harness_conformance.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 
 describe("a connection over node:http2", needs("net"), () => {

@@ -5,7 +5,7 @@
  */
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
-import { checkClientTls } from "./credentials.ts";
+import { checkClientTls } from "../tls/credentials.ts";
 
 /** Keys and certificates as PEM text. Replace the object to renew them, never change it. */
 export interface TlsCredentials {

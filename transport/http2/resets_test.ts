@@ -1,7 +1,7 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { needs } from "../../tests/_needs.ts";
-import { rawServer } from "../_harness.ts";
+import { rawServer } from "../tests/_harness.ts";
 import { http2 } from "../http2.ts";
 import { Resets } from "./resets.ts";
 

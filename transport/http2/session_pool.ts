@@ -7,7 +7,7 @@ import { abortable } from "@std/async";
 import { UnreachableError } from "../transport.ts";
 import type { Client, Link } from "./client.ts";
 import { clientFor } from "./client_for.ts";
-import { sameCredentials } from "./credentials.ts";
+import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
 import { Session } from "./session.ts";
 

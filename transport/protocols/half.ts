@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Dialled } from "../_dialled.ts";
+import { Dialled } from "../conn/dialled.ts";
 import type {
   Conn,
   DialOptions,

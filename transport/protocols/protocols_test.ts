@@ -2,8 +2,8 @@ import { describe, it } from "node:test";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deadline } from "@std/async";
 import { needs } from "../../tests/_needs.ts";
-import { transportConformance } from "../_conformance.ts";
-import { http2Fixture } from "../_harness.ts";
+import { transportConformance } from "../tests/_conformance.ts";
+import { http2Fixture } from "../tests/_harness.ts";
 import {
   Arrivals,
   type Fixture,
@@ -11,9 +11,9 @@ import {
   pattern,
   readAll,
   readExactly,
-} from "../_harness_conformance.ts";
-import { listen } from "../listen.ts";
-import { memoryNetwork } from "../memory.ts";
+} from "../tests/_harness_conformance.ts";
+import { listen } from "../server/listen.ts";
+import { memoryNetwork } from "../memory/memory.ts";
 import { shareTransport } from "../shared.ts";
 import { ConnResetError, type Transport, UnreachableError } from "../transport.ts";
 import { named, NotServedError } from "./greeting.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { memoryNetwork } from "../../transport/memory.ts";
+import { memoryNetwork } from "../memory/memory.ts";
 import { SecretError, secured } from "./secret.ts";
 
 function member() {

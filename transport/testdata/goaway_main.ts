@@ -2,8 +2,8 @@
  * A client among peers that leave: 20 sessions of 30 POSTs and a connection each, then GOAWAY on all of them, again and again. Prints
  * what arrived; a runtime that does not survive GOAWAY does not get there.
  */
-import { until } from "../_harness_conformance.ts";
-import { rawServer } from "../_harness_frames.ts";
+import { until } from "../tests/_harness_conformance.ts";
+import { rawServer } from "../tests/_harness_frames.ts";
 import { http2 } from "../mod.ts";
 
 const SESSIONS = 20;

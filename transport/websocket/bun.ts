@@ -4,7 +4,7 @@
  * @module
  */
 import { processWide } from "../../kit/process_wide.ts";
-import type { Handler as RequestHandler } from "../_guard.ts";
+import type { Handler as RequestHandler } from "../server/guard.ts";
 import type { BunServer, SocketListener } from "./env.ts";
 import { handshakeHeaders } from "./handshake.ts";
 import { Heartbeat } from "./heartbeat.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertSendable, endToEnd } from "../_headers.ts";
+import { assertSendable, endToEnd } from "../server/headers.ts";
 
 /** Lists a client's subprotocols, and names the server's choice. */
 export const PROTOCOL_HEADER = "sec-websocket-protocol";

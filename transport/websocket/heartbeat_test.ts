@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { served } from "../../cluster/http/_harness.ts";
 import { rawRequest } from "../../objects/tests/_harness_servers.ts";
 import { needs } from "../../tests/_needs.ts";
-import { listen } from "../listen.ts";
+import { listen } from "../server/listen.ts";
 import { acceptorOf } from "./accept.ts";
 import { Heartbeat } from "./heartbeat.ts";
 import { upgrade } from "./node.ts";

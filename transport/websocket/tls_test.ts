@@ -4,7 +4,7 @@ import { it } from "node:test";
 import { connect } from "node:tls";
 import { HANDSHAKE } from "../../sim/objects/client.ts";
 import { needs } from "../../tests/_needs.ts";
-import { listen } from "../listen.ts";
+import { listen } from "../server/listen.ts";
 import { acceptorOf } from "./accept.ts";
 
 const pem = (name: string) =>

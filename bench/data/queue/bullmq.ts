@@ -1,5 +1,5 @@
 /** A process with a queue of BullMQ, which deletes completed jobs as `queue` does. */
-import { serveCalls } from "../../../store/processes/_harness_remote.ts";
+import { serveCalls } from "../../../tests/support/remote.ts";
 import { requirePeer } from "../../objects/peers/packages.ts";
 import { type Data, loadOf, type Subject } from "./load.ts";
 

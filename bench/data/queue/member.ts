@@ -1,7 +1,7 @@
 /** A member with a queue. */
 import { queue } from "../../../messaging/mod.ts";
-import { cluster, member } from "../../../store/processes/_harness_member.ts";
-import { serveCalls } from "../../../store/processes/_harness_remote.ts";
+import { cluster, member } from "../../../tests/support/store_member.ts";
+import { serveCalls } from "../../../tests/support/remote.ts";
 import { type Data, loadOf, type Subject } from "./load.ts";
 
 let subject: Subject | undefined;

@@ -3,7 +3,7 @@ import { Streams } from "../../../kit/pure/prng.ts";
 import { Fleet } from "../fleet.ts";
 import { JOURNAL_KEEPS } from "../kinds.ts";
 import { http } from "../load.ts";
-import { eventually } from "../program.ts";
+import { eventually } from "../../../tests/support/program.ts";
 
 const JOURNALS = 8;
 

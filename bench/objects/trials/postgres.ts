@@ -7,7 +7,7 @@ import process from "node:process";
 import { freePorts } from "../../../tests/_free_ports.ts";
 import { Fleet } from "../fleet.ts";
 import { installPeers } from "../peers/packages.ts";
-import { eventually, Program } from "../program.ts";
+import { eventually, Program } from "../../../tests/support/program.ts";
 
 /** PostgreSQL is not to be run by root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };

@@ -5,7 +5,7 @@ import { Cluster, raft } from "../../../mod.ts";
 import { serveCommands } from "../commands.ts";
 import type { Settings } from "../fleet.ts";
 import { requirePeer } from "../peers/packages.ts";
-import { eventually } from "../program.ts";
+import { eventually } from "../../../tests/support/program.ts";
 
 const { name, listen, seeds, databasePort: port }: Settings = JSON.parse(process.env.SETTINGS!);
 const pool = new (requirePeer("pg").Pool)({

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Fleet } from "../fleet.ts";
 import { forEachBelow, http, openLoop, timingOf } from "../load.ts";
-import { eventually } from "../program.ts";
+import { eventually } from "../../../tests/support/program.ts";
 
 const KEYS = 200;
 

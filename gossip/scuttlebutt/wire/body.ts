@@ -1,5 +1,5 @@
 import type { Block, DigestEntry, Prefix } from "../messages.ts";
-import type { Entry } from "../model.ts";
+import type { Entry } from "../state/model.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { digestLength } from "./lengths.ts";

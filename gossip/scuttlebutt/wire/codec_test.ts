@@ -2,7 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { block, entry, listed, Solo, TAG } from "../_harness.ts";
+import { block, entry, listed, Solo, TAG } from "../tests/_harness.ts";
 import type { Packet, StreamMessage } from "../messages.ts";
 import {
   decodePacket,
@@ -16,7 +16,7 @@ import { DecodeError } from "./decode_error.ts";
 import { clusterTag, writeHeader } from "./frame.ts";
 import { encodedLength, HEADER_BYTES, utf8Length, varintLength } from "./lengths.ts";
 import { StreamReader } from "./stream_reader.ts";
-import { packetArbitrary, streamArbitrary } from "../_harness_arbitraries.ts";
+import { packetArbitrary, streamArbitrary } from "../tests/_harness_arbitraries.ts";
 
 const from = { id: "a", generation: 1, addr: "10.0.0.1:7000" };
 const SYN: Packet = {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Block, DigestEntry, Packet, Prefix, StreamMessage } from "../messages.ts";
-import type { Entry } from "../model.ts";
+import type { Entry } from "../state/model.ts";
 
 /** Bytes before a message's body. */
 export const HEADER_BYTES = 12;

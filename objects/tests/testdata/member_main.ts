@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import process from "node:process";
 import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
 import { Cluster } from "../../../cluster/mod.ts";
-import { listen } from "../../../transport/listen.ts";
+import { listen } from "../../../transport/server/listen.ts";
 import { objects, upgrade, websocket } from "../../mod.ts";
 
 const [name, ...all] = process.argv.slice(2) as [string, ...string[]];
@@ -31,7 +31,9 @@ const RESPONSES: Record<string, (request: Request) => Response | Promise<Respons
   compress: compressed,
   relay: ({ url }) => fetch(`http://${upstream.addr}/${new URL(url).search}`),
   hop: () =>
-    new Response("hello", { headers: { connection: "x-hop", "x-hop": "1", "proxy-connection": "close" } }),
+    new Response("hello", {
+      headers: { connection: "x-hop", "x-hop": "1", "proxy-connection": "close" },
+    }),
   control: () => new Response("hello", { headers: { "x-name": "a\x01b" } }),
 };
 
@@ -91,8 +93,14 @@ app.use(async (c, next) => {
   for (const cookie of ["a=1", "b=2"]) c.header("set-cookie", cookie, { append: true });
 });
 app.all("/things/:key", (c) => things.get(c.req.param("key")).fetch(c.req.raw, c.env));
-app.get("/copied/:key", (c) =>
-  things.get(c.req.param("key")).fetch(new Request(c.req.url, { headers: c.req.header() }), c.env));
+app.get(
+  "/copied/:key",
+  (c) =>
+    things.get(c.req.param("key")).fetch(
+      new Request(c.req.url, { headers: c.req.header() }),
+      c.env,
+    ),
+);
 app.get("/call/:key/:method/:argument", async (c) => {
   const { key, method, argument } = c.req.param();
   return Response.json(await things.get(key)[method as "noted"](argument));
@@ -106,7 +114,9 @@ app.get("/take/:key", async (c) => {
 // deno-lint-ignore no-explicit-any -- each runtime has one of them
 const { Deno, Bun } = globalThis as any;
 const ports: Record<string, number> = { listen: (await listen({ fetch: app.fetch })).port };
-if (Deno) ports["Deno.serve"] = Deno.serve({ hostname, port: 0, onListen() {} }, app.fetch).addr.port;
+if (Deno) {
+  ports["Deno.serve"] = Deno.serve({ hostname, port: 0, onListen() {} }, app.fetch).addr.port;
+}
 if (Bun) {
   ports["Bun.serve"] = Bun.serve({
     hostname,
@@ -119,7 +129,9 @@ if (Bun) {
 }
 // On Node it exchanges the global Request and Response, as it does for most users.
 const answer = getRequestListener(app.fetch, { overrideGlobalObjects: !Deno && !Bun });
-for (const [kind, listener] of [["node:http", answer], ["Express", express().use(answer)]] as const) {
+for (
+  const [kind, listener] of [["node:http", answer], ["Express", express().use(answer)]] as const
+) {
   const server = createServer(listener).on("upgrade", upgrade(app.fetch)).listen(0, hostname);
   await once(server, "listening");
   ports[kind] = (server.address() as { port: number }).port;

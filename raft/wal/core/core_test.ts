@@ -1,7 +1,7 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { SimDisk } from "../../../sim/disk.ts";
-import { LogOnDisk } from "../../../sim/log_on_disk.ts";
+import { SimDisk } from "../../../sim/disk/disk.ts";
+import { LogOnDisk } from "../../../sim/disk/log_on_disk.ts";
 import { Streams } from "../../../kit/pure/prng.ts";
 import type { SnapshotMeta } from "../../core/entry.ts";
 import type { Persist } from "../../log_store.ts";

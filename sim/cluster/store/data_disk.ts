@@ -3,7 +3,7 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { filesOn } from "../../../raft/wal/_harness_files.ts";
 import type { FileSystem } from "../../../kit/files/file_system.ts";
-import { drawnCrash, SimDisk } from "../../disk.ts";
+import { drawnCrash, SimDisk } from "../../disk/disk.ts";
 
 /** The data disk of one member. Syncs take time, and unsynced writes may be lost or torn at the next start. */
 export class DataDisk {

@@ -2,8 +2,8 @@ import { decodeConfig, emptyConfig, isMember } from "../../../raft/core/group/co
 import type { NodeId } from "../../../raft/core/entry.ts";
 import { WalCorruptError } from "../../../raft/storage_error.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { type CrashPolicy, drawnCrash, keepAll, SimDisk } from "../../disk.ts";
-import type { Plan } from "../../plan.ts";
+import { type CrashPolicy, drawnCrash, keepAll, SimDisk } from "../../disk/disk.ts";
+import type { Plan } from "../../campaign/plan.ts";
 import { Simulation } from "../../simulation.ts";
 import { ViolationError } from "../../violation.ts";
 import { Ledger } from "./ledger.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../raft/core/entry.ts";
-import type { Plan } from "../../plan.ts";
+import type { Plan } from "../../campaign/plan.ts";
 import type { Group } from "./group.ts";
 import { isQuorum } from "./overlap.ts";
 import { numberIn } from "./settings.ts";

@@ -2,7 +2,7 @@ import type { Index, NodeId, SnapshotMeta, Term } from "../../../raft/core/entry
 import type { Persist } from "../../../raft/log_store.ts";
 import type { Message } from "../../../raft/core/message.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import type { SimDisk } from "../../disk.ts";
+import type { SimDisk } from "../../disk/disk.ts";
 import type { Simulation } from "../../simulation.ts";
 import type { MemberStorages } from "../../../raft/driver/member_storages.ts";
 import type { Ledger } from "./ledger.ts";

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import type { RaftInput } from "../../../raft/core/contract.ts";
-import { draw } from "../../swarm.ts";
+import { draw } from "../../campaign/swarm.ts";
 import { raft } from "../raft.ts";
 import { Group } from "./group.ts";
 

@@ -5,7 +5,7 @@ import { parseSegmentName } from "../../../raft/wal/core/segment.ts";
 import type { WalOptions } from "../../../raft/wal/core/wal_contract.ts";
 import { WalCorruptError } from "../../../raft/storage_error.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import type { SimDisk } from "../../disk.ts";
+import type { SimDisk } from "../../disk/disk.ts";
 import { between, oneOf } from "../../draw.ts";
 import { ViolationError } from "../../violation.ts";
 import type { Machine } from "./machine.ts";

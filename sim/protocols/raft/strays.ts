@@ -3,7 +3,7 @@ import { decodeConfig } from "../../../raft/core/group/config.ts";
 import type { ClusterConfig, Entry, NodeId } from "../../../raft/core/entry.ts";
 import type { Message } from "../../../raft/core/message.ts";
 import { MemberStorages } from "../../../raft/driver/member_storages.ts";
-import { SimDisk } from "../../disk.ts";
+import { SimDisk } from "../../disk/disk.ts";
 import { Ledger } from "./ledger.ts";
 import type { Machine, Surroundings } from "./machine.ts";
 import { RaftProcess } from "./raft_process.ts";

@@ -1,4 +1,4 @@
-import type { MemberProcess } from "../../member_process.ts";
+import type { MemberProcess } from "../../process/member_process.ts";
 import type { Life } from "../../observation.ts";
 import { coreOf } from "./core_of.ts";
 

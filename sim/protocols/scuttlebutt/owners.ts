@@ -1,5 +1,5 @@
 import type { GossipEffect } from "../../../gossip/strategy.ts";
-import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/model.ts";
+import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/state/model.ts";
 import type { Life, Watcher } from "../../observation.ts";
 
 /** Who had which generation of which name: mostly one life, which then is the truth about it. */

@@ -3,7 +3,7 @@ import type {
   NodeMetadata,
   NodeState,
   ScuttlebuttEvent,
-} from "../../../gossip/scuttlebutt/model.ts";
+} from "../../../gossip/scuttlebutt/state/model.ts";
 import type { ScuttlebuttSettings } from "../../../gossip/scuttlebutt/options.ts";
 import type { GossipEffect } from "../../../gossip/strategy.ts";
 import type { Facts, Life, Watcher } from "../../observation.ts";

@@ -1,10 +1,10 @@
-import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/model.ts";
+import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/state/model.ts";
 import type { GossipEffect } from "../../../gossip/strategy.ts";
-import { COMPACT_KEY } from "../../../gossip/scuttlebutt/model.ts";
+import { COMPACT_KEY } from "../../../gossip/scuttlebutt/state/model.ts";
 import type { Packet as Said, StreamMessage } from "../../../gossip/scuttlebutt/messages.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { Life, Message, Packet, Watcher } from "../../observation.ts";
-import type { SituationCounter } from "../../situations.ts";
+import type { SituationCounter } from "../../campaign/situations.ts";
 import { coreOf } from "./core_of.ts";
 import type { Listener } from "./wiretap.ts";
 

@@ -6,7 +6,7 @@ import {
   encodeStream,
 } from "../../../gossip/scuttlebutt/wire/codec.ts";
 import { clusterTag } from "../../../gossip/scuttlebutt/wire/frame.ts";
-import { sameBytes } from "../../../gossip/swim/address.ts";
+import { sameBytes } from "../../../gossip/swim/members/address.ts";
 import type { Facts, Message, Packet, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 

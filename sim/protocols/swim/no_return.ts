@@ -1,4 +1,4 @@
-import { generationOf } from "../../../gossip/swim/generation.ts";
+import { generationOf } from "../../../gossip/swim/members/generation.ts";
 import type { Tapped } from "./tapped.ts";
 import type { Life, Watcher } from "../../observation.ts";
 import { gained, lost } from "../../view_change.ts";

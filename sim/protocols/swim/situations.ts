@@ -1,7 +1,7 @@
 import type { GossipEffect } from "../../../gossip/strategy.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { Life, Packet, Watcher } from "../../observation.ts";
-import type { SituationCounter } from "../../situations.ts";
+import type { SituationCounter } from "../../campaign/situations.ts";
 import type { Wiretap } from "./wiretap.ts";
 
 /** What must happen in a campaign of SWIM, besides what must in any. */

@@ -1,8 +1,8 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { generationTag } from "../../../gossip/swim/generation.ts";
-import { VERSIONS } from "../../../gossip/swim/member.ts";
+import { generationTag } from "../../../gossip/swim/members/generation.ts";
+import { VERSIONS } from "../../../gossip/swim/members/member.ts";
 import type { PacketMessage } from "../../../gossip/swim/messages.ts";
 import { encodeMessage } from "../../../gossip/swim/wire/messages_codec.ts";
 import { PacketCodec } from "../../../gossip/swim/wire/packet.ts";

@@ -1,0 +1,54 @@
+import { ALIVE } from "./member.ts";
+import type { PushNodeState } from "../messages.ts";
+import { VERSIONS } from "../wire/versions.ts";
+
+/**
+ * Whether a node of these versions may be a member: it speaks what this node understands, and understands at least as much, as every
+ * memberlist node does. Any two members then understand each other. Where two do not, memberlist refuses every exchange of whole states,
+ * and two that somebody made up would be enough.
+ */
+export function fitsAll(vsn: Uint8Array): boolean {
+  return vsn === VERSIONS || vsn.length === 6 && vsn[0] !== 0 && covers(vsn, VERSIONS, 0) &&
+      covers(vsn, VERSIONS, 3) && speaks(vsn, VERSIONS, 0) && speaks(vsn, VERSIONS, 3);
+}
+
+/**
+ * Whether two sides can understand each other (memberlist's protocol verification): this node must understand what every other one
+ * speaks, whatever its state, and all alive ones what this one speaks. Members fit each other already, see {@link fitsAll}.
+ *
+ * @returns Why not.
+ */
+export function protocolMismatch(remote: readonly PushNodeState[]): string | undefined {
+  for (const { name, state, vsn } of remote) {
+    if (vsn === VERSIONS) continue;
+    for (const [kind, at] of KINDS) {
+      // One without versions counts as version 0, which nobody speaks; so does one with a broken list.
+      const version = vsn.length === 6 ? vsn[at + 2]! : 0;
+      const spoken = vsn.length === 6 && speaks(vsn, VERSIONS, at);
+      if (!spoken) {
+        return `${name} speaks ${kind} version ${version}, not one of ${range(VERSIONS, at)}`;
+      }
+      if (state === ALIVE && !speaks(VERSIONS, vsn, at)) {
+        return `${name} understands ${kind} versions ${range(vsn, at)}, not ${VERSIONS[at + 2]}`;
+      }
+    }
+  }
+  return undefined;
+}
+
+/** Where the lowest, the highest and the spoken version of each kind stand. */
+const KINDS = [["protocol", 0], ["delegate", 3]] as const;
+
+// Whether `one` speaks a version that `other` understands.
+function speaks(one: Uint8Array, other: Uint8Array, at: number): boolean {
+  return one[at + 2]! >= other[at]! && one[at + 2]! <= other[at + 1]!;
+}
+
+// Whether `one` understands all that `other` does.
+function covers(one: Uint8Array, other: Uint8Array, at: number): boolean {
+  return one[at]! <= other[at]! && one[at + 1]! >= other[at + 1]!;
+}
+
+function range(vsn: Uint8Array, at: number): string {
+  return `[${vsn[at]}, ${vsn[at + 1]}]`;
+}

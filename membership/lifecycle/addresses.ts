@@ -1,0 +1,42 @@
+/**
+ * Checks of the addresses that a caller wants to join.
+ *
+ * @module
+ */
+import { addressTexts, readAddress } from "../../kit/addresses.ts";
+import type { HostPort } from "../../kit/ip.ts";
+import { hostPort, splitHostPort } from "../../kit/ip.ts";
+import { shown } from "../../kit/pure/words.ts";
+
+/**
+ * Checks addresses to join, `host:port` each.
+ *
+ * @throws {TypeError} When one is none; the message names it.
+ */
+export function checkJoinAddresses(addresses: readonly string[]): readonly string[] {
+  const whole = read(addresses, "start the node", false);
+  return [...new Set(whole.map(({ host, port }) => hostPort(host, port!)))];
+}
+
+/**
+ * Checks addresses to join of which some may lack a port, and gives those the port of the own address.
+ *
+ * @throws {TypeError} When one is none; the message names it.
+ */
+export function joinAddresses(addresses: readonly string[], own: string): readonly string[] {
+  const ownPort = splitHostPort(own)!.port!;
+  const whole = read(addresses, "join", true);
+  return [...new Set(whole.map(({ host, port = ownPort }) => hostPort(host, port)))];
+}
+
+function read(addresses: unknown, action: string, hasDefaultPort: boolean): readonly HostPort[] {
+  if (!Array.isArray(addresses)) {
+    throw new TypeError(
+      `Cannot ${action} as 'addresses' must be an array: current value is ${shown(addresses)}`,
+    );
+  }
+  const subject = "each of 'addresses'";
+  return addressTexts(addresses).map((text) =>
+    readAddress(text, { action, subject, hasDefaultPort })
+  );
+}

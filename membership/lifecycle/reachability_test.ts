@@ -1,0 +1,69 @@
+import { describe, it } from "node:test";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { swim } from "../../gossip/swim/mod.ts";
+import type { Transport } from "../../transport/transport.ts";
+import { keptLog, settle } from "../tests/_harness.ts";
+import { addressOf, names, world, worlds } from "../tests/_harness_world.ts";
+
+describe("Reachability", () => {
+  /** A node that reaches others, and that nobody reaches: what comes goes to a server that does not know it. */
+  function unreachable(transport: Transport): Transport {
+    return {
+      serve: () => {},
+      send: (...sent) => transport.send(...sent),
+      dial: (...dialled) => transport.dial(...dialled),
+      get stats() {
+        return transport.stats;
+      },
+      close: () => transport.close(),
+      [Symbol.asyncDispose]: () => transport.close(),
+    };
+  }
+
+  for (const [protocol, make] of worlds) {
+    it(`${protocol}: a node that joined, and that nobody reaches, says so once it is alone again`, async () => {
+      const { create, clock, network, during, end } = make();
+      const [a, log] = [create("a"), keptLog()];
+      await during(a.start([]));
+      const b = create("b", {
+        logger: log,
+        transport: unreachable(network.transport(addressOf("b"))),
+      });
+      await during(b.start([addressOf("a")]));
+      assertEquals(names(b.peers), "ab");
+      assert(await clock.until(() => names(b.peers) === "b", 30_000));
+      await settle();
+      const told = log.lines.filter((line) => line.includes("ever reached"));
+      assertEquals(told, ["warn no other node ever reached this one at 10.0.0.2:80"]);
+      assertStringIncludes(b.health.lastError!.message, "UnreachableError");
+      await end();
+    });
+
+    it(`${protocol}: says nothing where others were heard before they went`, async () => {
+      const { cluster, clock, during, end } = make();
+      const log = keptLog();
+      const [a, b] = await cluster(2, { logger: log });
+      await during(b!.stop());
+      assert(await clock.until(() => names(a!.peers) === "a", 30_000));
+      await settle();
+      assertEquals(log.lines.filter((line) => line.includes("ever reached")), []);
+      await end();
+    });
+  }
+
+  it("a node that nobody reaches says so within seconds, also while others keep it in their lists", async () => {
+    const { create, cluster, clock, network, during, end } = world(1, swim());
+    await cluster(8);
+    const log = keptLog();
+    const transport = unreachable(network.transport(addressOf("x")));
+    const x = create("x", { logger: log, transport });
+    await during(x.start([addressOf("a")]));
+    await clock.advance(10_000);
+    assertEquals(x.peers.length, 9);
+    const told = log.lines.filter((line) => line.includes("ever reached"));
+    assertEquals(told, ["warn no other node ever reached this one at 10.0.0.24:80"]);
+    await clock.advance(300_000);
+    assertEquals(log.lines.filter((line) => line.includes("ever reached")).length, 1);
+    await end();
+  });
+});

@@ -1,0 +1,124 @@
+/**
+ * What a node says about itself: log lines, few of them, and the last error.
+ *
+ * @module
+ */
+import type { Refusal } from "../../gossip/strategy.ts";
+import type { Clock } from "../../kit/clock.ts";
+import type { NameConflict } from "../view/events.ts";
+import type { LastError } from "./health.ts";
+import { lastResort, LogThrottle } from "../../kit/logger.ts";
+import type { LogFields, Logger } from "../../kit/logger.ts";
+import { listed, wordOf } from "../../kit/pure/words.ts";
+
+/** At most one line about the same subject in this time. */
+const throttleMs = 60_000;
+
+/** Options of {@link Reports}. */
+export interface ReportsOptions {
+  /** The node's name, in every line. */
+  readonly name: string;
+  /** Where lines go. */
+  readonly logger: Logger;
+  /** Whether trouble goes to the console when nobody else takes it. */
+  readonly usesConsole: boolean;
+  /** Measures how long ago something was. */
+  readonly clock: Clock;
+}
+
+/** The reports of one node. */
+export class Reports {
+  readonly #options: ReportsOptions;
+  readonly #throttle = new LogThrottle(throttleMs);
+  #last: { readonly message: string; readonly at: number } | undefined;
+
+  /** Creates it, with nothing to report. */
+  constructor(options: ReportsOptions) {
+    this.#options = options;
+  }
+
+  /** A metric could not be read: the others are served, and this one is told of once. */
+  readonly unread = (metric: string, error: unknown): void => {
+    this.log("warn", "a metric could not be read", { metric, error: wordOf(error) });
+  };
+
+  /** The last error; `undefined` when there was none. */
+  get lastError(): LastError | undefined {
+    if (this.#last === undefined) return undefined;
+    const { message, at } = this.#last;
+    return Object.freeze({ message, ageMs: this.#options.clock.now() - at });
+  }
+
+  /** Something that happens seldom. */
+  log(level: keyof Logger, message: string, fields: LogFields = {}): void {
+    const { logger, name } = this.#options;
+    logger[level](message, { node: name, ...fields });
+  }
+
+  /** An error that the node survives. */
+  error(level: keyof Logger, message: string, error: unknown): void {
+    const detail = wordOf(error);
+    this.#last = { message: `${message}: ${detail}`, at: this.#options.clock.now() };
+    this.#seldom(message, level, message, { error: detail }, true);
+  }
+
+  /** Something was refused. */
+  refusal(refusal: Refusal): void {
+    this.#seldom(`refused ${refusal.reason}`, "warn", "something was refused", { ...refusal });
+  }
+
+  /** The gossip protocol expects trouble. */
+  warning(subject: string, detail: string): void {
+    this.#seldom(`warning ${subject}`, "warn", "the gossip protocol warns", { subject, detail });
+  }
+
+  /** More keys move than need be. */
+  sharderWarning(detail: string): void {
+    this.#seldom("sharder", "warn", "the sharder warns", { detail });
+  }
+
+  /** A key got a large value. */
+  large(key: string, value: string): void {
+    const bytes = new TextEncoder().encode(value).length;
+    this.#seldom(`large ${key}`, "warn", "a key has a large value", { key, bytes });
+  }
+
+  /** Two live nodes claim one name. */
+  conflict(conflict: NameConflict): void {
+    this.#seldom(`conflict ${conflict.name}`, "warn", "two live nodes claim one name", {
+      ...conflict,
+    }, true);
+  }
+
+  /** The node looks for others, and has seen none. */
+  unreached(sought: readonly string[]): void {
+    const reason = `it looked for ${listed(sought, ", ")}, and works by itself until one answers`;
+    this.error("warn", "no other node was reached yet", reason);
+  }
+
+  /** Somebody answered, and the node is alone as before. */
+  stillAlone(fields: LogFields): void {
+    const message = "the node is still alone: who answered may have its name";
+    this.#seldom(message, "warn", message, fields, true);
+  }
+
+  /** Another node of this process took the name. */
+  replaced(advertiseAddr: string): void {
+    const reason = `it is at ${advertiseAddr}: stop this one, when the event 'replaced' comes`;
+    this.error("warn", "another node of this name was started in this process", reason);
+  }
+
+  #seldom(
+    subject: string,
+    level: keyof Logger,
+    message: string,
+    fields: LogFields,
+    isTrouble = false,
+  ): void {
+    const held = this.#throttle.pass(subject, this.#options.clock.now());
+    if (held === undefined) return;
+    this.log(level, message, { ...fields, held });
+    if (!isTrouble || !this.#options.usesConsole || level !== "warn" && level !== "error") return;
+    lastResort(level, message, { node: this.#options.name, ...fields });
+  }
+}

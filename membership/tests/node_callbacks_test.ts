@@ -1,0 +1,59 @@
+import { it } from "node:test";
+import { assert } from "@std/assert";
+import { keptLog, RecordingTransport, settle, VirtualClock } from "./_harness.ts";
+import { Node } from "../node.ts";
+
+it("a node logs a failing listener, observer and discovery, and keeps running", async () => {
+  const throws = () => {
+    throw new Error("a bug");
+  };
+  for (const fail of [throws, () => Promise.reject(new Error("a bug"))]) {
+    const logger = keptLog();
+    await using node = new Node({
+      name: "a",
+      advertiseAddr: "127.0.0.1:1",
+      clusterName: "test",
+      transport: new RecordingTransport(),
+      clock: new VirtualClock(),
+      discovery: { source: "own", discover: fail },
+      logger,
+    });
+    node.addEventListener("peers", fail);
+    node.observe(fail);
+    await node.start([]);
+    await node.changeState("participant");
+    await settle();
+    const log = JSON.stringify([logger.lines, logger.fields]);
+    for (const text of ["a listener of 'peers' failed", "an observer failed", "own: a bug"]) {
+      assert(log.includes(text), `${text} is not in ${log}`);
+    }
+  }
+});
+
+it("a node stops cleanly when a discovery's abort listener throws", async () => {
+  let aborted = false;
+  const node = new Node({
+    name: "a",
+    advertiseAddr: "127.0.0.1:1",
+    clusterName: "test",
+    transport: new RecordingTransport(),
+    clock: new VirtualClock(),
+    logger: keptLog(),
+    discovery: {
+      source: "own",
+      discover(options) {
+        options?.signal?.addEventListener("abort", () => {
+          aborted = true;
+          throw new Error("a bug");
+        });
+        return new Promise(() => {});
+      },
+    },
+  });
+  const starting = node.start([]).catch(() => {});
+  await settle();
+  await node.stop();
+  await starting;
+  await settle();
+  assert(aborted);
+});

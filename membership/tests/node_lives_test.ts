@@ -1,0 +1,59 @@
+import { describe, it } from "node:test";
+import { assert, assertEquals } from "@std/assert";
+import { watched } from "./_harness_keys.ts";
+import { addressOf, names, world, worlds } from "./_harness_world.ts";
+import type { Node } from "../node.ts";
+
+for (const [protocol, create] of worlds) {
+  describe(`${protocol}: what a Node tells of the others' lives`, () => {
+    it("join and leave, each once", async () => {
+      const w = create();
+      const a = w.create("a");
+      const told = watched(a);
+      await a.start();
+      const b = w.create("b");
+      await w.during(b.start([addressOf("a")]));
+      assert(await w.clock.until(() => a.peers.length === 2, 10_000));
+      assertEquals(told, ["join b"]);
+      await w.during(b.stop());
+      assert(await w.clock.until(() => a.peers.length === 1, 10_000));
+      assertEquals(told, ["join b", "leave b"]);
+      assert(await w.clock.until(() => told.length === 3, 200_000, 500));
+      assertEquals(told[2], "expired b");
+      await w.end();
+    });
+
+    it("a restart that is quicker than any detector, by events, peers and observers", async () => {
+      const w = create();
+      const transport = w.network.transport(addressOf("b"));
+      const a = w.create("a");
+      await a.start();
+      await w.during(w.create("b", { transport }).start([addressOf("a")]));
+      assert(await w.clock.until(() => a.peers.length === 2, 10_000));
+      const told = watched(a);
+      const seen: (number | undefined)[] = [];
+      a.observe((peers) => void seen.push(peers[1]?.generation));
+      const generations = () => a.peers.map(({ generation }) => generation);
+      assertEquals(generations(), [1, 1]);
+      await transport.close(); // as if the process had been killed
+      await w.during(w.create("b", { generation: 2 }).start([addressOf("a")]));
+      assert(await w.clock.until(() => generations()[1] === 2, 10_000));
+      assertEquals([names(a.peers), told, seen], ["ab", ["expired b", "join b"], [2]]);
+      await w.end();
+    });
+  });
+}
+
+describe("swim: what a Node tells of the others' lives", () => {
+  it("down and up, for one that falls silent and is heard again", async () => {
+    const w = world();
+    const [a] = await w.cluster(3) as [Node];
+    const told = watched(a);
+    w.network.hold(addressOf("c"));
+    assert(await w.clock.until(() => told.length > 0, 60_000));
+    w.network.release(addressOf("c"));
+    assert(await w.clock.until(() => told.length > 1, 70_000));
+    assertEquals(told, ["down c", "up c"]);
+    await w.end();
+  });
+});

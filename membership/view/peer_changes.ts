@@ -1,0 +1,25 @@
+import { listed } from "../../kit/pure/words.ts";
+import { type Peer, samePeer } from "../../shard/peer.ts";
+
+/** What changed between two lists of peers: who came or is in another state, and who went. */
+export function difference(before: readonly Peer[], after: readonly Peer[]): string {
+  // Lists are sorted and mostly the same: to look all of 10,000 names up takes four times as long as the rest of a change.
+  let head = 0;
+  while (head < before.length && head < after.length && samePeer(before[head]!, after[head]!)) {
+    head++;
+  }
+  let [oldEnd, newEnd] = [before.length, after.length];
+  while (oldEnd > head && newEnd > head && samePeer(before[oldEnd - 1]!, after[newEnd - 1]!)) {
+    oldEnd--;
+    newEnd--;
+  }
+  const gone = new Map(before.slice(head, oldEnd).map((peer) => [peer.name, peer]));
+  const changes: string[] = [];
+  for (const { name, addr, state } of after.slice(head, newEnd)) {
+    const old = gone.get(name);
+    gone.delete(name);
+    if (old?.state !== state || old.addr !== addr) changes.push(`${name}: ${state}`);
+  }
+  for (const name of gone.keys()) changes.push(`${name}: gone`);
+  return listed(changes, ", ");
+}

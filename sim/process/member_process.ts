@@ -1,0 +1,359 @@
+import type {
+  Address,
+  GossipCore,
+  GossipEffect,
+  GossipStats,
+  MessageReader,
+} from "../../gossip/strategy.ts";
+import type { Prng } from "../../kit/pure/prng.ts";
+import { Admission } from "../../membership/lifecycle/admission.ts";
+import type { Observer } from "../../membership/view/observers.ts";
+import { View } from "../../membership/view/view.ts";
+import type { Peer, PeerState } from "../../shard/peer.ts";
+import type { Sharder } from "../../shard/sharder.ts";
+import type { Hub } from "../hub.ts";
+import { JoiningLoop } from "./joining_loop.ts";
+import type { Endpoint, Network } from "../network/network.ts";
+import type { Ending, Packet } from "../observation.ts";
+import { ProcessClock } from "./process_clock.ts";
+import type { ProcessSettings } from "./process_settings.ts";
+import { ProcessExchanges } from "./process_exchanges.ts";
+import type { Simulation } from "../simulation.ts";
+import { SteppedCore } from "./stepped_core.ts";
+import type { SimulatedExchange, StreamEndpoint } from "../network/streams.ts";
+import { ViolationError } from "../violation.ts";
+import { Wakefulness } from "./wakefulness.ts";
+
+/** As `NodeLimits`. */
+const LEAVE_TIMEOUT_MS = 5_000;
+
+/** What one {@link MemberProcess} is made of. */
+export interface MemberProcessOptions {
+  readonly simulation: Simulation;
+  readonly network: Network;
+  readonly hub: Hub;
+  readonly settings: ProcessSettings;
+  readonly slot: number;
+  readonly id: number;
+  readonly name: string;
+  readonly address: Address;
+  readonly clusterName: string;
+  readonly generation: number;
+  readonly clockRate: number;
+  /** Finds addresses of the cluster. */
+  readonly discover: () => readonly Address[];
+  /** The process ended. */
+  readonly ended: (process: MemberProcess, how: Ending) => void;
+}
+
+/** One life of one node: a gossip core driven as the driver of `membership/` drives it, in virtual time. */
+export class MemberProcess implements Endpoint, StreamEndpoint {
+  readonly slot: number;
+  readonly id: number;
+  readonly name: string;
+  readonly address: Address;
+  readonly clusterName: string;
+  readonly generation: number;
+  readonly startedAt: number;
+  endedAt: number = Infinity;
+  phase: "running" | "leaving" | "ended" = "running";
+  observed: readonly Peer[] | undefined;
+  /** When above zero: the process dies after so many more effects. */
+  effectsToLive = 0;
+  /** Its clock. */
+  readonly clock: ProcessClock;
+  readonly #options: MemberProcessOptions;
+  readonly #core: GossipCore;
+  readonly #stepped: SteppedCore;
+  readonly #view: View;
+  readonly #admission: Admission;
+  readonly #joining: JoiningLoop;
+  readonly #random: Prng;
+  readonly #exchanges: ProcessExchanges;
+  readonly #wakefulness: Wakefulness;
+
+  /** Starts the process; it joins nobody yet. */
+  constructor(options: MemberProcessOptions) {
+    const { simulation, network, hub, settings } = options;
+    this.#options = options;
+    this.slot = options.slot;
+    this.id = options.id;
+    this.name = options.name;
+    this.address = options.address;
+    this.clusterName = options.clusterName;
+    this.generation = options.generation;
+    this.startedAt = simulation.now;
+    this.#random = simulation.random(`process:${options.slot}:${options.id}`);
+    const wakefulness = this.#wakefulness = new Wakefulness(simulation, () => hub.woke(this));
+    this.clock = new ProcessClock({
+      simulation,
+      startMs: simulation.now / 1000,
+      rate: options.clockRate,
+      wakefulness,
+    });
+    this.#core = settings.strategy.create({
+      name: options.name,
+      address: options.address,
+      clusterName: options.clusterName,
+      generation: options.generation,
+      random: simulation.random(`core:${options.slot}:${options.id}`),
+      now: this.clock.now(),
+    });
+    const itself = { name: this.name, addr: this.address, self: true, state: this.#core.state };
+    this.#view = new View([Object.freeze(itself)], settings.algorithm, {
+      updateStarted: () => () => {},
+      failed: (error) => {
+        throw error;
+      },
+      sharderWarns: () => {},
+    });
+    this.#view.observe((peers) => {
+      this.observed = peers;
+    });
+    this.#admission = new Admission({
+      minClusterSize: settings.minClusterSize,
+      waitTimeoutMs: undefined,
+      clock: this.clock,
+      onAdmitted: () => {},
+    });
+    this.#stepped = new SteppedCore({
+      core: this.#core,
+      clock: this.clock,
+      wakefulness,
+      name: this.name,
+      lives: () => this.phase !== "ended",
+      perform: (effect) => {
+        this.#perform(effect);
+        // Nothing outside hears of SWIM's events: recorded seeds count its effects without them.
+        if (effect.type === "event" && settings.strategy.name === "swim") return;
+        if (this.effectsToLive > 0 && --this.effectsToLive === 0) this.crash();
+      },
+      stepped: () => hub.stepped(this),
+    });
+    this.#joining = new JoiningLoop({
+      clock: this.clock,
+      random: this.#random,
+      intervalMs: settings.rejoinIntervalMs,
+      maxJoinPeers: settings.maxJoinPeers,
+      discover: () => options.discover().filter((address) => address !== this.address),
+      known: () => new Set(this.peers.map(({ addr }) => addr)),
+      join: (addresses, ended) => this.join(addresses, ended),
+    });
+    this.#exchanges = new ProcessExchanges({
+      simulation,
+      network,
+      hub,
+      random: this.#random,
+      clock: this.clock,
+      wakefulness,
+      core: this.#core,
+      owner: this,
+      listener: (address) => network.at(address) as MemberProcess | undefined,
+      feed: (input) => this.#stepped.feed(input),
+    });
+    network.listen(this);
+    hub.started(this);
+    this.#stepped.feed({ type: "timeout" });
+    this.#admission.begin();
+  }
+
+  /** See `Life.peers`. */
+  get peers(): readonly Peer[] {
+    return this.#view.peers;
+  }
+  /** What it runs, to be asked by those who watch a protocol. */
+  get core(): GossipCore {
+    return this.#core;
+  }
+  /** See `Life.localMs`. */
+  get localMs(): number {
+    return this.clock.now();
+  }
+  /** See `Life.state`. */
+  get state(): PeerState {
+    return this.#core.state;
+  }
+  /** See `Life.sharder`. */
+  get sharder(): Sharder {
+    return this.#view.sharder;
+  }
+  /** See `Life.stats`. */
+  get stats(): GossipStats {
+    return this.#core.stats;
+  }
+  /** See `Life.paused`. */
+  get paused(): boolean {
+    return this.#wakefulness.paused;
+  }
+  /** See `Life.pendingOperations`. */
+  get pendingOperations(): number {
+    return this.#stepped.pending;
+  }
+  /** Whether the cluster has, or had, the wanted size. */
+  get admitted(): boolean {
+    return this.#admission.admitted;
+  }
+  /** Whether the first join is under way. */
+  get joining(): boolean {
+    return this.#joining.joining;
+  }
+
+  /** Follows the view. Returns what ends that. */
+  observe(observer: Observer): () => void {
+    return this.#view.observe(observer);
+  }
+
+  /** Joins through addresses and what is discovered, and goes on looking for members that are missing. */
+  start(addresses: readonly Address[]): void {
+    this.#wakefulness.arrival(() => this.#joining.start(addresses));
+  }
+
+  /** Joins through addresses, once. */
+  join(addresses: readonly Address[], ended: (joined: boolean) => void = () => {}): void {
+    this.#stepped.operate(
+      (operation) => ({ type: "join", operation, addresses }),
+      (outcome) => ended(outcome.type === "done"),
+    );
+  }
+
+  /** Declares a state. */
+  changeState(state: PeerState, ended: (done: boolean) => void = () => {}): void {
+    this.#stepped.operate(
+      (operation) => ({ type: "changeState", operation, state }),
+      (outcome) => ended(outcome.type === "done"),
+    );
+  }
+
+  /** Does something with the core that is no input: what the node's own program calls. Later, while the process sleeps. */
+  local(run: (core: GossipCore, now: number) => void): void {
+    this.#wakefulness.arrival(() => run(this.#core, this.clock.now()));
+  }
+
+  /** Says goodbye, for a while, and ends. */
+  leave(): void {
+    if (this.phase !== "running") return;
+    this.phase = "leaving";
+    this.#view.end();
+    this.#admission.close();
+    this.#joining.close();
+    this.#options.hub.leaving(this);
+    this.clock.setTimer(LEAVE_TIMEOUT_MS, () => this.#end("leave"));
+    this.#stepped.operate(
+      (operation) => ({ type: "leave", operation }),
+      () => this.#options.simulation.at(0, () => this.#end("leave")),
+    );
+  }
+
+  /** Dies without a word. */
+  crash(): void {
+    this.#end("crash");
+  }
+
+  /** Sleeps: timers fire late and all at once, what arrives waits. */
+  pause(ms: number): void {
+    const { simulation, hub } = this.#options;
+    if (this.phase === "ended") return;
+    if (!this.paused) hub.slept(this);
+    this.#wakefulness.pause(simulation.now + Math.ceil(ms * 1000));
+  }
+
+  /** See {@link Endpoint.packet}. */
+  packet(packet: Packet): void {
+    if (this.paused) {
+      const wakefulness = this.#wakefulness;
+      if (wakefulness.waitingPackets >= this.#options.settings.maxWaitingPackets) {
+        return this.#options.hub.overflowed(this);
+      }
+      wakefulness.waitingPackets++;
+      wakefulness.arrival(() => this.#receive(packet));
+    } else this.#receive(packet);
+  }
+
+  /** See {@link StreamEndpoint.accept}. */
+  accept(exchange: SimulatedExchange): MessageReader | undefined {
+    return this.phase === "ended" ? undefined : this.#exchanges.accept(exchange);
+  }
+
+  /** See {@link StreamEndpoint.request}. */
+  request(exchange: SimulatedExchange, bytes: Uint8Array): void {
+    this.#exchanges.request(exchange, bytes);
+  }
+
+  /** See {@link StreamEndpoint.broken}. */
+  broken(exchange: SimulatedExchange): void {
+    this.#exchanges.broken(exchange);
+  }
+
+  #receive(packet: Packet): void {
+    if (this.phase === "ended") return;
+    this.#options.hub.delivered(this, packet);
+    this.#stepped.feed({ type: "packet", bytes: packet.bytes });
+  }
+
+  #end(how: Ending): void {
+    if (this.phase === "ended") return;
+    const { network, hub, ended, simulation } = this.#options;
+    this.phase = "ended";
+    this.endedAt = simulation.now;
+    this.#wakefulness.end();
+    this.#stepped.end();
+    this.#joining.close();
+    this.#view.end();
+    this.clock.stop();
+    this.#exchanges.end();
+    network.close(this);
+    ended(this, how);
+    hub.ended(this, how);
+  }
+
+  #perform(effect: GossipEffect): void {
+    const { network, hub } = this.#options;
+    switch (effect.type) {
+      case "send":
+        network.send(this, effect.to, effect.bytes);
+        break;
+      case "exchange":
+        this.#exchanges.open(effect);
+        break;
+      case "reply":
+        this.#exchanges.reply(effect.exchange, effect.bytes);
+        break;
+      case "hangUp":
+        this.#exchanges.hangUp(effect.exchange);
+        break;
+      case "peers":
+        this.#viewed(effect.peers);
+        break;
+      case "done":
+      case "failed":
+        if (!this.#stepped.ended(effect) && this.phase === "running") {
+          throw new ViolationError("operations-end", `${this.name}: an operation ended twice`);
+        }
+        hub.effect(this, effect);
+        break;
+      case "conflict":
+      case "refused":
+      case "warning":
+      case "event":
+      case "counted":
+        hub.effect(this, effect);
+        break;
+      default:
+        effect satisfies never;
+    }
+  }
+
+  #viewed(peers: readonly Peer[]): void {
+    const before = this.#view.peers;
+    if (!this.#view.take(peers)) return;
+    const { hub, simulation } = this.#options;
+    if (this.phase === "leaving") {
+      // Nobody is left to be told.
+      if (!peers.some(({ self }) => !self)) simulation.at(0, () => this.#end("leave"));
+      return;
+    }
+    this.#admission.update(peers.length);
+    this.#view.announce();
+    hub.viewed(this, { before, peers });
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * `deno task trials:objects [TRIAL…] [--short] [--runtime bun|node|deno] [--kills N] [--seed N]`: objects and locks on real processes.
+ *
+ * - `kills`: SIGKILL under load, 1,000 times (short: 10); every acknowledged write must be there.
+ * - `restarts`: rolling restarts under 1,000 requests a second (short: one, under 200); none may fail.
+ * - `lock`: 10 members (short: 3) add to a number in a file.
+ * - `postgres`: the recipe refuses a former owner. Needs PostgreSQL and `pg_config`.
+ *
+ * Without a name, all. Exit codes: 0 fine, 1 a trial failed, 2 usage.
+ */
+import process from "node:process";
+import { parseArgs } from "node:util";
+import { chosen, runtimeNamed } from "../../bench/objects/command_line.ts";
+import { endProgramsAtExit } from "../../tests/support/program.ts";
+import { fileLock } from "../../bench/objects/trials/file_lock.ts";
+import { kills } from "../../bench/objects/trials/kills.ts";
+import { postgres } from "../../bench/objects/trials/postgres.ts";
+import { restarts } from "../../bench/objects/trials/restarts.ts";
+import { help, understood, whole } from "../usage.ts";
+
+const ACTION = "try objects";
+
+help(import.meta.url);
+const { values, positionals } = understood(ACTION, () =>
+  parseArgs({
+    allowPositionals: true,
+    options: {
+      short: { type: "boolean", default: false },
+      runtime: { type: "string", default: "bun" },
+      kills: { type: "string" },
+      seed: { type: "string", default: "1" },
+    },
+  }));
+const { short } = values;
+const count = whole(ACTION, "kills", values.kills ?? (short ? "10" : "1000"), 1);
+const seed = whole(ACTION, "seed", values.seed);
+const trials = chosen<(runtime: string) => Promise<string>>(ACTION, positionals, {
+  kills: (runtime) => kills(runtime, count, seed),
+  restarts: (runtime) => restarts(runtime, short ? 1 : 2, short ? 200 : 1_000),
+  lock: (runtime) => fileLock(runtime, short ? 3 : 10),
+  postgres,
+});
+const runtime = await runtimeNamed(ACTION, values.runtime);
+
+endProgramsAtExit();
+let failed = 0;
+for (const [name, trial] of trials) {
+  try {
+    console.log(`${name}: ${await trial(runtime)}`);
+  } catch (error) {
+    failed++;
+    console.log(`FAIL ${name}, seed ${seed}: ${error}`);
+    console.log(`  again: deno task trials:objects ${process.argv.slice(2).join(" ")}`);
+  }
+}
+console.log(`trials:objects: ${trials.length - failed} passed, ${failed} failed`);
+process.exit(failed === 0 ? 0 : 1);

@@ -1,0 +1,112 @@
+/**
+ * Plays whole clusters, as shipped, with faults: `deno task sim:cluster --seeds N [--from S] [--workers N] [--resume FILE]`, or one of them
+ * again with all that happened: `deno task sim:cluster --seed S [--bug NAME]`, or plants bugs, each by itself, and counts the seeds until it is
+ * found: `deno task sim:cluster --planted [--bug NAMES] [--seeds N] [--from S]`. Exit codes: 0 fine, 1 something was broken, or a planted bug
+ * was not found, 2 usage. `--scenario NAME` chooses what runs on the members: a file in `sim/cluster/scenarios/`.
+ */
+import { parseArgs } from "node:util";
+import process from "node:process";
+import { describeCoverage, joinedClusters } from "../../sim/cluster/campaign.ts";
+import { scenarioNamed } from "../../sim/cluster/scenario.ts";
+import { clusterBugOf, clusterJobs, clusterPlayer, type Job } from "./jobs.ts";
+import { doRest } from "./kept.ts";
+import { help, understood, usage, whole } from "../usage.ts";
+
+const ACTION = "simulate clusters";
+
+help(import.meta.url);
+const { values } = understood(ACTION, () =>
+  parseArgs({
+    options: {
+      seeds: { type: "string" },
+      from: { type: "string" },
+      seed: { type: "string" },
+      workers: { type: "string" },
+      resume: { type: "string" },
+      planted: { type: "boolean" },
+      scenario: { type: "string" },
+      bug: { type: "string" },
+    },
+  }));
+const excess = Object.keys(values).find((name) => !["seed", "bug", "scenario"].includes(name));
+if (values.seed !== undefined && excess !== undefined) {
+  usage(`Cannot ${ACTION} as 'seed' is one play: current value of '${excess}' says otherwise`);
+}
+if (values.bug !== undefined && values.seed === undefined && values.planted !== true) {
+  usage(`Cannot ${ACTION} as 'bug' needs 'seed' or 'planted': current value is ${values.bug}`);
+}
+const scenario = await scenarioNamed(values.scenario).catch((error) => usage(error.message));
+const bugs = understood(
+  ACTION,
+  () =>
+    values.bug?.split(",").map((name) => clusterBugOf(scenario, name)) ??
+      (values.planted === true ? scenario.bugs ?? [] : []),
+);
+const count = whole(ACTION, "seeds", values.seeds ?? (values.planted === true ? "300" : "60"), 1);
+const from = whole(ACTION, "from", values.from ?? "1");
+const options = {
+  workers: whole(ACTION, "workers", values.workers ?? "1", 1),
+  file: values.resume,
+};
+
+process.exit(
+  values.seed !== undefined
+    ? await replay(whole(ACTION, "seed", values.seed))
+    : values.planted === true
+    ? await hunt()
+    : await campaign(),
+);
+
+async function replay(seed: number): Promise<number> {
+  const { play } = await clusterPlayer(values);
+  const { violation, tookMs } = await play(seed, {
+    log: (atMs, line) => console.log(`${atMs.toFixed(1).padStart(9)} ${line}`),
+  });
+  console.log(
+    `seed=${seed}, ${Math.round(tookMs)} virtual ms: ${violation ?? "nothing was broken"}`,
+  );
+  return violation === undefined ? 0 : 1;
+}
+
+async function campaign(): Promise<number> {
+  const began = performance.now();
+  const say = (line: string) => console.log(line);
+  const results = await doRest(clusterJobs(from, count, values.scenario), { ...options, say });
+  const all = joinedClusters(results.map((one) => one.clusters!));
+  const { seeds, broken, tookMs, counts } = all;
+  for (const [what, [times, inSeeds]] of Object.entries(counts).sort()) {
+    console.log(`${what.padEnd(12)} ${String(times).padStart(8)} times in ${inSeeds} seeds`);
+  }
+  const coverage = describeCoverage(all);
+  if (coverage !== undefined) console.log(coverage);
+  const cpuMs = results.reduce((sum, one) => sum + one.cpuMs, 0);
+  const seconds = (ms: number) => (ms / 1_000).toFixed(0);
+  console.log(
+    `sim:cluster: ${seeds - broken.length} passed, ${broken.length} failed (seeds from ${from}, ` +
+      `${(tookMs / 3_600_000).toFixed(1)} virtual hours, ${seconds(cpuMs)} s of CPU, in ` +
+      `${seconds(performance.now() - began)} s)`,
+  );
+  return broken.length === 0 ? 0 : 1;
+}
+
+/** Looks for each bug until a seed shows it, then tells all as a table. */
+async function hunt(): Promise<number> {
+  const jobs = bugs.map(({ name }): Job => ({
+    kind: "clusters",
+    scenario: values.scenario,
+    from,
+    count,
+    bug: name,
+  }));
+  const results = await doRest(jobs, { ...options, say: (line) => console.log(line) });
+  let found = 0;
+  console.log("| planted bug | what is wrong | seeds | told by |\n| --- | --- | ---: | --- |");
+  bugs.forEach(({ name, what }, i) => {
+    const { seeds, broken: [first] } = results[i]!.clusters!;
+    if (first !== undefined) found++;
+    const told = first === undefined ? ["–", "nothing"] : [seeds, first.violation.slice(0, 120)];
+    console.log(`| ${name} | ${what} | ${told.join(" | ")} |`);
+  });
+  console.log(`planted: ${found} passed, ${bugs.length - found} failed`);
+  return found === bugs.length ? 0 : 1;
+}

@@ -1,0 +1,50 @@
+/**
+ * Three processes of `examples/without-redis`.
+ *
+ * @module
+ */
+import { freePorts } from "../../_free_ports.ts";
+import { eventually, Program } from "../program.ts";
+
+/** Running copies. Disposing kills them. */
+export interface Copies extends AsyncDisposable {
+  readonly programs: readonly Program[];
+  readonly ports: readonly number[];
+}
+
+/** Resolves when all serve and, in a cluster, each leads its share. `REDIS_URL` selects the Redis version. */
+export async function startCopies(
+  runtime: string,
+  settings: Readonly<Record<string, string>>,
+): Promise<Copies> {
+  const free = await freePorts(6);
+  const [ports, addrs] = [free.slice(0, 3), free.slice(3).map((port) => `127.0.0.1:${port}`)];
+  const BACKEND = "REDIS_URL" in settings ? "redis" : "cluster";
+  const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };
+  const programs = ports.map((port, at) =>
+    Program.of(new URL("./copy.ts", import.meta.url), {
+      runtime,
+      env: {
+        ...shared,
+        PORT: `${port}`,
+        CK_LISTEN: addrs[at],
+        CK_SEEDS: addrs.join(),
+        ...settings,
+      },
+    })
+  );
+  const end = async () => void await Promise.all(programs.map((program) => program.end()));
+  try {
+    await Promise.all(programs.map((program) => program.call("usage")));
+    for (const addr of BACKEND === "cluster" ? addrs : []) {
+      await eventually("each copy leads its share", async () => {
+        const metrics = await (await fetch(`http://${addr}/metrics`)).text();
+        return metrics.match(/^clusterkit_partitions_leader.* 2[12]$/gm)?.length === 3;
+      });
+    }
+  } catch (error) {
+    await end();
+    throw error;
+  }
+  return { programs, ports, [Symbol.asyncDispose]: end };
+}

@@ -1,0 +1,15 @@
+import type { Transport } from "../transport.ts";
+
+/** A transport that dials every stream with the hint `longLived`. */
+export function withLongLivedStreams(base: Transport): Transport {
+  return {
+    get stats() {
+      return base.stats;
+    },
+    serve: (handlers) => base.serve(handlers),
+    send: (to, packet, options) => base.send(to, packet, options),
+    dial: (to, options) => base.dial(to, { ...options, longLived: true }),
+    close: () => base.close(),
+    [Symbol.asyncDispose]: () => base.close(),
+  };
+}

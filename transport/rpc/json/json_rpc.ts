@@ -1,0 +1,197 @@
+/**
+ * The RPC of protocol 1: JSON over one lazily dialled stream per peer. The control plane uses it at every level.
+ *
+ * @module
+ */
+import type { Clock } from "../../../kit/clock.ts";
+import { type Conn, ConnResetError, type Transport } from "../../transport.ts";
+import { Bundles, readBundles } from "./bundles.ts";
+import { NoResponseError } from "../method.ts";
+import { Outbox } from "../outbox.ts";
+
+/** Options of {@link JsonRpc}. */
+export interface JsonRpcOptions {
+  /** Its owner serves and closes it. */
+  readonly transport: Pick<Transport, "dial">;
+  readonly clock: Clock;
+  /** Handles a request. If it throws, the caller gets a `NoResponseError` without the cause. */
+  readonly handle: (request: unknown, from: string) => unknown;
+  /** Everything that is sent until it calls back leaves in one frame. @default {queueMicrotask} */
+  readonly defer?: (act: () => void) => void;
+}
+
+/** Options of {@link JsonRpc.request}. */
+export interface RequestOptions {
+  /** How long a response may take, dialling included. */
+  readonly timeoutMs: number;
+}
+
+/** An idle stream is closed after this time. */
+const IDLE_MS = 60_000;
+
+/** Sends and serves requests. */
+export class JsonRpc {
+  readonly #options: JsonRpcOptions;
+  readonly #streams = new Map<string, Stream>();
+  readonly #accepted = new Set<Conn>();
+  #isClosed = false;
+
+  constructor(options: JsonRpcOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Sends a request to the member at an address.
+   *
+   * @throws {UnreachableError} When the request was not delivered.
+   * @throws {NoResponseError} When no response arrived.
+   */
+  request(addr: string, request: unknown, { timeoutMs }: RequestOptions): Promise<unknown> {
+    if (this.#isClosed) {
+      return Promise.reject(new NoResponseError("Cannot send a request as this member is closed"));
+    }
+    let stream = this.#streams.get(addr);
+    if (stream === undefined) {
+      const created = new Stream(this.#options, addr, () => {
+        if (this.#streams.get(addr) === created) this.#streams.delete(addr);
+      });
+      this.#streams.set(addr, stream = created);
+    }
+    return stream.request(request, timeoutMs);
+  }
+
+  /** Serves the requests on a stream that another member opened. */
+  async serve(conn: Conn): Promise<void> {
+    if (this.#isClosed) return conn.abort();
+    this.#accepted.add(conn);
+    try {
+      const outbox = new Outbox(Promise.resolve(conn), () => {}); // reading fails, too
+      const bundles = new Bundles(outbox, this.#options.defer);
+      await readBundles(conn, (id, request) => void this.#respond(bundles, id, request, conn));
+      await conn.close();
+    } catch {
+      conn.abort();
+    } finally {
+      this.#accepted.delete(conn);
+    }
+  }
+
+  async #respond(bundles: Bundles, id: number, request: unknown, conn: Conn): Promise<void> {
+    try {
+      bundles.push(id, await this.#options.handle(request, conn.remoteAddr));
+    } catch {
+      bundles.push(id, undefined);
+    }
+  }
+
+  /** Ends all streams. Idempotent. */
+  close(): void {
+    this.#isClosed = true;
+    for (const stream of [...this.#streams.values()]) stream.end(new NoResponseError("closed"));
+    for (const conn of this.#accepted) conn.abort();
+  }
+}
+
+interface Pending {
+  readonly sentMs: number;
+  readonly timeoutMs: number;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** One stream to a member. */
+class Stream {
+  readonly #addr: string;
+  readonly #clock: Clock;
+  readonly #onClose: () => void;
+  readonly #pending = new Map<number, Pending>();
+  readonly #conn: Promise<Conn>;
+  readonly #bundles: Bundles;
+  #lastId = 0;
+  #isClosed = false;
+  #usedMs: number;
+  /** The last request id at the time of the latest response. */
+  #lastIdAtResponse = 0;
+  /** One timer serves all request timeouts and the idle timeout. */
+  #dueMs = Infinity;
+  #cancel: () => void = () => {};
+
+  constructor({ transport, clock, defer }: JsonRpcOptions, addr: string, onClose: () => void) {
+    this.#addr = addr;
+    this.#clock = clock;
+    this.#onClose = onClose;
+    this.#usedMs = clock.now();
+    this.#conn = transport.dial(addr);
+    this.#bundles = new Bundles(new Outbox(this.#conn, (error) => this.end(error)), defer);
+    this.#conn.then((conn) => this.#read(conn), (error) => this.end(error));
+  }
+
+  request(request: unknown, timeoutMs: number): Promise<unknown> {
+    const id = ++this.#lastId;
+    const sentMs = this.#usedMs = this.#clock.now();
+    return new Promise((resolve, reject) => {
+      this.#bundles.push(id, request);
+      this.#pending.set(id, { sentMs, timeoutMs, resolve, reject });
+      if (sentMs + timeoutMs < this.#dueMs) this.#scheduleCheck(sentMs + timeoutMs);
+    });
+  }
+
+  async #read(conn: Conn): Promise<void> {
+    if (this.#isClosed) return conn.abort();
+    try {
+      await readBundles(conn, (id, value) => {
+        this.#lastIdAtResponse = this.#lastId;
+        const pending = this.#pending.get(id);
+        this.#pending.delete(id);
+        if (value !== undefined) pending?.resolve(value);
+        else pending?.reject(new NoResponseError(`${this.#addr} could not handle the request`));
+      });
+      this.end(new ConnResetError(`${this.#addr} closed the stream`));
+    } catch (error) {
+      this.end(error);
+    }
+  }
+
+  #scheduleCheck(dueMs: number): void {
+    this.#cancel();
+    this.#dueMs = dueMs;
+    this.#cancel = this.#clock.setTimer(
+      Math.max(1, dueMs - this.#clock.now()),
+      () => this.#checkTimeouts(),
+    );
+  }
+
+  #checkTimeouts(): void {
+    const nowMs = this.#clock.now();
+    let dueMs = Infinity;
+    for (const [id, { sentMs, timeoutMs, reject }] of this.#pending) {
+      if (nowMs < sentMs + timeoutMs) {
+        dueMs = Math.min(dueMs, sentMs + timeoutMs);
+        continue;
+      }
+      const error = new NoResponseError(`${this.#addr} did not respond within ${timeoutMs} ms`);
+      // Later requests must not wait behind a stream whose other end vanished.
+      if (this.#lastIdAtResponse < id) return this.end(error);
+      this.#pending.delete(id);
+      reject(error);
+    }
+    if (dueMs === Infinity) dueMs = this.#usedMs + IDLE_MS;
+    if (dueMs > nowMs) this.#scheduleCheck(dueMs);
+    else this.end(new NoResponseError("idle"));
+  }
+
+  end(error: unknown): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#cancel();
+    this.#onClose();
+    this.#conn.then((conn) => conn.abort(), () => {});
+    for (const { reject } of [...this.#pending.values()]) {
+      reject(
+        error instanceof ConnResetError
+          ? new NoResponseError(`${this.#addr} reset the stream`, { cause: error })
+          : error,
+      );
+    }
+  }
+}

@@ -1,0 +1,179 @@
+/**
+ * One way to listen on Deno, Bun and Node, for examples, tests and programs that run on all three.
+ *
+ * @module
+ */
+import { hostPort } from "../../kit/ip.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import type { KeepAlive } from "../../kit/keep_alive.ts";
+import { guarded } from "./guard.ts";
+import type { Listener, ListenOptions, MemberPort } from "./listen_types.ts";
+import { deferringUpgrades, websocket } from "../websocket/bun.ts";
+
+export type { Listener, ListenOptions, ServerTlsOptions } from "./listen_types.ts";
+
+interface DenoAddr {
+  readonly hostname: string;
+  readonly port: number;
+}
+
+interface DenoServe {
+  readonly permissions: { querySync(permission: object): { readonly state: string } };
+  serve(
+    options: Record<string, unknown>,
+    handler: (
+      request: Request,
+      info: { readonly remoteAddr: DenoAddr },
+    ) => Response | Promise<Response>,
+  ): {
+    readonly addr: DenoAddr;
+    readonly finished: Promise<void>;
+    unref(): void;
+  };
+}
+
+interface BunServe {
+  serve(options: Record<string, unknown>): {
+    readonly port: number;
+    readonly address: { readonly address: string };
+    stop(closeActiveConnections?: boolean): Promise<void>;
+    unref(): void;
+  };
+}
+
+/**
+ * Listens for HTTP/1.1 and HTTP/2 on one port: `Deno.serve`, `Bun.serve({ http2: true })`, or `node:http2` beside `node:http` with the
+ * first bytes of a connection telling which. With TLS it is `node:http2` (on Deno `node:tls` before `Deno.serve`), for mutual TLS and
+ * rotation.
+ *
+ * @example Usage
+ * ```ts
+ * import { listen } from "@ck/cluster/transport";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const listener = await listen({ fetch: () => new Response("hello") });
+ * const response = await fetch(`http://${listener.addr}/`);
+ * assertEquals(await response.text(), "hello");
+ * await listener.close();
+ * ```
+ *
+ * @throws {Error} When the address cannot be listened on; `cause` is the runtime's own error.
+ * @throws {TypeError} When there is no option of a name that is given, `fetch` is no function, keys or certificates are none, or there are
+ * none to show.
+ */
+export function listen(options: ListenOptions): Promise<Listener> {
+  return listenWith(options, undefined);
+}
+
+/** {@link listen} for the members' port, which also accepts direct streams where it can. */
+export async function listenWith(
+  options: ListenOptions,
+  member: MemberPort | undefined,
+): Promise<Listener> {
+  check(options);
+  options.signal?.throwIfAborted();
+  const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // as URLs have IPv6
+  const fetch = guarded((request, env) => options.fetch(request, env));
+  try {
+    return await listenHere({ ...options, hostname, fetch }, member);
+  } catch (cause) {
+    options.signal?.throwIfAborted();
+    if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // misuse says what is wrong
+    const address = hostPort(hostname, options.port ?? 0);
+    const { message } = cause as Error;
+    throw new Error(`Cannot listen on ${address} as the system refuses it: ${message}`, { cause });
+  }
+}
+
+const KNOWN: readonly string[] = ["fetch", "hostname", "port", "tls", "signal"];
+
+function check(options: ListenOptions): void {
+  assertKnown("listen", options, KNOWN);
+  const kind = typeof options.fetch;
+  if (kind === "function") return;
+  throw new TypeError(
+    `Cannot listen as 'fetch' must be a function, such as app.fetch: current value is of type ${kind}`,
+  );
+}
+
+/** {@link ListenOptions} with an address to listen on. */
+type Placed = ListenOptions & { readonly hostname: string };
+
+async function listenHere(options: Placed, member: MemberPort | undefined): Promise<Listener> {
+  const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
+  if (Deno === undefined && (Bun === undefined || options.tls !== undefined)) {
+    const { listenNode } = await import("./node_server.ts");
+    return await listenNode(options, member);
+  }
+  const native = (placed: Placed) =>
+    Deno === undefined
+      ? listenBun(Bun!, placed, member?.keepAlive)
+      : listenDeno(Deno, placed, member?.keepAlive);
+  const mayRelay = Deno === undefined ||
+    Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
+  if (options.tls === undefined && (member === undefined || !mayRelay)) return native(options);
+  const { listenRelayed } = await import("./relay_server.ts");
+  return await listenRelayed(
+    options,
+    (fetch) => native({ hostname: "127.0.0.1", fetch }),
+    member,
+  );
+}
+
+function listenDeno(
+  runtime: DenoServe,
+  options: Placed,
+  keepAlive: KeepAlive | undefined,
+): Listener {
+  const abort = new AbortController();
+  const server = runtime.serve({
+    hostname: options.hostname,
+    port: options.port ?? 0,
+    signal: abort.signal,
+    onListen: () => {},
+  }, (request, info) => options.fetch(request, info));
+  keepAlive?.add(server);
+  const { hostname, port } = server.addr;
+  return listener(hostname, port, options.signal, () => {
+    abort.abort();
+    return server.finished;
+  });
+}
+
+function listenBun(runtime: BunServe, options: Placed, keepAlive: KeepAlive | undefined): Listener {
+  const server = runtime.serve({
+    hostname: options.hostname,
+    port: options.port ?? 0,
+    http2: true,
+    // Sessions between peers are silent for minutes.
+    idleTimeout: 0,
+    // A connection between them is one request; by default it ends after 128 MiB.
+    maxRequestBodySize: Infinity,
+    websocket: websocket(),
+    fetch: deferringUpgrades(options.fetch),
+  });
+  keepAlive?.add(server);
+  const { address } = server.address; // `hostname` is as it was given
+  return listener(address, server.port, options.signal, () => server.stop(true));
+}
+
+function listener(
+  hostname: string,
+  port: number,
+  signal: AbortSignal | undefined,
+  stop: () => Promise<void>,
+): Listener {
+  let closing: Promise<void> | undefined;
+  const close = () => {
+    signal?.removeEventListener("abort", close);
+    closing ??= stop();
+    return closing;
+  };
+  signal?.addEventListener("abort", close, { once: true });
+  return {
+    addr: hostPort(hostname, port),
+    port,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}

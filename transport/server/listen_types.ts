@@ -1,0 +1,62 @@
+import type { KeepAlive } from "../../kit/keep_alive.ts";
+import type { DirectHandler } from "../direct/sniff.ts";
+import type { TlsCredentials } from "../http2/options.ts";
+
+/** How a server speaks TLS. */
+export interface ServerTlsOptions extends TlsCredentials {
+  /** Asked at every new connection; others than before are used from then on. When set, `ca`, `cert` and `key` beside it are not used. */
+  readonly certificates?: () => TlsCredentials;
+  /**
+   * Whether clients must show a certificate that {@link TlsCredentials.ca} vouches for (mutual TLS).
+   *
+   * @default {false}
+   */
+  readonly requestClientCert?: boolean;
+  /**
+   * Told of every handshake that failed: a client without a certificate, or with another authority's, or none that speaks TLS. And of
+   * renewed {@link certificates} that cannot be used: the former stay. The server goes on; count them, or log them.
+   */
+  readonly onHandshakeFailed?: (error: Error) => void;
+}
+
+/** Options of {@link listen}. */
+export interface ListenOptions {
+  /**
+   * Answers requests. `env` is the second argument of the runtime's server; pass it on to Hono. What this throws is logged, and the client
+   * gets an empty 500 (504 for a `TimeoutError`).
+   */
+  readonly fetch: (request: Request, env?: unknown) => Response | Promise<Response>;
+  /**
+   * Address to listen on; `0.0.0.0` or `::` to be reached from other machines.
+   *
+   * @default {"127.0.0.1"}
+   */
+  readonly hostname?: string;
+  /**
+   * Port; 0 picks a free one.
+   *
+   * @default {0}
+   */
+  readonly port?: number;
+  /** TLS, HTTP/2 and HTTP/1.1 by ALPN. Default: cleartext, HTTP/2 with prior knowledge and HTTP/1.1. */
+  readonly tls?: ServerTlsOptions;
+  /** Closes the server when aborted. */
+  readonly signal?: AbortSignal;
+}
+
+/** Marks a listener as a members' port, which workers of `node:cluster` never share. */
+export interface MemberPort {
+  readonly onDirect: DirectHandler;
+  /** Receives the server and its sockets. */
+  readonly keepAlive: KeepAlive;
+}
+
+/** A server that listens. */
+export interface Listener extends AsyncDisposable {
+  /** IP address and port, IPv6 in brackets: for `advertiseAddr`, if not all addresses are listened on. */
+  readonly addr: string;
+  /** The port, also when 0 was asked for. */
+  readonly port: number;
+  /** Stops listening and hangs up on every client. Idempotent. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,163 @@
+/**
+ * A server over `node:http2` and `@hono/node-server` that speaks HTTP/1.1 and HTTP/2 on one port, with or without TLS.
+ *
+ * @module
+ */
+import {
+  createServer as createHttp1Server,
+  type IncomingMessage,
+  type Server as Http1Server,
+} from "node:http";
+import {
+  createSecureServer,
+  createServer as createHttp2Server,
+  type Http2SecureServer,
+  type Http2Server,
+} from "node:http2";
+import {
+  type AddressInfo,
+  createServer as createTcpServer,
+  type Server,
+  type Socket,
+} from "node:net";
+import { getRequestListener, type HttpBindings } from "@hono/node-server";
+import { hostPort } from "../../kit/ip.ts";
+import { logFailure, reportHandshake } from "./guard.ts";
+import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
+import { type DirectHandler, sniff } from "../direct/sniff.ts";
+import { upgrade } from "../websocket/node.ts";
+import { withOwnFault } from "../tls/certificate_fault.ts";
+import { ServerCertificates } from "../tls/credentials.ts";
+import { plainGet, realRequest } from "./node_request.ts";
+import { send } from "./node_response.ts";
+import { BASE_PATH } from "../http2/protocol.ts";
+import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+
+/**
+ * MB a session may hold before Node resets new streams with ENHANCE_YOUR_CALM. Its default of 10 is less than one large state exchange
+ * beside a few connections.
+ */
+const SESSION_MEMORY_MB = 256;
+
+/**
+ * Bun has begun the handshake when it tells of a connection, so what is renewed then serves the next one only (1.4.5). Looking now and
+ * then besides bounds how long a former certificate can still be shown.
+ */
+const BUN_RENEWAL_MS = 1_000;
+
+/** Listens with `node:http2`. Not on Deno, where it does not survive clients that say GOAWAY (denoland/deno#36788). */
+export async function listenNode(
+  options: ListenOptions,
+  member?: MemberPort,
+): Promise<Listener> {
+  options.signal?.throwIfAborted();
+  const respond = getRequestListener(
+    (request, env) => options.fetch(isPeers(env) ? request : realRequest(request, env), env),
+    { overrideGlobalObjects: false },
+  );
+  const answer: RequestListener = (incoming, outgoing) => {
+    const env = { incoming, outgoing } as HttpBindings;
+    const request = isPeers(env) ? undefined : plainGet(env);
+    // `respond` rejects when Node refuses a header, because it sends its error response with the same headers.
+    const sent = request === undefined
+      ? respond(incoming, outgoing)
+      : send(options.fetch(request, env), env.outgoing);
+    return sent.catch((error) => {
+      logFailure("a response could not be sent", error);
+      outgoing.destroy(error);
+    });
+  };
+  const sockets = new Set<Socket>();
+  const server = options.tls === undefined
+    ? cleartext(answer, options, member?.onDirect)
+    : upgrading(secure(answer, options.tls), options);
+  server.on("connection", (socket: Socket) => hold(socket, sockets));
+  await bind(server, options, member);
+  const { address, port } = server.address() as AddressInfo;
+
+  let closing: Promise<void> | undefined;
+  const close = () => {
+    closing ??= new Promise<void>((resolve) => {
+      options.signal?.removeEventListener("abort", close);
+      server.close(() => resolve());
+      for (const socket of sockets) socket.destroy();
+    });
+    return closing;
+  };
+  options.signal?.addEventListener("abort", close, { once: true });
+  if (options.signal?.aborted) await close();
+  return {
+    addr: hostPort(address, port),
+    port,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+/** Whether a request goes to the routes of a transport, which read the stream below and not the request. */
+function isPeers(env: { readonly incoming: { readonly url?: string | undefined } }): boolean {
+  return env.incoming.url?.startsWith(BASE_PATH) === true;
+}
+
+type RequestListener = ReturnType<typeof getRequestListener>;
+
+/** Has a server take WebSockets. A request that offers another upgrade, as `curl --http2` does, stays an ordinary one. */
+function upgrading<S extends Server>(server: S, options: ListenOptions): S {
+  if (!("shouldUpgradeCallback" in server)) return server; // before Node 24.9
+  server.on("upgrade", upgrade((request, env) => options.fetch(request, env)));
+  return Object.assign(server, {
+    shouldUpgradeCallback: ({ headers }: IncomingMessage) =>
+      headers.upgrade?.toLowerCase() === "websocket",
+  });
+}
+
+/** `node:http2` hangs up on HTTP/1 without TLS, so the first bytes decide which of two servers gets the socket. */
+function cleartext(
+  answer: RequestListener,
+  options: ListenOptions,
+  onDirect?: DirectHandler,
+): Server {
+  const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, answer);
+  const http1: Http1Server = upgrading(createHttp1Server(answer), options);
+  http2.on("sessionError", () => {});
+  const server = createTcpServer({ noDelay: true }, (socket) =>
+    sniff(socket, (protocol) => {
+      if (protocol === "direct" && onDirect !== undefined) onDirect(socket);
+      else (protocol === "http2" ? http2 : http1).emit("connection", socket);
+    }));
+  // Only a server that listens looks for requests that never end.
+  server.once("listening", () => http1.emit("listening"));
+  server.once("close", () => http1.close());
+  return server;
+}
+
+function secure(answer: RequestListener, tls: ServerTlsOptions): Http2SecureServer {
+  const certificates = new ServerCertificates(tls);
+  const server = createSecureServer({
+    allowHTTP1: true,
+    maxSessionMemory: SESSION_MEMORY_MB,
+    ...credentialsOf(certificates.current),
+    ...clientsAsked(tls),
+  }, answer);
+  server.on("sessionError", () => {});
+  server.on("tlsClientError", (error: Error) => {
+    reportHandshake(tls, withOwnFault(error, certificates.current.cert));
+  });
+  if (tls.requestClientCert) {
+    // The server's own, which begin to read requests.
+    const begin = server.listeners("secureConnection");
+    server.removeAllListeners("secureConnection");
+    server.on("secureConnection", (socket) => {
+      if (isAdmitted(socket, tls)) { for (const each of begin) each.call(server, socket); }
+    });
+  }
+  if (tls.certificates !== undefined) {
+    const renew = () => certificates.renew((next) => server.setSecureContext(credentialsOf(next)));
+    server.prependListener("connection", renew);
+    if ("Bun" in globalThis) {
+      const timer = setInterval(renew, BUN_RENEWAL_MS).unref();
+      server.once("close", () => clearInterval(timer));
+    }
+  }
+  return server;
+}

@@ -1,0 +1,107 @@
+/**
+ * A socket server in front of `Deno.serve` or `Bun.serve`. It relays HTTP to that server on loopback, which answers only the relay's sockets.
+ *
+ * Neither runtime's server can hand over a socket for a direct stream. `Deno.serve` also cannot request client certificates or rotate its
+ * own, and `node:http2` on Deno does not survive a client's GOAWAY (denoland/deno#36788).
+ *
+ * @module
+ */
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { hostPort } from "../../kit/ip.ts";
+import { reportHandshake } from "./guard.ts";
+import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
+import { sniff } from "../direct/sniff.ts";
+import { withOwnFault } from "../tls/certificate_fault.ts";
+import { ServerCertificates } from "../tls/credentials.ts";
+import { remoteAddrOf } from "../http2/http_version.ts";
+import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+
+const HANDSHAKE_TIMEOUT_MS = 10_000;
+
+async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void): Promise<Server> {
+  const certificates = new ServerCertificates(tls);
+  const server = (await import("node:tls")).createServer({
+    ALPNProtocols: ["h2", "http/1.1"],
+    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+    ...credentialsOf(certificates.current),
+    ...clientsAsked(tls),
+  }, (socket) => void (isAdmitted(socket, tls) && accept(socket)));
+  server.on("tlsClientError", (error: Error) => {
+    reportHandshake(tls, withOwnFault(error, certificates.current.cert));
+  });
+  return server.prependListener("connection", () => {
+    certificates.renew((next) => server.setSecureContext(credentialsOf(next)));
+  });
+}
+
+/** @param listenInner Starts the runtime's own server on a free loopback port. */
+export async function listenRelayed(
+  options: ListenOptions,
+  listenInner: (fetch: ListenOptions["fetch"]) => Listener,
+  member: MemberPort | undefined,
+): Promise<Listener> {
+  /** The client behind each socket of the relay, by that socket's local address. */
+  const remotes = new Map<string, object>();
+  const sockets = new Set<Socket>();
+  const relay = (outside: Socket) => {
+    const remote = {
+      hostname: outside.remoteAddress ?? "",
+      port: outside.remotePort ?? 0,
+      transport: "tcp",
+    };
+    const inside = connect(inner.port, "127.0.0.1");
+    sockets.add(inside);
+    if (member !== undefined) inside.on("close", member.keepAlive.add(inside));
+    for (const socket of [outside, inside]) socket.setNoDelay(true).on("error", () => {});
+    let local = "";
+    inside.once("connect", () => {
+      remotes.set(local = `127.0.0.1:${inside.localPort}`, remote);
+      outside.pipe(inside);
+      inside.pipe(outside);
+    });
+    inside.on("close", () => {
+      remotes.delete(local);
+      sockets.delete(inside);
+      outside.destroySoon();
+    });
+    outside.on("close", () => inside.destroy());
+  };
+  const accept = member === undefined
+    ? relay
+    : (socket: Socket) =>
+      sniff(socket, (protocol) => (protocol === "direct" ? member.onDirect : relay)(socket));
+  const server = options.tls === undefined
+    ? createServer(accept)
+    : await tlsServer(options.tls, accept);
+  server.prependListener("connection", (socket: Socket) => hold(socket, sockets));
+  const inner = listenInner((request, env) => {
+    const remoteAddr = remotes.get(remoteAddrOf(request, env));
+    return remoteAddr === undefined
+      ? new Response(null, { status: 403 })
+      : options.fetch(request, { remoteAddr });
+  });
+  await bind(server, options, member).catch(async (error) => {
+    await inner.close();
+    throw error;
+  });
+  const { address, port } = server.address() as AddressInfo;
+
+  let closing: Promise<void> | undefined;
+  const close = () => {
+    closing ??= (async () => {
+      options.signal?.removeEventListener("abort", close);
+      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      for (const socket of sockets) socket.destroy();
+      await Promise.all([closed, inner.close()]);
+    })();
+    return closing;
+  };
+  options.signal?.addEventListener("abort", close, { once: true });
+  if (options.signal?.aborted) await close();
+  return {
+    addr: hostPort(address, port),
+    port,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}

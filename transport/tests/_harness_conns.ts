@@ -1,0 +1,292 @@
+/**
+ * What the connections of every transport must do.
+ *
+ * @module
+ */
+import { assertEquals, assertLess, assertRejects } from "@std/assert";
+import { deadline, delay } from "@std/async";
+import {
+  Arrivals,
+  type Criterion,
+  type Fixture,
+  PATIENCE_MS,
+  pattern,
+  readAll,
+  readExactly,
+  until,
+} from "./_harness_conformance.ts";
+import { type Conn, ConnResetError, UnreachableError } from "../transport.ts";
+
+/** A connection and its accepted end. */
+async function connected(
+  { a, b, addrB }: Fixture,
+  dialOptions = {},
+): Promise<readonly [Conn, Conn]> {
+  const arrivals = new Arrivals(b);
+  const dialled = await deadline(a.dial(addrB, dialOptions), PATIENCE_MS);
+  return [dialled, await arrivals.conn()];
+}
+
+/** Registers the criteria. */
+export function connectionCriteria(criterion: Criterion): void {
+  criterion("dial() opens a stream of bytes both ways", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    assertEquals(dialled.remoteAddr, fixture.addrB);
+    await dialled.write(pattern(100));
+    assertEquals(await readExactly(accepted, 100), pattern(100));
+    await accepted.write(pattern(200));
+    assertEquals(await readExactly(dialled, 200), pattern(200));
+  });
+
+  criterion("dial() succeeds before either end has written", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture, { timeoutMs: 5_000 });
+    await accepted.write(Uint8Array.of(1)); // The acceptor may speak first.
+    assertEquals(await readExactly(dialled, 1), Uint8Array.of(1));
+  });
+
+  criterion("write() carries single bytes (C-16)", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const bytes = pattern(300);
+    const writing = (async () => {
+      for (const byte of bytes) await dialled.write(Uint8Array.of(byte));
+    })();
+    assertEquals(await readExactly(accepted, 300), bytes);
+    await writing;
+  });
+
+  criterion("write() carries nothing for no bytes", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    await dialled.write(new Uint8Array());
+    await dialled.write(Uint8Array.of(5));
+    assertEquals(await deadline(accepted.read(), PATIENCE_MS), Uint8Array.of(5));
+  });
+
+  criterion("write() waits for a reader that does not read", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const chunk = pattern(65_536);
+    const chunks = 256; // 16 MiB: more than any buffer on the way.
+    let written = 0;
+    const writing = (async () => {
+      for (; written < chunks; written++) await dialled.write(chunk);
+      await dialled.close();
+    })();
+    for (let before = -1; before !== written;) {
+      before = written;
+      await delay(100);
+    }
+    assertLess(written, chunks, "Nothing held the writer back");
+    const all = await readAll(accepted);
+    await writing;
+    assertEquals(all.length, chunks * chunk.length);
+    for (let at = 0; at < all.length; at += chunk.length * 16) {
+      assertEquals(all.subarray(at, at + chunk.length), chunk);
+    }
+  });
+
+  criterion("write() of 4 MiB arrives whole, both ways at once", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const bytes = pattern(4 * 1024 * 1024);
+    const [, , there, back] = await Promise.all([
+      dialled.write(bytes),
+      accepted.write(bytes),
+      readExactly(accepted, bytes.length),
+      readExactly(dialled, bytes.length),
+    ]);
+    assertEquals(there, bytes);
+    assertEquals(back, bytes);
+  });
+
+  criterion("close() by the dialler ends the acceptor's reads", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    await dialled.write(pattern(1_000));
+    await dialled.close();
+    assertEquals(await readAll(accepted), pattern(1_000));
+    await accepted.close();
+  });
+
+  criterion("close() loses nothing of what a slow reader has not read", async (fixture) => {
+    // More than is read ahead, less than the windows: all of it is sent, and some of it not yet taken.
+    const lengths = [60_000, 100_000, 262_144];
+    const arrivals = new Arrivals(fixture.b);
+    const pairs: (readonly [from: Conn, to: Conn, length: number])[] = [];
+    for (const length of lengths) {
+      for (const isDialler of [true, false]) {
+        const dialled = await deadline(fixture.a.dial(fixture.addrB), PATIENCE_MS);
+        const accepted = await arrivals.conn();
+        pairs.push(isDialler ? [dialled, accepted, length] : [accepted, dialled, length]);
+      }
+    }
+    const writing = pairs.map(async ([from, , length]) => {
+      await from.write(pattern(length));
+      await from.close();
+    });
+    await delay(2_500); // A reader that is busy with something else.
+    for (const [, to, length] of pairs) {
+      assertEquals(await readAll(to), pattern(length));
+      await to.close();
+    }
+    await Promise.all(writing);
+  });
+
+  criterion("close() by the acceptor ends the dialler's reads", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const answering = accepted.write(pattern(100_000)).then(() => accepted.close());
+    assertEquals(await readAll(dialled), pattern(100_000));
+    await answering;
+    await dialled.close();
+  });
+
+  criterion("close() refuses further use and is idempotent", async (fixture) => {
+    const [dialled] = await connected(fixture);
+    await dialled.close();
+    await dialled.close();
+    await assertRejects(() => dialled.write(Uint8Array.of(1)), ConnResetError);
+    await assertRejects(() => dialled.read(), ConnResetError);
+    dialled.abort();
+  });
+
+  criterion("close() lets go of both ends", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    assertEquals(fixture.a.stats.openConnections, 1);
+    assertEquals(fixture.b.stats.openConnections, 1);
+    await dialled.close();
+    await accepted.close();
+    await until(() => fixture.a.stats.openConnections === 0);
+    await until(() => fixture.b.stats.openConnections === 0);
+    assertEquals(fixture.a.stats.connectionsOpened, 1);
+    assertEquals(fixture.b.stats.connectionsAccepted, 1);
+  });
+
+  criterion("abort() by the dialler fails the acceptor's reads", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    await dialled.write(Uint8Array.of(1));
+    await readExactly(accepted, 1);
+    const reading = assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
+    dialled.abort();
+    await reading;
+    await assertRejects(() => dialled.read(), ConnResetError);
+    await assertRejects(() => dialled.write(Uint8Array.of(1)), ConnResetError);
+  });
+
+  criterion("abort() by the acceptor fails the dialler's reads", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    await accepted.write(Uint8Array.of(1));
+    await readExactly(dialled, 1);
+    const reading = assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
+    accepted.abort(new Error("enough"));
+    await reading;
+    await assertRejects(() => accepted.read(), ConnResetError);
+  });
+
+  criterion("abort() releases a writer that waits", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const writing = assertRejects(async () => {
+      for (;;) await dialled.write(new Uint8Array(65_536));
+    }, ConnResetError);
+    await delay(50);
+    accepted.abort();
+    await deadline(writing, PATIENCE_MS);
+  });
+
+  criterion("close() releases a writer that waits", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const writing = assertRejects(async () => {
+      for (;;) await dialled.write(new Uint8Array(65_536));
+    }, ConnResetError);
+    await delay(50);
+    const closed = dialled.close(); // may wait for the other end, which does not read
+    await deadline(writing, PATIENCE_MS);
+    accepted.abort();
+    await deadline(closed, PATIENCE_MS);
+  });
+
+  criterion("connection() resets what it throws at, now or later", async ({ a, b, addrB }) => {
+    let accepted = 0;
+    b.serve({
+      packet: () => {},
+      connection: () => {
+        const error = new Error("a fault of the handler's");
+        if (accepted++ === 0) throw error;
+        return Promise.reject(error);
+      },
+    });
+    for (let dialled = 0; dialled < 2; dialled++) {
+      const conn = await deadline(a.dial(addrB), PATIENCE_MS);
+      await assertRejects(() => deadline(conn.read(), PATIENCE_MS), ConnResetError);
+    }
+    assertEquals(accepted, 2);
+  });
+
+  criterion("setReadDeadline() ends a read under way, and can be lifted", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture);
+    const reading = assertRejects(
+      () => deadline(accepted.read(), PATIENCE_MS),
+      DOMException,
+      "deadline",
+    );
+    accepted.setReadDeadline(20);
+    await reading;
+    const late = await assertRejects(() => accepted.read(), DOMException);
+    assertEquals(late.name, "TimeoutError");
+    accepted.setReadDeadline(undefined);
+    await dialled.write(Uint8Array.of(9));
+    assertEquals(await readExactly(accepted, 1), Uint8Array.of(9));
+  });
+
+  criterion("dial() limits the life of the connection", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture, { timeoutMs: 200 });
+    await assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
+    await assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
+  });
+
+  criterion("limits of more than 25 days do not end anything at once", async (fixture) => {
+    const [dialled, accepted] = await connected(fixture, { timeoutMs: 2 ** 31 });
+    accepted.setReadDeadline(2 ** 31);
+    const reading = readExactly(accepted, 1);
+    await delay(20);
+    await dialled.write(Uint8Array.of(1));
+    assertEquals(await reading, Uint8Array.of(1));
+  });
+
+  criterion("dial() ends the connection when its signal aborts", async (fixture) => {
+    const abort = new AbortController();
+    const [dialled, accepted] = await connected(fixture, { signal: abort.signal });
+    abort.abort();
+    await assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
+    await assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
+  });
+
+  criterion("dial() to nobody rejects", async ({ a, nobody }) => {
+    const error = await assertRejects(() => a.dial(nobody), UnreachableError);
+    assertEquals([error.address, error.refused], [nobody, true]);
+    assertEquals(error.message, `Cannot connect to ${nobody}: connection refused`);
+    // Whoever else asks at the same time hears the same, and so does whoever comes during the pause that follows.
+    a.send(nobody, Uint8Array.of(1));
+    const dial = () => assertRejects(() => a.dial(nobody), UnreachableError);
+    for (const again of await Promise.all(Array.from({ length: 10 }, dial))) {
+      assertEquals([again.refused, again.message], [true, error.message]);
+    }
+    assertEquals(a.stats.openConnections, 0);
+  });
+
+  criterion("dial() rejects in time when the peer hangs", async ({ a, hanging }) => {
+    const { refused } = await assertRejects(
+      () => deadline(a.dial(hanging, { timeoutMs: 100 }), PATIENCE_MS),
+      UnreachableError,
+    );
+    assertEquals(refused, false); // silence proves nothing
+  });
+
+  criterion("dial() rejects with the signal's reason", async ({ a, hanging }) => {
+    const abort = new AbortController();
+    const dialling = assertRejects(() => a.dial(hanging, { signal: abort.signal }), RangeError);
+    setTimeout(() => abort.abort(new RangeError("enough")), 20);
+    await deadline(dialling, PATIENCE_MS);
+    await assertRejects(() => a.dial(hanging, { signal: abort.signal }), RangeError);
+  });
+
+  criterion("dial() to a transport that does not serve rejects", async ({ a, addrB }) => {
+    const dial = () => deadline(a.dial(addrB), PATIENCE_MS);
+    assertEquals((await assertRejects(dial, UnreachableError)).refused, false);
+  });
+}

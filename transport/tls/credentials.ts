@@ -1,0 +1,183 @@
+/**
+ * Checks keys and certificates where they are given, and not where the first handshake fails.
+ *
+ * @module
+ */
+import type { X509Certificate } from "node:crypto";
+import { nodeCrypto } from "../../kit/node_crypto.ts";
+import { reportHandshake } from "../server/guard.ts";
+import type { ServerTlsOptions } from "../server/listen_types.ts";
+import type { ClientTlsOptions, TlsCredentials } from "../http2/options.ts";
+
+type Kinds<Options> = { readonly [Option in keyof Required<Options>]: string };
+
+const credentials: Kinds<TlsCredentials> & { readonly certificates: string } = {
+  ca: "string",
+  cert: "string",
+  key: "string",
+  certificates: "function",
+};
+const ofClients: Kinds<ClientTlsOptions> = {
+  ...credentials,
+  serverName: "string",
+  rejectUnauthorized: "boolean",
+};
+const ofServers: Kinds<ServerTlsOptions> = {
+  ...credentials,
+  requestClientCert: "boolean",
+  onHandshakeFailed: "function",
+};
+
+/**
+ * Checks that PEM texts are what they should be, and that the key is the certificate's. Whether peers trust the certificate, and whether
+ * it has expired, shows only in use.
+ *
+ * @param tls What is checked.
+ * @param action What cannot be done with others.
+ * @throws {TypeError} When one is not; the message names the field below `tls`.
+ */
+export function checkClientTls(tls: ClientTlsOptions, action = "create a transport"): void {
+  attempt(action, () => {
+    checkKinds(tls, ofClients);
+    check(tls.certificates === undefined ? "tls" : "tls.certificates()", asked(tls));
+  });
+}
+
+/** Whether they say the same; a callback may well read its files anew each time. */
+export function sameCredentials(
+  a: TlsCredentials | undefined,
+  b: TlsCredentials | undefined,
+): boolean {
+  return a === b || a !== undefined && b !== undefined &&
+      a.ca === b.ca && a.cert === b.cert && a.key === b.key;
+}
+
+/** What a server shows: checked when it begins, and again whenever it is renewed. */
+export class ServerCertificates {
+  readonly #tls: ServerTlsOptions;
+  #seen: TlsCredentials | undefined;
+  #current: TlsCredentials;
+
+  /** @throws {TypeError} As {@link checkClientTls} does, and when there is no certificate to show. */
+  constructor(tls: ServerTlsOptions) {
+    this.#tls = tls;
+    this.#current = attempt("listen", () => {
+      checkKinds(tls, ofServers);
+      return this.#ask();
+    });
+  }
+
+  /** The last that could be used. */
+  get current(): TlsCredentials {
+    return this.#current;
+  }
+
+  /** Asks again: at every connection, so it never throws. What cannot be used, or what `use` throws at, is told to `onHandshakeFailed`. */
+  renew(use: (credentials: TlsCredentials) => void): void {
+    try {
+      const next = attempt("renew the certificates", () => this.#ask());
+      if (next === this.#current) return;
+      use(next);
+      this.#current = next;
+    } catch (error) {
+      reportHandshake(this.#tls, error as Error);
+    }
+  }
+
+  #ask(): TlsCredentials {
+    const next = asked(this.#tls);
+    if (sameCredentials(next, this.#seen)) return this.#current;
+    this.#seen = next;
+    const where = this.#tls.certificates === undefined ? "tls" : "tls.certificates()";
+    check(where, next);
+    if (next.cert === undefined) throw new Refusal(`'${where}.cert' must be given`);
+    return next;
+  }
+}
+
+/** A rule that does not hold, to be completed with what it keeps from being done. */
+class Refusal extends Error {}
+
+function attempt<T>(action: string, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const { message, cause } = error;
+    throw new TypeError(
+      `Cannot ${action} as ${message}`,
+      cause === undefined ? undefined : { cause },
+    );
+  }
+}
+
+function checkKinds(tls: object, kinds: Readonly<Record<string, string>>): void {
+  for (const [option, value] of Object.entries(tls)) {
+    if (!Object.hasOwn(kinds, option)) {
+      throw new Refusal(
+        `there is no option 'tls.${option}': known are ${Object.keys(kinds).join(", ")}`,
+      );
+    }
+    // A key must not show.
+    if (value !== undefined && typeof value !== kinds[option]) {
+      throw new Refusal(`'tls.${option}' must be a ${kinds[option]}`);
+    }
+  }
+}
+
+function asked(tls: ClientTlsOptions | ServerTlsOptions): TlsCredentials {
+  if (tls.certificates === undefined) return tls;
+  let given: unknown;
+  try {
+    given = tls.certificates();
+  } catch (cause) {
+    throw new Refusal(`'tls.certificates' must give certificates: ${reasonOf(cause)}`, { cause });
+  }
+  if (typeof given !== "object" || given === null || "then" in given) {
+    throw new Refusal(
+      "'tls.certificates()' must be an object at once, as it is asked at every use",
+    );
+  }
+  return given;
+}
+
+function check(where: string, { ca, cert, key }: TlsCredentials): void {
+  if (ca !== undefined) certificates(`${where}.ca`, ca);
+  const chain = cert === undefined ? undefined : certificates(`${where}.cert`, cert);
+  if ((cert === undefined) !== (key === undefined)) {
+    throw new Refusal(
+      `'${where}.cert' and '${where}.key' belong together: current value has only one`,
+    );
+  }
+  if (key === undefined || chain === undefined) return;
+  const privateKey = parsed(
+    `${where}.key`,
+    "a private key",
+    () => nodeCrypto().createPrivateKey(key),
+  );
+  if (!chain[0]!.checkPrivateKey(privateKey)) {
+    throw new Refusal(`'${where}.key' must be the key of the first certificate in '${where}.cert'`);
+  }
+}
+
+function certificates(option: string, pem: string): readonly X509Certificate[] {
+  return parsed(option, "certificates", () => {
+    const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+    if (blocks === null) throw new Error("there is none in it");
+    const { X509Certificate } = nodeCrypto();
+    return blocks.map((block) => new X509Certificate(block));
+  });
+}
+
+/** The text itself is never quoted: it may be a key. */
+function parsed<T>(option: string, what: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (cause) {
+    throw new Refusal(`'${option}' must hold ${what} as PEM: ${reasonOf(cause)}`, { cause });
+  }
+}
+
+function reasonOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause);
+}

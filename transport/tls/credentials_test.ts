@@ -1,0 +1,142 @@
+import { readFileSync } from "node:fs";
+import { describe, it } from "node:test";
+import { connect } from "node:tls";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { needs } from "../../tests/_needs.ts";
+import { type ClientTlsOptions, http2 } from "../http2.ts";
+import { ServerCertificates } from "./credentials.ts";
+import { listen, type ServerTlsOptions } from "../server/listen.ts";
+
+const pem = (file: string) =>
+  readFileSync(new URL(`../../tests/testdata/tls/${file}.pem`, import.meta.url), "utf8");
+
+describe("http2({ tls })", needs("read"), () => {
+  it("takes what fits together", async () => {
+    const [ca, cert, key] = [pem("ca"), pem("node"), pem("node-key")];
+    for (
+      const tls of [
+        {},
+        { ca },
+        { ca: `${ca}\n${cert}`, cert: cert + ca, key },
+        { certificates: () => ({ ca, cert, key }) },
+      ]
+    ) await http2({ tls }).close();
+  });
+
+  const bad: readonly (readonly [string, string, () => ClientTlsOptions])[] = [
+    ["a certificate that is none", "'tls.cert'", () => ({
+      cert: "garbage",
+      key: pem("node-key"),
+    })],
+    ["a damaged certificate", "'tls.cert'", () => ({
+      cert: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
+      key: pem("node-key"),
+    })],
+    ["a key that is none", "'tls.key'", () => ({ cert: pem("node"), key: "secret" })],
+    ["another certificate's key", "'tls.key'", () => ({
+      cert: pem("node"),
+      key: pem("node-new-key"),
+    })],
+    ["a certificate without key", "'tls.key'", () => ({ cert: pem("node") })],
+    ["a key without certificate", "'tls.cert'", () => ({ key: pem("node-key") })],
+    ["an authority that is none", "'tls.ca'", () => ({ ca: "garbage" })],
+    ["bad credentials from a callback", "'tls.certificates().ca'", () => ({
+      certificates: () => ({ ca: "garbage" }),
+    })],
+    ["a callback that is none", "'tls.certificates'", () => ({
+      certificates: {} as () => object,
+    })],
+  ];
+  for (const [what, option, tls] of bad) {
+    it(`refuses ${what}`, () => {
+      const error = assertThrows(() => http2({ tls: tls() }), TypeError, option);
+      assert(!error.message.includes("secret"), "a key must not show");
+    });
+  }
+});
+
+describe("listen({ tls })", needs("read", "net"), () => {
+  const bad: readonly (readonly [string, string, () => ServerTlsOptions])[] = [
+    ["no certificate", "'tls.cert'", () => ({})],
+    ["a certificate that is none", "'tls.cert'", () => ({ cert: "x", key: pem("node-key") })],
+    ["another certificate's key", "'tls.key'", () => ({
+      cert: pem("node"),
+      key: pem("node-new-key"),
+    })],
+    ["an authority that is none", "'tls.ca'", () => ({
+      ca: "x",
+      cert: pem("node"),
+      key: pem("node-key"),
+    })],
+  ];
+  for (const [what, option, tls] of bad) {
+    it(`refuses ${what}`, async () => {
+      await assertRejects(
+        () => listen({ fetch: () => new Response(), tls: tls() }),
+        TypeError,
+        option,
+      );
+    });
+  }
+
+  it("goes on with the former certificate when the renewed one cannot be used", async () => {
+    const good = { cert: pem("node"), key: pem("node-key") };
+    const renewals: (() => object)[] = [
+      () => ({ cert: "x", key: "y" }),
+      () => {
+        throw new Error("the vault is closed");
+      },
+      () => good,
+    ];
+    const told: string[] = [];
+    let certificates = (): object => good;
+    const listener = await listen({
+      fetch: () => new Response(),
+      tls: {
+        certificates: () => certificates(),
+        onHandshakeFailed: (error) => void told.push(error.message),
+      },
+    });
+    try {
+      for (const renewal of renewals) {
+        certificates = renewal;
+        await shakeHands(listener.port);
+      }
+      const has = (text: string) => told.some((message) => message.includes(text));
+      assert(has("'tls.certificates().cert'"), told.join("; "));
+      assert(has("the vault is closed"), told.join("; "));
+      assertEquals(told.filter((message) => !message.includes("'tls.certificates")), []);
+    } finally {
+      await listener.close();
+    }
+  });
+});
+
+describe("ServerCertificates", needs("read"), () => {
+  it("stays with the former when TLS does not take the renewed one, such as a weak key", () => {
+    const told: string[] = [];
+    let given = { cert: pem("node"), key: pem("node-key") };
+    const certificates = new ServerCertificates({
+      certificates: () => given,
+      onHandshakeFailed: ({ message }) => void told.push(message),
+    });
+    const first = certificates.current;
+    given = { cert: pem("node-new-cert"), key: pem("node-new-key") };
+    for (let connection = 0; connection < 3; connection++) {
+      certificates.renew(() => {
+        throw new Error("ee key too small");
+      });
+    }
+    assertEquals([certificates.current, told], [first, ["ee key too small"]]);
+  });
+});
+
+function shakeHands(port: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host: "127.0.0.1", port, ca: pem("ca") }, () => {
+      socket.end();
+      resolve();
+    });
+    socket.on("error", reject);
+  });
+}
