@@ -39,7 +39,7 @@ function versionOf(command: string): string {
 }
 
 describe("the trace of a seed", needs("read", "run", "env"), () => {
-  const versions = { node: /v(2[2-9]|[3-9]\d)\../, bun: /^1\../, deno: /deno 2/ };
+  const versions = { node: /v(2[2-9]|[3-9]\d)\./, bun: /^1\./, deno: /deno 2/ };
   const flags = { node: [], bun: [], deno: ["run", "--no-lock"] } as const;
 
   it("is the same in every runtime that is there, and when run twice", { timeout: 900_000 }, () => {

@@ -218,7 +218,7 @@ export function clusterBugOf({ bugs = [] }: Scenario, name: string): ClusterBug 
 
 /** The plans that failed once, oldest first. */
 export async function regression(protocol: string): Promise<readonly Plan[]> {
-  const file = new URL(`../sim/testdata/regression_${protocol}.json`, import.meta.url);
+  const file = new URL(`../../sim/testdata/regression_${protocol}.json`, import.meta.url);
   const found = JSON.parse(await readFile(file, "utf8")) as readonly { readonly plan: Plan }[];
   return found.map(({ plan }) => plan);
 }
