@@ -2,5 +2,5 @@
 import process from "node:process";
 import { serveCommands } from "../../../bench/objects/commands.ts";
 
-await import(`../../examples/without-redis/with-${process.env.BACKEND}.ts`);
+await import(`../../../examples/without-redis/with-${process.env.BACKEND}.ts`);
 serveCommands({});
