@@ -74,8 +74,8 @@ describe("restored disks", () => {
     });
   }
 
-  for (const how of ["drain"]) {
-    it(`lose nothing to a ${how} that begins while the crashed member has its session`, async () => {
+  for (const how of ["drain", "leave"]) {
+    it(`lose nothing to a ${how} while the crashed member has its session`, async () => {
       const { world, disks, join } = withDisks();
       await join("witness", { weight: 0 });
       const b = await join("b");
@@ -86,11 +86,15 @@ describe("restored disks", () => {
       const restore = disks.get("a").snapshot();
       await write(b, "second");
       await world.advance(2_000);
+      const runtime = runtimeOf(b);
+      const ended = how === "drain" ? b.drain("b") : b.leave();
+      const isAnnounced = ({ name, weight, leaving }) => name === "b" && (leaving || weight === 0);
+      await runtime.until(({ members }) => members.some(isAnnounced), how);
       world.crash("a");
       restore();
-      const ended = how === "drain" ? b.drain("b") : b.leave();
-      const a = await join("a");
-      await ended;
+      // Without a live successor it stops, and keeps its replicas for its return.
+      if (how === "leave") await ended;
+      const [a] = await Promise.all([join("a"), how === "leave" ? join("b") : ended]);
       await world.advance(10_000);
       assertEquals(await countsOf([a]), [60]);
     });
