@@ -159,7 +159,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     }, options);
   }
 
-  /** The routes for traffic between members: `app.route("/", cluster.routes())`, before all middleware, on a server that speaks HTTP/2. */
+  /** The routes for traffic between members: `app.route("/", cluster.routes())`, before any login, in an app without a `basePath`. */
   routes(): Hono {
     return this.#lifecycle.transport?.routes() ?? new App();
   }

@@ -7,7 +7,14 @@ import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/ip.ts";
-import { harmless, lastResort, type LogFields, type Logger, logtape } from "../kit/logger.ts";
+import {
+  harmless,
+  lastResort,
+  type LogFields,
+  type Logger,
+  logtape,
+  SILENT,
+} from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
@@ -237,8 +244,6 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     member: memberOptions(options),
   };
 }
-
-const SILENT: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
 
 /** Tests cause faults on purpose, so only their errors reach the console. */
 function defaultLogger(isTest: boolean): Logger {

@@ -21,6 +21,9 @@ export interface Logger {
   error(message: string, fields?: LogFields): void;
 }
 
+/** The logger for `logger: false`. */
+export const SILENT: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
+
 /** Where LogTape keeps the one root of its loggers, which all its copies in a process share. */
 const root = Symbol.for("logtape.rootLogger");
 

@@ -22,7 +22,7 @@ import type { Transport } from "../transport/transport.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import { systemClock } from "../kit/clock.ts";
 import type { Clock } from "../kit/clock.ts";
-import { harmless, logtape } from "../kit/logger.ts";
+import { harmless, logtape, SILENT } from "../kit/logger.ts";
 import type { Logger } from "../kit/logger.ts";
 import { shown } from "../kit/pure/words.ts";
 
@@ -90,12 +90,12 @@ export interface NodeOptions {
   /** Resolves host names among the addresses given to {@link Node.start}. @default {systemResolver()} */
   readonly resolver?: DnsResolver;
   /**
-   * Where the node logs.
+   * The destination of log lines; `false` disables logging.
    *
    * @default {logtape()} LogTape's category `["@ck/cluster"]`. Until the program loads LogTape, trouble goes to the console; with
    * `logger: logtape()` it does not
    */
-  readonly logger?: Logger;
+  readonly logger?: Logger | false;
   /** Where the node registers its metrics; one registry serves one node. @default {new Registry()} */
   readonly registry?: Registry;
   /** Bounds on resources. */
@@ -132,6 +132,7 @@ export interface ResolvedNodeOptions
   extends
     Omit<Required<NodeOptions>, "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry"> {
   readonly limits: Required<NodeLimits>;
+  readonly logger: Logger;
   readonly discovery: Discovery | undefined;
   readonly resolver: DnsResolver | undefined;
   readonly registry: Registry | undefined;
@@ -197,7 +198,7 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   const sharder = methods("sharder", options.sharder, ["place"]) ?? ring({ tokens: 512 });
   const discovery = methods("discovery", options.discovery, ["discover"]);
   const resolver = methods("resolver", options.resolver, ["resolve4", "resolve6"]);
-  const logger = harmless(
+  const logger = options.logger === false ? SILENT : harmless(
     methods("logger", options.logger, ["debug", "info", "warn", "error"]) ?? logtape(),
   );
   const registry = methods("registry", options.registry, ["registerMetric", "metrics"]);

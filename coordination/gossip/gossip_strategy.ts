@@ -87,7 +87,9 @@ export class GossipStrategy implements Strategy {
     const isolated = this.#started && this.#node!.health.isolated;
     return [
       ...this.#entry.waitsFor,
-      ...isolated ? ["has never reached another member, and leads all partitions"] : [],
+      ...isolated
+        ? [`has never reached another member, and leads all partitions${this.#entry.causes}`]
+        : [],
       ...this.#roster.incompatible.map((name) =>
         `ignores ${name}, which has other 'partitions' or another 'hash': restart it with the cluster's values`
       ),

@@ -9,6 +9,8 @@ import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import { withPackets } from "../../transport/rpc/packets.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
+import { UnreachableError } from "../../transport/transport.ts";
+import { Rejections } from "../seeds/rejections.ts";
 import { withPort } from "../seeds/seed_list.ts";
 
 /** A crash is detected after about twenty rounds. */
@@ -21,11 +23,22 @@ export class GossipJoin {
   readonly #options: StrategyOptions;
   readonly #alone = Promise.withResolvers<void>();
   #denied: SecretError | undefined;
-  /** What the start waits for, one line each. */
-  waitsFor: readonly string[] = [];
+  readonly #rejections = new Rejections();
+  #awaited: (() => string) | undefined;
 
   constructor(options: StrategyOptions) {
     this.#options = options;
+  }
+
+  /** What the start waits for, one line each. */
+  get waitsFor(): readonly string[] {
+    return this.#awaited === undefined ? [] : [`waits for ${this.#awaited()}`];
+  }
+
+  /** The HTTP errors of peers' servers with their remedies, as a suffix for a message; empty without any. */
+  get causes(): string {
+    const { messages } = this.#rejections;
+    return messages.size === 0 ? "" : `: ${listed([...messages.values()], "; ")}`;
   }
 
   /** Makes the node that gossips. */
@@ -45,6 +58,7 @@ export class GossipJoin {
       }),
       transport: withPackets(protocols, (error) => {
         if (error instanceof SecretError) this.#denied = error;
+        if (error instanceof UnreachableError) this.#rejections.record(error.address, error);
       }),
       ...(discovery !== undefined && { discovery: withPort(discovery, advertiseAddr!) }),
       minClusterSize,
@@ -74,24 +88,28 @@ export class GossipJoin {
       this.#refuseOtherSecret(node);
       // A name conflict means that this member reached itself at another address.
       if (!error.failures.some(({ cause }) => cause === "name")) {
-        this.#waitFor(
-          `${
-            listed(seeds, ", ")
-          }, where no member responds: start one, or continue without them with recover()`,
+        this.#waitFor(() =>
+          this.causes !== ""
+            ? `a seed${this.causes}`
+            : `${
+              listed(seeds, ", ")
+            }, where no member responds: start one, or continue without them with recover()`
         );
         await abortable(Promise.race([heard(), this.#alone.promise]), signal);
       }
     }
     this.#refuseOtherSecret(node);
     if (!node.admitted) {
-      this.#waitFor(`${minClusterSize} members (minClusterSize)`);
+      this.#waitFor(() =>
+        `${minClusterSize} members (minClusterSize)${node.health.isolated ? this.causes : ""}`
+      );
       await abortable(Promise.race([node.ready, this.#alone.promise]), signal);
     }
-    this.waitsFor = [];
+    this.#awaited = undefined;
   }
 
-  #waitFor(whom: string): void {
-    this.waitsFor = [`waits for ${whom}`];
+  #waitFor(awaited: () => string): void {
+    this.#awaited = awaited;
     this.#options.logger.warn(this.waitsFor[0]!);
   }
 

@@ -5,6 +5,7 @@
  */
 import { ClusterError } from "../errors.ts";
 import { type Candidate, Candidates } from "../seeds/candidates.ts";
+import { Rejections } from "../seeds/rejections.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
@@ -54,6 +55,7 @@ export class BootstrapDriver {
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
   readonly #foreign = new Set<string>();
+  readonly #rejections = new Rejections();
   readonly #list: SeedList;
   readonly #watch: SeedWatch;
   readonly #candidates: Candidates;
@@ -88,7 +90,8 @@ export class BootstrapDriver {
   /** What this member waits for, one line each. */
   get waiting(): readonly string[] {
     if (this.#options.hasQuorum()) return [];
-    return this.#bootstrap.waiting.map((waiting) => textOf(waiting, this.#options));
+    const { messages } = this.#rejections;
+    return this.#bootstrap.waiting.map((waiting) => textOf(waiting, this.#options, messages));
   }
 
   /** Recent responses. */
@@ -221,6 +224,7 @@ export class BootstrapDriver {
       const response = await rpc.request(addr, request, {
         timeoutMs: HELLO_TIMEOUT_MS,
       }) as PeerResponse;
+      this.#rejections.record(addr);
       const hello = response.type === "hello" ? readHello(response.hello) : undefined;
       if (!this.#running) return;
       if (hello?.clusterName !== clusterName || hello.cluster) this.#candidates.exclude(addr);
@@ -242,6 +246,7 @@ export class BootstrapDriver {
     } catch (error) {
       if (!this.#running) return;
       this.#watch.delete(addr);
+      this.#rejections.record(addr, error);
       const refused = error instanceof UnreachableError &&
         (error as { readonly refused?: boolean }).refused === true;
       const why = error instanceof SecretError ? error.message : undefined;

@@ -1,19 +1,23 @@
+import { listed } from "../../kit/pure/words.ts";
 import type { WaitReason } from "../core/bootstrap/contract.ts";
 import { nameOf } from "../core/state.ts";
 
-/** Cause and remedy of a blocked start, in one line. */
+/** Cause and remedy of a blocked start, in one line. `rejections` has the HTTP errors of running servers, by address. */
 export function textOf(
   waiting: WaitReason,
   { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
+  rejections: ReadonlyMap<string, string> = new Map(),
 ): string {
+  const rejected = listed([...rejections.values()], "; ");
   switch (waiting.type) {
     case "silent":
+      if (rejections.has(waiting.addr)) return `waits for a seed: ${rejections.get(waiting.addr)}`;
       if (waiting.why !== undefined) return `waits for ${waiting.addr}: ${waiting.why}`;
       return `waits for ${waiting.addr}, which does not answer: start it, or remove it from the seeds; if it is permanently lost, recover() on one member bootstraps without it`;
     case "few":
       return `sees ${waiting.seen.length} of ${waiting.needed} members that a new cluster needs (minClusterSize): ${
         waiting.seen.join(", ")
-      }`;
+      }${rejections.size === 0 ? "" : `; ${rejected}`}`;
     case "first":
       return `waits for ${waiting.addr}, which bootstraps the cluster`;
     case "seeds":
@@ -21,6 +25,10 @@ export function textOf(
     case "noMajority": {
       const { cluster, missing, newest } = waiting;
       if (missing.length === 0) return `waits for cluster ${cluster} to elect a leader`;
+      const causes = missing.flatMap(([, addr]) => rejections.get(addr) ?? []);
+      if (causes.length > 0) {
+        return `waits for cluster ${cluster}, which has no majority: ${causes.join("; ")}`;
+      }
       const voters = missing.map(([id, addr]) => `${nameOf(id)} (${addr})`).join(" or ");
       return `waits for cluster ${cluster}, which has no majority: start ${voters}` +
         (dir === undefined
@@ -28,6 +36,7 @@ export function textOf(
           : `; if they are permanently lost: recover() on one member, with the newest state: ${newest}`);
     }
     case "unknownCluster": {
+      if (rejections.size > 0) return `waits for cluster ${waiting.cluster}: ${rejected}`;
       const kept = waiting.of === undefined ? dir : `the directory of ${waiting.of}`;
       return kept === undefined
         ? `waits for cluster ${waiting.cluster}, whose members are unreachable: start its members`

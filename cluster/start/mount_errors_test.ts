@@ -1,0 +1,44 @@
+import { assert, assertMatch } from "@std/assert";
+import { describe, it } from "node:test";
+import { Node } from "../../membership/mod.ts";
+import { needs } from "../../tests/_needs.ts";
+import { listen } from "../../transport/mod.ts";
+import { Cluster, gossip, raft } from "../mod.ts";
+
+const SLOW = { timeout: 60_000 };
+const REMEDY = /401.*before the login/;
+const login = () => listen({ fetch: () => new Response(null, { status: 401 }) });
+
+describe("a peer whose routes are behind a login", needs("net"), () => {
+  for (const strategy of [raft, gossip]) {
+    it(`appears in the log and health of ${strategy.name}()`, SLOW, async () => {
+      await using own = await login();
+      await using seed = await login();
+      const { promise, resolve } = Promise.withResolvers();
+      const warn = (line) => line.startsWith("waits for") && resolve(line);
+      await using member = new Cluster({
+        advertiseAddr: own.addr,
+        coordination: strategy(),
+        logger: { debug() {}, info() {}, warn, error() {} },
+      });
+      member.start([seed.addr]).catch(() => {});
+      for (const text of [await promise, member.health.reasons.join()]) {
+        assertMatch(text, REMEDY);
+        assert(!/start (it|one)/.test(text), text);
+      }
+    });
+  }
+
+  it("appears in the health of a Node without a logger", SLOW, async () => {
+    await using own = await login();
+    await using seed = await login();
+    await using node = new Node({
+      name: "a",
+      clusterName: "c",
+      advertiseAddr: own.addr,
+      logger: false,
+    });
+    await node.start([own.addr, seed.addr]);
+    assertMatch(node.health.lastError.message, REMEDY);
+  });
+});

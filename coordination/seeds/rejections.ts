@@ -1,0 +1,22 @@
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
+import { UnreachableError } from "../../transport/transport.ts";
+
+const MAX_ADDRESSES = 64;
+
+/** Addresses whose server runs, but responds with an HTTP error instead of opening a stream. */
+export class Rejections {
+  readonly #messages = new Map<string, string>();
+
+  /** Records the outcome of a dial. Without an HTTP status in `error`, it forgets the address. */
+  record(addr: string, error?: unknown): void {
+    if (error instanceof UnreachableError && error.status !== undefined) {
+      this.#messages.set(addr, error.message);
+      trimOldest(this.#messages, MAX_ADDRESSES);
+    } else this.#messages.delete(addr);
+  }
+
+  /** The status code and its remedy, by address. */
+  get messages(): ReadonlyMap<string, string> {
+    return this.#messages;
+  }
+}
