@@ -35,7 +35,6 @@ async function measure(command: readonly string[]): Promise<Seen> {
     stdout: "piped",
   }).spawn();
   const reader = child.stdout.pipeThrough(new TextDecoderStream()).getReader();
-  const client = Deno.createHttpClient({ http1: false, http2: true });
   try {
     let line = "";
     while (!line.includes("\n")) {
@@ -44,13 +43,12 @@ async function measure(command: readonly string[]): Promise<Seen> {
       line += value;
     }
     const { port, importMs, readyMs } = JSON.parse(line);
-    await (await fetch(`http://127.0.0.1:${port}/`, { client })).text();
+    await (await fetch(`http://127.0.0.1:${port}/`)).text();
     await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
     const status = await Deno.readTextFile(`/proc/${child.pid}/status`);
     const residentMb = Number(/VmRSS:\s+(\d+) kB/.exec(status)![1]) * 1_024 / 1e6;
     return { residentMb, importMs, readyMs };
   } finally {
-    client.close();
     child.kill("SIGKILL");
     await reader.cancel();
     await child.status;

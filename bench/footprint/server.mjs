@@ -4,7 +4,7 @@
  */
 import { Hono } from "hono";
 
-const [frontDoor] = globalThis.Deno?.args ?? process.argv.slice(2);
+const [frontDoor, ...seeds] = globalThis.Deno?.args ?? process.argv.slice(2);
 const app = new Hono();
 app.get("/", (c) => c.text("hello"));
 
@@ -15,13 +15,10 @@ async function serve() {
     return Deno.serve({ hostname, port, onListen: () => {} }, fetch).addr.port;
   }
   if (globalThis.Bun !== undefined) {
-    return Bun.serve({ hostname, port, http2: true, idleTimeout: 0, fetch }).port;
+    return Bun.serve({ hostname, port, fetch }).port;
   }
-  const { getRequestListener } = await import("@hono/node-server");
-  const { createServer } = await import("node:http2");
-  const server = createServer(getRequestListener(fetch));
-  await new Promise((resolve) => server.listen(port, hostname, resolve));
-  return server.address().port;
+  const { serve } = await import("@hono/node-server");
+  return (await new Promise((resolve) => serve({ hostname, port, fetch }, resolve))).port;
 }
 
 const port = await serve();
@@ -31,12 +28,22 @@ let importedAt = began;
 if (frontDoor !== undefined) {
   const { Node } = await import(frontDoor);
   importedAt = performance.now();
-  const node = new Node({ name: "a", advertiseAddr: `127.0.0.1:${port}`, clusterName: "bench" });
+  const node = new Node({
+    name: `node-${port}`,
+    advertiseAddr: `127.0.0.1:${port}`,
+    clusterName: "bench",
+  });
   app.route("/", node.routes());
-  await node.start([]);
-  await node.changeState("participant");
+  app.get("/stats", (c) => c.json({ ...node.stats.transport, peers: node.peers.length }));
+  await node.start(seeds);
+  void node.changeState("participant");
   await node.ready;
 }
 console.log(
-  JSON.stringify({ port, importMs: importedAt - began, readyMs: performance.now() - began }),
+  JSON.stringify({
+    port,
+    pid: process.pid,
+    importMs: importedAt - began,
+    readyMs: performance.now() - began,
+  }),
 );

@@ -4,6 +4,7 @@
  * @module
  */
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
+import { USES_DENO_FETCH } from "../../raft/transport/held_appends.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
@@ -117,6 +118,8 @@ export class RaftGroup {
       clock,
       random,
       defer,
+      // Members from `join()` keep their Raft streams on HTTP/2.
+      ...{ [USES_DENO_FETCH]: "Deno" in globalThis },
       // Raft warns about streams for old incarnations and departed members. Both are normal here.
       logger: {
         ...logger,

@@ -12,6 +12,13 @@
 import type { NodeId } from "../core/entry.ts";
 import type { AppendMessage } from "../core/message.ts";
 
+/**
+ * An internal option of `RaftNode` that sends empty appends at once. Deno's `fetch` writes a frame
+ * of 1 KiB or more in two pieces, and Nagle's algorithm delays the second for up to 40 ms unless
+ * small frames keep acknowledgements coming.
+ */
+export const USES_DENO_FETCH: unique symbol = Symbol("usesDenoFetch");
+
 /** Options of {@link HeldAppends}. */
 export interface HeldAppendsOptions {
   /** Calls back in a later turn of the event loop. */

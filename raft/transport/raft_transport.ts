@@ -96,12 +96,6 @@ const STREAMS_A_MEMBER = 3;
 /** Names remembered that are no member's: whoever may open streams could make them up. */
 const MAX_STRANGERS = 1_024;
 
-/**
- * Not on Deno: `fetch` writes frames of 1 KiB and more in two pieces, and Nagle's algorithm keeps the second until the first is
- * acknowledged, which takes the other kernel up to 40 ms unless an answer to something else goes back. News of commits see to that.
- */
-const HOLDS_NEWS = !("Deno" in globalThis);
-
 interface Peer {
   readonly control: Lane;
   readonly append: Lane;
@@ -135,7 +129,7 @@ export class RaftTransport {
     this.#addresses = new AddressBook(options.announced ?? [], options.given ?? []);
     this.#limits = { ...defaultTransportLimits, ...options.limits };
     const limits = this.#limits;
-    if (options.defer !== undefined && HOLDS_NEWS) {
+    if (options.defer !== undefined) {
       this.#held = new HeldAppends({
         defer: options.defer,
         send: (message) => this.#send(message),

@@ -35,12 +35,6 @@ import type { WalEffect, WalInput } from "./core/wal_contract.ts";
 
 export type { FileLogStoreOptions } from "./file_log_options.ts";
 
-/**
- * Turns of the event loop after which what was sent before is on its way: Node writes to its sockets in the next one, Bun before it, and
- * Deno's `fetch` takes a chunk over in one, and writes it in a later one.
- */
-const TURNS_TO_SEND = "Deno" in globalThis ? 3 : 1;
-
 interface Waiter {
   readonly token: number;
   readonly bytes: number;
@@ -246,9 +240,7 @@ export class FileLogStore implements LogStore {
     if (this.#flushing || core.writing) return;
     this.#flushing = true;
     const inline = this.#inline.allows(core.stagedBytes, this.#options.now());
-    let turns = inline ? TURNS_TO_SEND : 1;
-    const flush = () => {
-      if (--turns > 0) return nextTurn(flush);
+    nextTurn(() => {
       this.#flushing = false;
       this.#mayBlock = inline;
       try {
@@ -256,8 +248,7 @@ export class FileLogStore implements LogStore {
       } finally {
         this.#mayBlock = false;
       }
-    };
-    nextTurn(flush);
+    });
   }
 
   #step(input: WalInput): void {

@@ -1,0 +1,100 @@
+// deno-lint-ignore-file no-console
+/**
+ * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N]`: the memory and traffic of each of
+ * many idle nodes, one process each, mounted in default servers. It needs Linux and
+ * `deno task build`. Wire bytes are those of the loopback interface, so nothing else may use that.
+ *
+ * @module
+ */
+import { delay } from "@std/async";
+import { parseArgs } from "node:util";
+import { rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
+import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
+import { median } from "./raft/results.ts";
+
+const RUNTIMES: readonly string[] = ["deno", "bun", "node"];
+/** Time for the gossip and the extra state exchanges of the joins to end. */
+const SETTLE_MS = 45_000;
+const BARE_SERVERS = 3;
+
+interface Server {
+  readonly port: number;
+  readonly pid: number;
+}
+
+interface Stats {
+  readonly peers: number;
+  readonly bytesSent: number;
+  readonly connectionBytesSent: number;
+}
+
+const statsOf = async ({ port }: Server): Promise<Stats> =>
+  await (await fetch(`http://127.0.0.1:${port}/stats`, { headers: { connection: "close" } }))
+    .json();
+const numberIn = (path: string, pattern: RegExp): number =>
+  Number(pattern.exec(Deno.readTextFileSync(path))![1]);
+const wireBytes = (): number => numberIn("/proc/net/dev", /\blo:\s*(\d+)/);
+const residentMb = ({ pid }: Server): number =>
+  numberIn(`/proc/${pid}/status`, /VmRSS:\s+(\d+)/) * 1_024 / 1e6;
+
+async function measure(name: RuntimeName, count: number, seconds: number): Promise<number[]> {
+  await using programs = new AsyncDisposableStack();
+  const command = await runtime(name);
+  const flags = name === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
+  const start = async (...args: string[]): Promise<Server> => {
+    const all = [...flags, "bench/footprint/server.mjs", ...args];
+    const program = programs.use(new Program(command, all, { cwd: rootFolder }));
+    const line = () => /^\{"port".*$/m.exec(program.output)?.[0];
+    await eventually("a server has started", line);
+    const server: Server = JSON.parse(line()!);
+    await (await fetch(`http://127.0.0.1:${server.port}/`)).text();
+    return server;
+  };
+  const bare = await Promise.all(Array.from({ length: BARE_SERVERS }, () => start()));
+  const nodes: Server[] = [];
+  while (nodes.length < count) {
+    const seeds = nodes.slice(0, 1).map(({ port }) => `127.0.0.1:${port}`);
+    nodes.push(await start(`${rootFolder}dist/mod.js`, ...seeds));
+  }
+  const stats = () => Promise.all(nodes.map(statsOf));
+  await delay(SETTLE_MS);
+  const [before, wireBefore] = [await stats(), wireBytes()];
+  await delay(1_000 * seconds);
+  const [wireAfter, after] = [wireBytes(), await stats()];
+  const growth = (field: keyof Stats) =>
+    after.reduce((sum, one, at) => sum + one[field] - before[at]![field], 0);
+  const bareMb = median(bare.map(residentMb));
+  return [
+    Math.min(...[...before, ...after].map(({ peers }) => peers)),
+    bareMb,
+    median(nodes.map(residentMb)) - bareMb,
+    ...[growth("bytesSent"), growth("connectionBytesSent"), wireAfter - wireBefore]
+      .map((bytes) => bytes / count / seconds),
+  ];
+}
+
+help(import.meta.url);
+const { values, positionals } = understood("measure", () =>
+  parseArgs({
+    args: Deno.args,
+    allowPositionals: true,
+    options: {
+      nodes: { type: "string", default: "151" },
+      seconds: { type: "string", default: "120" },
+    },
+  }));
+if (positionals.some((name) => !RUNTIMES.includes(name))) {
+  usage(`Cannot measure as RUNTIME must be deno, bun or node: current value is ${positionals}`);
+}
+const count = whole("measure", "nodes", values.nodes, 1);
+const seconds = whole("measure", "seconds", values.seconds, 1);
+endProgramsAtExit();
+console.log(
+  "| runtime | smallest view | server alone, MB | added, MB | packets, B/s | state exchanges, B/s | " +
+    `on the wire, B/s |\n| --- |${" ---: |".repeat(6)}`,
+);
+for (const name of positionals.length > 0 ? positionals : RUNTIMES) {
+  const figures = await measure(name as RuntimeName, count, seconds);
+  console.log(`| ${name} | ${figures.map((one) => Number(one.toFixed(1))).join(" | ")} |`);
+}
