@@ -26,7 +26,20 @@ export async function manifest(): Promise<Manifest> {
 }
 
 /** Publishes, or tries to; `true` when it went well. */
-export async function publish(options: { readonly dryRun: boolean }): Promise<boolean> {
+export function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boolean> {
+  return inPublishedCopy(["publish", ...dryRun ? ["--dry-run"] : []], { dryRun });
+}
+
+/** Writes an npm tarball of the published files, transpiled one by one as JSR serves them to Node and Bun. */
+export function packAsJsr(file: string): Promise<boolean> {
+  const args = ["pack", "--quiet", "--no-source-maps", `--output=${file}`];
+  return inPublishedCopy(args, { dryRun: true });
+}
+
+async function inPublishedCopy(
+  args: readonly string[],
+  options: { readonly dryRun: boolean },
+): Promise<boolean> {
   const { tasks: _tasks, lint: _lint, fmt: _fmt, test: _test, nodeModulesDir: _modules, ...kept } =
     await manifest();
   const links = options.dryRun ? kept.links.map((link) => rootFolder + link.slice(2)) : [];
@@ -46,7 +59,7 @@ export async function publish(options: { readonly dryRun: boolean }): Promise<bo
       await Deno.copyFile(rootFolder + path, `${copy}/${path}`);
     }
     const { code } = await new Deno.Command(Deno.execPath(), {
-      args: ["publish", "--allow-dirty", ...options.dryRun ? ["--dry-run"] : []],
+      args: [...args, "--allow-dirty"],
       cwd: copy,
       stdin: options.dryRun ? "null" : "inherit",
       stdout: "inherit",
