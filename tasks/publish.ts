@@ -32,7 +32,7 @@ export function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boole
 
 /** Writes an npm tarball of the published files, transpiled one by one as JSR serves them to Node and Bun. */
 export function packAsJsr(file: string): Promise<boolean> {
-  const args = ["pack", "--quiet", "--no-source-maps", `--output=${file}`];
+  const args = ["pack", "--quiet", "--no-source-maps", "--allow-slow-types", `--output=${file}`];
   return inPublishedCopy(args, { dryRun: true });
 }
 

@@ -1,7 +1,7 @@
 /**
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
- * `adapters`, `keyv` and `fastify`; the default is all.
+ * `nitro`, `adapters`, `keyv` and `fastify`; the default is all.
  * It downloads about 500 packages and takes minutes, so CI does not run it.
  *
  * @module
@@ -18,7 +18,7 @@ import {
   typescript,
 } from "./tools/libraries.ts";
 import { Project } from "./tools/project.ts";
-import { next, pm2, tutorial } from "./tools/servers.ts";
+import { next, nitro, pm2, tutorial } from "./tools/servers.ts";
 import { help, usage } from "./usage.ts";
 
 help(import.meta.url);
@@ -48,6 +48,7 @@ const CHECKS: Readonly<
     "@types/node@24",
     "@types/react@19",
   ],
+  nitro: [nitro, "nitropack@2"],
   adapters: [
     adapters,
     "typescript@5",

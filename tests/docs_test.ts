@@ -1,13 +1,15 @@
 // `deno task ok` runs the manual's plain `ts` and `js` blocks. This file runs those marked `ignore`.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import process from "node:process";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { prints, root, runtime, saved, skippedBlocks } from "./_harness_manual.ts";
 import { freePorts } from "./_free_ports.ts";
 import { needs } from "./_needs.ts";
+import { eventually, Program } from "./support/program.ts";
 
-const PORTS = /\b(3000|7946|7947|8080|8081|12345)\b/g;
+const PORTS = /\b(3000|3001|7946|7947|8080|8081|12345)\b/g;
 const PEM = { "ca.crt": "ca", "tls.crt": "node", "tls.key": "node-key" };
 const get = (url, init = "{}") => `await (await fetch("http://127.0.0.1:${url}", ${init})).text()`;
 const twice = (request) => `console.log(${request}, ${request});`;
@@ -56,9 +58,34 @@ const PROGRAMS = [
   },
   {
     page: "README.md",
-    name: "a page is made once",
-    blocks: ["getOrSet("],
-    test: (code) => run(code + twice(get("3000/pages/news")), /(news, made at \d+) \1\n/),
+    name: "two servers agree on owners, and one takes over after a crash",
+    blocks: ["node.routes()"],
+    async test(code) {
+      const ports = await freePorts(2);
+      const program = code.replaceAll(PORTS, (port) => ports[port - 3000]);
+      const flags = runtime === "Deno" ? ["eval"] : ["--conditions=source", "-e"];
+      const start = (port) => new Program(process.execPath, [...flags, program], { cwd: root, env: { ...process.env, PORT: String(port) } });
+      const owners = (port) =>
+        Promise.all(
+          Array.from({ length: 32 }, async (_, key) =>
+            (await (await fetch(`http://127.0.0.1:${port}/owner/${key}`)).json())[0].name),
+        );
+      const counts = (port, count) =>
+        eventually(
+          `${port} names ${count} owners`,
+          async () => new Set(await owners(port)).size === count,
+        );
+      await using first = start(ports[0]);
+      await counts(ports[0], 1);
+      await using _second = start(ports[1]);
+      for (const port of ports) await counts(port, 2);
+      await eventually(
+        "both agree",
+        async () => `${await owners(ports[0])}` === `${await owners(ports[1])}`,
+      );
+      await first.end();
+      await counts(ports[1], 1);
+    },
   },
   {
     page: "docs/getting-started.md",
@@ -135,25 +162,47 @@ const PROGRAMS = [
       ),
   },
   {
-    page: "docs/modules/transport.md",
-    name: "the transport in Deno's own server takes a packet",
+    page: "docs/guides/embedding.md",
+    name: "a member in Deno's own server serves its store, and exits on SIGTERM",
     on: "Deno",
     blocks: ["Deno.serve("],
     test: (code) =>
-      run(`${code}http2().send("127.0.0.1:12345", Uint8Array.of(1, 2, 3));`, /1,\s*2,\s*3/),
-  },
-  {
-    page: "docs/modules/node-embedding.md",
-    name: "a server of HTTP/1.1 runs beside the node's own port",
-    blocks: ["createServer"],
-    test: (code) =>
       run(
-        `${code}app.on("listening", async () => console.log("owner", ${get("3000/")}));`,
-        /owner a\n/,
+        `${code}console.log(${get("3000/greeting")});
+      addEventListener("unload", () => console.log("exited"));
+      Deno.kill(Deno.pid, "SIGTERM");`,
+        /Hello\n[^]*exited/,
       ),
   },
   {
-    page: "docs/modules/node-embedding.md",
+    page: "docs/guides/embedding.md",
+    name: "a node in Express is joined",
+    blocks: ["express()"],
+    test: (code) =>
+      run(
+        `${code}const other = new Node({ name: "b", advertiseAddr: "127.0.0.1:3001", clusterName: "prod" });
+      await other.start(["127.0.0.1:3000"]);
+      console.log(other.peers.length, "peers");`,
+        /2 peers/,
+      ),
+  },
+  {
+    page: "docs/guides/adapters.md",
+    name: "the Nitro plugin stores an item while the member joins",
+    on: "Node",
+    blocks: ["defineNitroPlugin"],
+    test: (code) =>
+      run(
+        `import { createStorage } from "unstorage";
+      const storage = createStorage();
+      const [useStorage, defineNitroPlugin] = [() => storage, (plugin) => plugin()];
+      ${code}await storage.setItem("drafts:ada", "Notes");
+      console.log(storage.getMount("drafts:ada").base, await storage.getItem("drafts:ada"));`,
+        /drafts: Notes/,
+      ),
+  },
+  {
+    page: "docs/guides/embedding.md",
     name: "a module that is loaded again finds the node of the first time",
     blocks: ["// cluster.ts"],
     async test(code) {

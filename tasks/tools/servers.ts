@@ -1,10 +1,10 @@
 /**
- * Checks that run the manual's servers: by `up`, pm2 and Next.js.
+ * Checks that run the manual's servers: by `up`, pm2, Next.js and Nitro.
  *
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import process from "node:process";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { runtime } from "../runtimes.ts";
@@ -134,5 +134,36 @@ export async function next(project: Project): Promise<void> {
     await b.ended;
     const runs = (a.output + b.output).match(/report of .*/g)!;
     assertEquals(new Set(runs).size, runs.length);
+  }
+}
+
+/** Two copies of a Nitro build share a storage, whose first call is made while `join()` is pending. */
+export async function nitro(project: Project): Promise<void> {
+  project.copy("guides/adapters.md", "plugins/cluster.ts");
+  project.write(
+    "plugins/write.ts",
+    `export default defineNitroPlugin(() => {
+      useStorage("drafts").setItem(process.env.PORT, "a draft").then(() => console.log("written"));
+    });`,
+  );
+  project.write(
+    "routes/index.ts",
+    `export default defineEventHandler(() => useStorage("drafts").getKeys());`,
+  );
+  await project.run(["nitro", "build"]);
+  rmSync(`${project.folder}/node_modules`, { recursive: true }); // the output must be complete
+
+  const ports = await freePorts(2);
+  const copies: Running[] = [];
+  for (const port of ports) {
+    const env = { HOST: "127.0.0.1", PORT: String(port) };
+    const copy = project.start(["node", ".output/server/index.mjs"], env);
+    copies.push(copy);
+    await until(() => copy.output.includes("written"));
+  }
+  for (const [at, { pid, ended }] of copies.entries()) {
+    assertEquals(JSON.parse(await get(ports[at]!)).sort(), ports.map(String).sort());
+    process.kill(pid, "SIGTERM");
+    assertEquals(await ended, 0);
   }
 }
