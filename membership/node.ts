@@ -49,7 +49,7 @@ import { type NodeStats, nodeStats } from "./status/stats.ts";
  *   name: "a",
  *   advertiseAddr: "10.0.0.1:8080",
  *   clusterName: "example",
- *   transport: network.transport("10.0.0.1:8080"), // without it: HTTP/2, see `routes`
+ *   transport: network.transport("10.0.0.1:8080"), // without it: HTTP, see `routes`
  * });
  * await node.start([]); // nobody to join: the first node
  * await node.changeState("participant");
@@ -157,7 +157,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   }
 
   /**
-   * The routes that peers talk to, for `app.route("/", node.routes())` before all middleware. Serve them over HTTP/2.
+   * The routes that peers talk to, for `app.route("/", node.routes())` before all middleware.
    *
    * @throws {TypeError} When the transport is one without routes.
    */

@@ -64,7 +64,11 @@ const PROGRAMS = [
       const ports = await freePorts(2);
       const program = code.replaceAll(PORTS, (port) => ports[port - 3000]);
       const flags = runtime === "Deno" ? ["eval"] : ["--conditions=source", "-e"];
-      const start = (port) => new Program(process.execPath, [...flags, program], { cwd: root, env: { ...process.env, PORT: String(port) } });
+      const start = (port) =>
+        new Program(process.execPath, [...flags, program], {
+          cwd: root,
+          env: { ...process.env, PORT: String(port) },
+        });
       const owners = (port) =>
         Promise.all(
           Array.from({ length: 32 }, async (_, key) =>
