@@ -1,6 +1,6 @@
 /**
  * `deno task install:check`: installs the npm package as users do, in empty folders outside of the repository, from the file that `npm pack`
- * makes and from a git URL, and runs there the README's first program, an import of every export, the command line and a strict type check.
+ * makes and from a git URL, and runs there the README's cron job, an import of every export, the command line and a strict type check.
  *
  * @module
  */
@@ -65,10 +65,10 @@ async function step(
   return sound;
 }
 
-/** The first program of the README, on a free port, and ended by its first line of output. */
-async function firstProgram(): Promise<string> {
+/** The README's cron job, on a free port, and ended by its first line of output. */
+async function cronProgram(): Promise<string> {
   const readme = await Deno.readTextFile(`${rootFolder}README.md`);
-  return /^```ts.*\n([^]*?)^```/m.exec(readme)![1]!
+  return readme.split(/^```.*\n/m).find((block) => block.includes("once(cluster"))!
     .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
     .replace("console.log(", "void cluster.close();\n$&");
 }
@@ -105,7 +105,7 @@ const strict = {
 
 const files = {
   "package.json": JSON.stringify({ name: "user", type: "module" }),
-  "first.ts": await firstProgram(),
+  "first.ts": await cronProgram(),
   "all.ts": everyExport(withoutPeers),
   "nodenext.json": JSON.stringify({ compilerOptions: { ...strict, module: "nodenext" } }),
   "bundler.json": JSON.stringify({

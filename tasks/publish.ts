@@ -32,13 +32,13 @@ export function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boole
 
 /** Writes an npm tarball of the published files, transpiled one by one as JSR serves them to Node and Bun. */
 export function packAsJsr(file: string): Promise<boolean> {
-  const args = ["pack", "--quiet", "--no-source-maps", "--allow-slow-types", `--output=${file}`];
-  return inPublishedCopy(args, { dryRun: true });
+  const args = ["pack", "--quiet", "--no-source-maps", `--output=${file}`];
+  return inPublishedCopy(args, { dryRun: true, skipsTypeCheck: true });
 }
 
 async function inPublishedCopy(
   args: readonly string[],
-  options: { readonly dryRun: boolean },
+  options: { readonly dryRun: boolean; readonly skipsTypeCheck?: boolean },
 ): Promise<boolean> {
   const { tasks: _tasks, lint: _lint, fmt: _fmt, test: _test, nodeModulesDir: _modules, ...kept } =
     await manifest();
@@ -56,7 +56,9 @@ async function inPublishedCopy(
       ]
     ) {
       await Deno.mkdir(dirname(`${copy}/${path}`), { recursive: true });
-      await Deno.copyFile(rootFolder + path, `${copy}/${path}`);
+      // `deno pack` has no --no-check.
+      const header = options.skipsTypeCheck && path.endsWith(".ts") ? "// @ts-nocheck\n" : "";
+      await Deno.writeTextFile(`${copy}/${path}`, header + await Deno.readTextFile(rootFolder + path));
     }
     const { code } = await new Deno.Command(Deno.execPath(), {
       args: [...args, "--allow-dirty"],
