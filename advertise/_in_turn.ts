@@ -1,16 +1,16 @@
 /**
- * Attempts that keep each other from nothing.
+ * Staggered attempts, so that a slow one does not delay the others.
  *
  * @module
  */
 import { timeout } from "../kit/timeout.ts";
 
-/** How long an attempt is alone before the next one begins beside it, as RFC 8305 section 5 recommends. */
+/** The delay before the next attempt starts in parallel, as RFC 8305 §5 recommends. */
 const headStartMs = 250;
 
 /**
- * The first result of attempts that begin in turn: the next one when the one before gave `undefined`, or has not ended for a while.
- * Rejects as soon as one of them does.
+ * Returns the first result of staggered attempts. The next attempt starts when the previous one
+ * returns `undefined` or is slow. Rejects as soon as any attempt does.
  */
 export async function inTurn<T, R>(
   items: Iterable<T>,

@@ -1,5 +1,5 @@
 /**
- * The address from which the seeds are reached.
+ * Finds the local address that the system uses to reach the seeds.
  *
  * @module
  */
@@ -12,12 +12,14 @@ import type { AdvertiseAddressOptions } from "./advertise_address.ts";
 import { localAddressTo } from "./local_address.ts";
 import type { PassedOver } from "./no_address_error.ts";
 
-/** An error in its own words. */
+/** The message of a thrown value. */
 export function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** A loopback answer is right when the whole cluster is on loopback, so it is kept in case nothing better comes. */
+/**
+ * Keeps a loopback address as a fallback, since it is correct if the whole cluster is on loopback.
+ */
 export async function routeToSeeds(
   options: AdvertiseAddressOptions,
   passedOver: PassedOver[],
@@ -30,7 +32,7 @@ export async function routeToSeeds(
   const signal = AbortSignal.any(signals);
   let fallback: Ip | undefined;
 
-  /** What `part` finds; its failure is one more thing passed over. */
+  /** Runs `part`, and records a failure as a rejected candidate. */
   async function attempt(source: string, part: () => Promise<Ip | undefined>) {
     try {
       return await part();

@@ -1,5 +1,5 @@
 /**
- * Where peers reach this node: told, or found out.
+ * Chooses the address at which peers reach this node.
  *
  * @module
  */
@@ -22,7 +22,7 @@ import type { NetworkInterface } from "./system_interfaces.ts";
 export interface AdvertiseAddressOptions extends FirstAddressOptions {
   /** The port that peers dial, 1 to 65535, unless `explicit` has its own. */
   readonly port: number;
-  /** The answer itself, when it is known: an IP address, or one with a port. */
+  /** The address to use without a search: an IP address, with or without a port. */
   readonly explicit?: string;
   /**
    * Environment variables that may hold the address, in this order; a list with commas counts as several candidates (`POD_IPS`).
@@ -37,27 +37,27 @@ export interface AdvertiseAddressOptions extends FirstAddressOptions {
    */
   readonly env?: Readonly<Record<string, string | undefined>>;
   /**
-   * Nodes to join, `host` or `host:port`: the address from which the system reaches them is the one they can answer to.
+   * Nodes to join, as `host` or `host:port`. The local address of the route to them is a candidate.
    *
    * @default {[]}
    */
   readonly seeds?: readonly string[];
   /** Resolves host names among `seeds`; the system's when absent. */
   readonly resolver?: DnsResolver;
-  /** Asks the routing table; {@link localAddressTo} when absent. */
+  /** Queries the routing table. The default is {@link localAddressTo}. */
   readonly route?: (
     target: RouteTarget,
     options: { readonly signal: AbortSignal; readonly interfaces?: readonly NetworkInterface[] },
   ) => Promise<string>;
   /**
-   * How long the search for a route to the seeds may take in all, milliseconds, 1 to 60000.
+   * The timeout of the whole search for a route to the seeds, from 1 to 60000 ms.
    *
    * @default {2000}
    */
   readonly routeTimeoutMs?: number;
-  /** What to choose from in the end; the machine's own interfaces when absent. */
+  /** The interfaces for the last step. The default is the machine's. */
   readonly interfaces?: readonly NetworkInterface[];
-  /** Ends the search. */
+  /** Aborts the search. */
   readonly signal?: AbortSignal;
 }
 
@@ -104,19 +104,20 @@ function environment(options: AdvertiseAddressOptions, passedOver: PassedOver[])
 }
 
 /**
- * The address to tell peers, `host:port` (IPv6 in brackets). In this order, the first that answers wins:
+ * Returns the address to advertise, as `host:port` with IPv6 in brackets. The first of these
+ * sources that has one is used:
  *
- * 1. `explicit`;
- * 2. an environment variable (`POD_IP`);
- * 3. the local address of a socket towards a seed: what the routing table says, without sending anything (on Deno see
- *    {@link localAddressTo}); a loopback or link-local address is taken only if no seed is reached from a better one;
- * 4. the network interfaces, by the rules of {@link firstAddress}.
+ * 1. `explicit`.
+ * 2. An environment variable (`POD_IP`).
+ * 3. The local address of the route to a seed (see {@link localAddressTo}). A loopback or
+ *    link-local address is used only if no seed is reached from a better one.
+ * 4. The network interfaces, by the rules of {@link firstAddress}.
  *
- * Names of interfaces are never guessed. Behind a NAT or a port mapping only `explicit` can be right.
+ * Interface names are never guessed. Behind a NAT or a port mapping, set `explicit`.
  *
  * @throws {RangeError} When a port or time is outside its range, or `explicit` is `0.0.0.0` or `::`.
  * @throws {TypeError} When `explicit` is not an IP address with or without a port.
- * @throws {NoAddressError} When nothing answers; it lists every candidate and why it was passed over.
+ * @throws {NoAddressError} When no source has an address. It lists each candidate and why it was rejected.
  *
  * @example Usage
  * ```ts

@@ -71,7 +71,7 @@ describe("advertiseAddress()", () => {
     assertEquals(asked, [{ host: "2001:db8::1", port: 9090 }]);
   });
 
-  it("asks for every address of a seed's name, and goes on after failures", async () => {
+  it("tries every address of a seed's name, also after failures", async () => {
     const resolver = {
       ...quiet.resolver!,
       resolve4: () => Promise.resolve(["10.0.0.2", "10.0.0.3"]),
@@ -82,7 +82,7 @@ describe("advertiseAddress()", () => {
     assertEquals(await advertiseAddress({ ...quiet, resolver, seeds, route }), "10.0.0.7:8080");
   });
 
-  it("is kept from no good route by a family, a seed or an address that never answers", async () => {
+  it("finds a route although a family, a seed or an address hangs", async () => {
     const never = () => new Promise<never>(() => {});
     const route: AdvertiseAddressOptions["route"] = ({ host }) =>
       host === "10.0.0.3" ? never() : Promise.resolve("10.0.0.7");
@@ -169,12 +169,12 @@ describe("advertiseAddress()", () => {
 });
 
 describe("localAddressTo()", needs("net", "sys"), () => {
-  it("answers with loopback for a loopback target, IPv4 and IPv6", async () => {
+  it("returns loopback for a loopback target, IPv4 and IPv6", async () => {
     assertEquals(await localAddressTo({ host: "127.0.0.1", port: 9 }), "127.0.0.1");
     assertEquals(await localAddressTo({ host: "::1", port: 9 }), "::1");
   });
 
-  it("answers without injected subnets, from a TCP handshake if need be", async () => {
+  it("falls back to a TCP handshake without known subnets", async () => {
     const server = createServer((socket) => socket.destroy());
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const { port } = server.address() as AddressInfo;

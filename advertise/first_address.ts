@@ -1,5 +1,5 @@
 /**
- * Which address of the machine's network interfaces to tell peers.
+ * Chooses an address to advertise from the machine's network interfaces.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { type NetworkInterface, systemInterfaces } from "./system_interfaces.ts"
 /** Options of {@link firstAddress}. */
 export interface FirstAddressOptions {
   /**
-   * Look only at these interfaces, in this order; a name that does not exist is passed over.
+   * Considers only these interfaces, in this order. Unknown names are skipped.
    *
    * @default {[]} all interfaces, in the system's order
    */
@@ -62,12 +62,13 @@ function bestOf(
  * 3. a link-local IPv4 address (`169.254.0.0/16`);
  * 4. a link-local IPv6 address (`fe80::/10`, without its zone).
  *
- * Loopback addresses are never selected. Among equals of one interface the first wins; among equals of several interfaces the last,
- * as in ckit, but for rule 1. No interface name is preferred: name those you trust, in order, with `names`.
+ * Loopback addresses are never selected. As in ckit, a tie goes to the first address of one
+ * interface, and under rules 2 to 4 to the last interface. No interface name is preferred: list
+ * those that you trust in `names`.
  *
- * @param interfaces What to choose from; the machine's own when absent (on Deno this needs `--allow-sys=networkInterfaces`).
- * @returns The IP address as text: IPv6 in its canonical spelling, without brackets.
- * @throws {NoAddressError} When no address is usable; it lists every one and why it was passed over.
+ * @param interfaces The default is the machine's, for which Deno needs `--allow-sys=networkInterfaces`.
+ * @returns The IP address; IPv6 in canonical form, without brackets.
+ * @throws {NoAddressError} When no address is usable. It lists each one and why it was rejected.
  *
  * @example Usage
  * ```ts

@@ -1,12 +1,12 @@
 /**
- * The local address of a socket towards somewhere: what the routing table answers.
+ * Finds the source address that the routing table selects for a destination.
  *
  * @module
  */
 import { isUnspecified, parseIp, samePrefix } from "../kit/ip.ts";
 import { type NetworkInterface, systemInterfaces } from "./system_interfaces.ts";
 
-/** Where a route is asked for. */
+/** The destination of a route. */
 export interface RouteTarget {
   /** The IP address, IPv6 without brackets. */
   readonly host: string;
@@ -16,15 +16,19 @@ export interface RouteTarget {
 
 /** Options of {@link localAddressTo}. */
 export interface LocalAddressOptions {
-  /** Ends the wait for the TCP handshake of the last resort. */
+  /** Aborts the TCP handshake, which is the last resort. */
   readonly signal?: AbortSignal;
-  /** The interfaces whose subnets are compared where a UDP socket does not tell; the machine's own when absent. */
+  /**
+   * The interfaces whose subnets are compared if a UDP socket reports no address. The default is
+   * the machine's.
+   */
   readonly interfaces?: readonly NetworkInterface[];
 }
 
 /**
- * Connecting a UDP socket sends nothing: it only makes the kernel choose a route. Not for Deno, which answers with the address that was
- * bound, `0.0.0.0`, and ends the process where `--allow-net` is limited to some addresses.
+ * Connecting a UDP socket sends nothing, and only makes the kernel choose a route. Deno cannot use
+ * this: it reports the bound address `0.0.0.0`, and exits if `--allow-net` is limited to some
+ * addresses.
  */
 async function udpAddress({ host, port }: RouteTarget): Promise<string> {
   const { createSocket } = await import("node:dgram");
@@ -45,7 +49,7 @@ async function udpAddress({ host, port }: RouteTarget): Promise<string> {
   });
 }
 
-/** Without the permission to list interfaces, the handshake still answers. */
+/** Without permission to list interfaces, the TCP handshake still finds the address. */
 function permittedInterfaces(): readonly NetworkInterface[] {
   try {
     return systemInterfaces();
@@ -93,13 +97,14 @@ async function tcpAddress(
 }
 
 /**
- * The local address from which the system would reach `target`.
+ * Returns the local address from which the system would reach `target`.
  *
- * A UDP socket is connected, which sends nothing, and asked for its own address. Deno does not tell it; on it the interface whose
- * subnet holds the target decides, and for a target beyond all subnets one TCP handshake with it.
+ * It connects a UDP socket, which sends nothing, and reads its address. Deno does not report that
+ * address, so there it uses the interface whose subnet contains the target, or else one TCP
+ * handshake with the target.
  *
  * @returns The IP address, IPv6 without brackets.
- * @throws {Error} When there is no route, or it cannot be found out; what `signal` aborted with when it did.
+ * @throws {Error} When no route is found; or the reason of `signal`.
  */
 export async function localAddressTo(
   target: RouteTarget,

@@ -1,6 +1,7 @@
 /**
- * Which address to tell peers: {@link advertiseAddress} in the usual order (explicit, environment, route to a seed, interfaces), and
- * {@link firstAddress}, its last step, pure over a list of interfaces.
+ * Chooses the address that a node advertises to its peers. {@link advertiseAddress} tries an
+ * explicit address, the environment, the route to a seed, and the interfaces. {@link firstAddress}
+ * is that last step alone.
  *
  * @module
  */

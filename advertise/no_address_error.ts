@@ -4,13 +4,13 @@
  * @module
  */
 
-/** One thing that was considered as an address to advertise, and why it was not taken. Frozen. */
+/** A rejected candidate for the advertised address. Frozen. */
 export interface PassedOver {
-  /** Where it came from: `environment POD_IP`, `route to 10.0.0.2:8080`, `interface eth0`. */
+  /** Its source, such as `environment POD_IP`, `route to 10.0.0.2:8080` or `interface eth0`. */
   readonly source: string;
-  /** The address in question, when there was one. */
+  /** The address, if the source had one. */
   readonly address?: string;
-  /** Why it was not taken. */
+  /** The reason for the rejection. */
   readonly reason: string;
 }
 
@@ -18,7 +18,7 @@ function line({ source, address, reason }: PassedOver): string {
   return address === undefined ? `${source}: ${reason}` : `${source}: ${address} (${reason})`;
 }
 
-/** No address to advertise was found. The message lists every candidate and why it was passed over. */
+/** No address to advertise was found. The message lists each candidate and why it was rejected. */
 export class NoAddressError extends Error {
   /** For `switch` across realms. */
   override readonly name = "NoAddressError";

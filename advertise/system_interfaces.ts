@@ -4,7 +4,7 @@
  * @module
  */
 
-/** One network interface, as `firstAddress` looks at it. */
+/** A network interface, as input to `firstAddress`. */
 export interface NetworkInterface {
   /** Its name, as the system spells it: `eth0`, `en0`, `Ethernet 2`. */
   readonly name: string;
@@ -17,7 +17,7 @@ export interface NetworkInterface {
  *
  * On Deno this needs `--allow-sys=networkInterfaces`; the other runtimes need nothing.
  *
- * @throws {Error} What the runtime throws when the listing is not permitted (Deno: `NotCapable`).
+ * @throws {Error} The runtime's error if the listing is not permitted (Deno: `NotCapable`).
  *
  * @example Usage
  * ```ts

@@ -6,7 +6,7 @@
 import { abortable } from "@std/async";
 import { isRedirect, redirected, repeatable } from "./redirect.ts";
 
-/** A function to use in the place of `fetch`. */
+/** A replacement for `fetch`. */
 export type FetchFunction = (
   input: Request | URL | string,
   init?: RequestInit,
@@ -15,7 +15,7 @@ export type FetchFunction = (
 /** Options of {@link memFetch}. */
 export interface MemFetchOptions {
   /**
-   * What relative URLs are relative to.
+   * The base of relative URLs.
    *
    * @default {"http://mem.invalid"}
    */
@@ -23,10 +23,12 @@ export interface MemFetchOptions {
 }
 
 /**
- * Creates a `fetch` that calls one's own handler: a service talks to itself as it talks to others, without a socket.
+ * Creates a `fetch` that calls a handler in this process, so that a service can call itself without
+ * a socket.
  *
- * Like `fetch`, it resolves for any status, follows redirects (to the same handler, whatever the host), and ends with its signal, also while the
- * body flows; unlike it, it rejects with what the handler throws.
+ * Like `fetch`, it resolves for any status, follows redirects (to the same handler, whatever the
+ * host), and aborts with its signal, also while the body streams. Unlike `fetch`, it rejects with
+ * the handler's errors.
  *
  * @example Usage
  * ```ts
@@ -52,7 +54,7 @@ export function memFetch(
       signal.throwIfAborted();
       const again = repeatable(request, init?.body);
       const answer = Promise.resolve(handler(request));
-      // Nobody hears of it after an abort.
+      // After an abort, no caller reads this body.
       answer.then(({ body }) => signal.aborted ? body?.cancel(signal.reason) : undefined)
         .catch(() => {});
       const response = await abortable(answer, signal);
@@ -70,10 +72,10 @@ export function memFetch(
   };
 }
 
-/** As far as `fetch` goes (https://fetch.spec.whatwg.org/#http-redirect-fetch). */
+/** The limit of `fetch` (https://fetch.spec.whatwg.org/#http-redirect-fetch). */
 const MAX_REDIRECTS = 20;
 
-/** The response as its reader sees it. Its body ends with the signal, too. */
+/** Returns the response for the caller, with a body that the signal aborts. */
 function received(
   response: Response,
   { signal, ...seen }: { url: string; redirected: boolean; signal: AbortSignal },

@@ -27,14 +27,14 @@ describe("memFetch", () => {
     assertEquals((await fetch("/nothing")).status, 404);
   });
 
-  it("relative URLs stand below baseUrl", async () => {
+  it("resolves relative URLs against baseUrl", async () => {
     const fetch = memFetch((request) => new Response(request.url), {
       baseUrl: "https://node.test/x/",
     });
     assertEquals(await (await fetch("y?z")).text(), "https://node.test/x/y?z");
   });
 
-  it("rejects when the signal aborts, before and while", async () => {
+  it("rejects when the signal aborts before or during the call", async () => {
     const abort = new AbortController();
     let seen: AbortSignal | undefined;
     const fetch = memFetch((request) => {
@@ -59,7 +59,7 @@ describe("memFetch", () => {
     await assertRejects(() => deadline(hung, 5_000), RangeError, "by the handler");
   });
 
-  it("ends a body that flows when the signal aborts, at both ends", async () => {
+  it("aborts a streaming body at both ends", async () => {
     for (const asked of ["init", "request"]) {
       const cancelled = Promise.withResolvers<unknown>();
       const fetch = memFetch(() =>
@@ -131,7 +131,7 @@ describe("memFetch", () => {
     await assertRejects(() => fetch("/302?to=data:,x"), TypeError, "redirects to data:");
   });
 
-  it("gives up a chain of redirects without end, and a stream that was sent", async () => {
+  it("rejects endless redirects, and a redirect of a consumed stream", async () => {
     let asked = 0;
     const fetch = memFetch(() => {
       asked++;

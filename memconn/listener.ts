@@ -8,7 +8,7 @@ import { type MemConn, memConnPair } from "../transport/memory/memory_conn.ts";
 /** Options of {@link memListener}. */
 export interface MemListenerOptions {
   /**
-   * Bytes a direction of a connection holds before writes wait.
+   * The bytes that each direction of a connection buffers before writes wait.
    *
    * @default {65536}
    */
@@ -20,7 +20,7 @@ export interface MemListenerOptions {
    */
   readonly maxBacklog?: number;
   /**
-   * What dialled connections say of this end.
+   * The `remoteAddr` of dialled connections.
    *
    * @default {"mem:0"}
    */
@@ -29,11 +29,11 @@ export interface MemListenerOptions {
 
 /** Options of {@link MemListener.accept}. */
 export interface MemWaitOptions {
-  /** Ends the waiting. */
+  /** Aborts the wait. */
   readonly signal?: AbortSignal;
 }
 
-/** Accepts what is dialled, in the same process. */
+/** Accepts connections that are dialled in the same process. */
 export interface MemListener extends AsyncDisposable, AsyncIterable<MemConn> {
   /** Connections that wait to be accepted. */
   readonly backlog: number;
@@ -49,7 +49,7 @@ export interface MemListener extends AsyncDisposable, AsyncIterable<MemConn> {
    * @throws {Error} When the listener is closed or its backlog is full; nothing changed.
    */
   dial(): Promise<MemConn>;
-  /** Ends accepting, and resets what was not accepted. Accepted connections live on. Idempotent. */
+  /** Stops accepting, and resets the backlog. Accepted connections stay open. Idempotent. */
   close(): Promise<void>;
 }
 

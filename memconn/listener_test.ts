@@ -26,7 +26,7 @@ describe("memListener", () => {
     await assertRejects(() => waiting.read(), ConnResetError);
   });
 
-  it("close() ends accept() and iteration, not what was accepted", async () => {
+  it("close() ends accept() and iteration, and keeps accepted connections", async () => {
     const listener = memListener();
     const dialled = await listener.dial();
     const accepted = [];
@@ -40,7 +40,7 @@ describe("memListener", () => {
     assertEquals(await accepted[0]!.read(), Uint8Array.of(1));
   });
 
-  it("accept() ends with the signal and leaves the connection to the next", async () => {
+  it("an aborted accept() leaves the connection to the next caller", async () => {
     const listener = memListener();
     const abort = new AbortController();
     const leaving = assertRejects(

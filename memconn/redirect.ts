@@ -6,13 +6,16 @@
 
 /** A body that can be sent again. */
 export interface Repeatable {
-  /** The body once more; `null`: there was none. @throws {TypeError} When it was a stream, which is spent. */
+  /**
+   * Returns the body again, or `null` if there was none.
+   * @throws {TypeError} When it was a stream, which is consumed.
+   */
   take(): BodyInit | null;
-  /** Lets go of it. */
+  /** Releases the body. */
   drop(): Promise<void>;
 }
 
-/** Headers that tell of a body, and go with it. */
+/** Headers that describe a body, and are removed with it. */
 const OF_BODY = [
   "content-encoding",
   "content-language",
@@ -24,12 +27,14 @@ const OF_BODY = [
 /** Headers that are for one origin only. */
 const OF_ORIGIN = ["authorization", "cookie", "proxy-authorization", "host"];
 
-/** Whether a status may lead elsewhere. */
+/** Whether a status is a redirect. */
 export function isRedirect(status: number): boolean {
   return [301, 302, 303, 307, 308].includes(status);
 }
 
-/** Keeps the body of a request, before it is sent, for a redirect that asks for it again. `given` is what it was made of, if that is known. */
+/**
+ * Retains a request's body for a redirect that needs it. `given` is the body's source, if known.
+ */
 export function repeatable(request: Request, given: BodyInit | null | undefined): Repeatable {
   const stays = () => Promise.resolve();
   if (request.body === null) return { take: () => null, drop: stays };
