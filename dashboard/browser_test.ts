@@ -2,8 +2,15 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { after, before, describe, it } from "node:test";
 import { Hono } from "hono";
 import { basicAuth } from "hono/basic-auth";
+import { bodyLimit } from "hono/body-limit";
+import { compress } from "hono/compress";
+import { etag } from "hono/etag";
+import { secureHeaders } from "hono/secure-headers";
+import { timeout } from "hono/timeout";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { Cluster, memory } from "../cluster/mod.ts";
+import { Node } from "../membership/mod.ts";
+import { memoryNetwork } from "../transport/mod.ts";
 import { exclusive, once } from "../objects/mod.ts";
 import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
 import { freePorts } from "../tests/_free_ports.ts";
@@ -17,27 +24,73 @@ describe("the page in a browser", needsBrowser(), () => {
   before(async () => void (browser = await openBrowser()), SLOW);
   after(() => browser?.close(), SLOW);
 
-  /** The page may have no error, be loaded once, and ask for nothing but its own URL. */
+  /** The page may have no error, be loaded once, and ask for nothing but its own URL and assets. */
   async function visit(
     url: string,
     options: BrowserContextOptions,
     act: (page: Page) => Promise<void>,
+    otherUrls: string[] = [],
   ) {
     const page = await browser.newPage(options);
     const seen: string[] = [];
     page.setDefaultTimeout(50_000);
     page.on("pageerror", ({ message }) => seen.push(message));
+    page.on("console", (line) => /Content.Security/i.test(line.text()) && seen.push(line.text()));
     page.on("load", () => seen.push("loaded"));
-    page.on("request", (request) => request.url() === url || seen.push(request.url()));
+    page.on(
+      "request",
+      (request) =>
+        request.url().replace(/[?&]ck-asset=\w+$/, "") === url || seen.push(request.url()),
+    );
     try {
       await page.goto(url);
       await page.locator("#link.good").waitFor();
       await act(page);
-      assertEquals(seen, ["loaded"]);
+      assertEquals(seen, ["loaded", ...otherUrls]);
     } finally {
       await page.close();
     }
   }
+
+  it("works behind middleware and a content security policy of 'self'", SLOW, async () => {
+    await using cluster = await Cluster.join({ coordination: memory() });
+    const advertiseAddr = "127.0.0.1:1";
+    const transport = memoryNetwork().transport(advertiseAddr);
+    await using node = new Node({ name: "a", clusterName: "c", advertiseAddr, transport });
+    await node.start();
+    const app = new Hono()
+      .use(secureHeaders({ contentSecurityPolicy: { defaultSrc: ["'self'"] } }))
+      .use(timeout(30_000), etag(), bodyLimit({ maxSize: 1_024 }), compress())
+      .use((c, next) => c.req.query("token") === "t" ? next() : c.body(null, 403))
+      .route("/cluster", cluster.api()).route("/node", node.page());
+    await using server = await listen({ fetch: app.fetch });
+    for (const path of ["cluster/", "node"]) {
+      const streams = (path === "node" ? [] : ["status", "v1/watch", "v1/events"]).map((name) =>
+        `http://${server.addr}/cluster/${name}?token=t`
+      );
+      await visit(
+        `http://${server.addr}/${path}?token=t`,
+        { colorScheme: "dark" },
+        async (page) => {
+          assertEquals(
+            await page.evaluate("getComputedStyle(document.body).backgroundColor"),
+            "rgb(14, 17, 23)",
+          );
+          if (path === "node") return;
+          assert(await page.evaluate("document.querySelector('[data-style]').style.length > 0"));
+          for (const stream of streams) {
+            await page.evaluate((url) =>
+              new Promise((resolve, reject) => {
+                const source = new EventSource(url);
+                source.onopen = () => resolve(source.close());
+                source.onerror = reject;
+              }), stream);
+          }
+        },
+        streams,
+      );
+    }
+  });
 
   it("changes when a member is killed, and says so when its own is", SLOW, async () => {
     const ports = await freePorts(3);

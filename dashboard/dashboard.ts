@@ -4,8 +4,9 @@
  * @module
  */
 import { systemClock } from "../kit/clock.ts";
+import { eventStreamHeaders } from "./event_stream.ts";
 import { Feed, MAX_STREAMS } from "./feed.ts";
-import { documentOf, sectionsOf } from "./page/document.ts";
+import { ASSETS, documentOf, sectionsOf } from "./page/document.ts";
 import type { Status } from "./status.ts";
 
 const HEADERS = {
@@ -37,13 +38,21 @@ export class Dashboard {
     return this.#stream(this.#json);
   }
 
-  /** The whole page. */
-  page(): Promise<Response> {
+  /** The page's script, style sheet or icon; `undefined` for another name. */
+  asset(name: string): Response | undefined {
+    const asset = ASSETS.get(name);
+    return asset && new Response(asset.text, {
+      headers: { ...HEADERS, "content-type": `${asset.type}; charset=utf-8` },
+    });
+  }
+
+  /** The whole page. @param search The request's query string. */
+  page(search: string = ""): Promise<Response> {
     const nonce = crypto.randomUUID();
-    return this.#once((status) => documentOf(this.#sections(status), nonce), {
+    return this.#once((status) => documentOf(this.#sections(status), nonce, search), {
       "content-type": "text/html; charset=utf-8",
       "content-security-policy": `default-src 'none'; script-src 'nonce-${nonce}'; ` +
-        "style-src 'unsafe-inline'; img-src data:; connect-src 'self'; base-uri 'none'",
+        "style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'",
     });
   }
 
@@ -76,7 +85,7 @@ export class Dashboard {
       return unavailable(`${MAX_STREAMS} pages are open here: close one, or ask another member`);
     }
     return new Response(this.#feed.stream(dataOf), {
-      headers: { ...HEADERS, "content-type": "text/event-stream", "x-accel-buffering": "no" },
+      headers: { ...eventStreamHeaders(), ...HEADERS },
     });
   }
 }

@@ -20,7 +20,10 @@ function accepts(c: Context, type: string): boolean {
 export function pageRoutes(load: () => Promise<Dashboard>): Hono {
   const app = new Hono();
   const root = async (c: Context, next: () => Promise<void>) => {
-    if (accepts(c, "text/html")) return await (await load()).page();
+    const name = c.req.query("ck-asset");
+    const asset = name && (await load()).asset(name);
+    if (asset) return asset;
+    if (accepts(c, "text/html")) return await (await load()).page(new URL(c.req.url).search);
     if (accepts(c, "text/event-stream")) return (await load()).pageStream();
     await next();
     c.header("vary", "accept", { append: true });

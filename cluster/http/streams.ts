@@ -8,17 +8,13 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import type { ClusterEvent } from "../observe/event_map.ts";
 import type { ClusterView } from "../../coordination/view.ts";
+import { eventStreamHeaders } from "../../dashboard/event_stream.ts";
 import type { HttpContext } from "./http_context.ts";
 import { wholeNumber } from "./reads.ts";
 import { changeBetween, HEARTBEAT_MS, named, type TopologyMessage } from "./topology.ts";
 
 /** A subscriber that lags by this much gets a `gap` event, and its stream ends. */
 const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
-const HEADERS = {
-  "content-type": "text/event-stream",
-  "cache-control": "no-cache, no-transform",
-  "x-accel-buffering": "no",
-};
 const BAD_EPOCH = { error: "'epoch' must be a whole number, 0 or more" };
 const encoder = new TextEncoder();
 const sse = (data: unknown) => encoder.encode(`data: ${JSON.stringify(data)}\n\n`);
@@ -83,7 +79,7 @@ export class WatchStreams {
       const why = this.#ended ? "is closed" : `has ${this.#size} streams open (maxStreams)`;
       return c.json({ error: `this member ${why}: ask another` }, 503, { "retry-after": "1" });
     }
-    if (c.req.method === "HEAD") return c.body(null, 200, HEADERS);
+    if (c.req.method === "HEAD") return c.body(null, 200, eventStreamHeaders());
     let own: Sink;
     this.#context.counts.streams++;
     this.#heartbeat ??= setInterval(() => this.#beat(), HEARTBEAT_MS);
@@ -92,7 +88,7 @@ export class WatchStreams {
       pull: (sink) => this.#catchUp(sink),
       cancel: () => this.#forget(own),
     }, { highWaterMark, size: ({ length }) => length });
-    return c.body(body, 200, HEADERS);
+    return c.body(body, 200, eventStreamHeaders());
   }
 
   #forget(sink: Sink): void {

@@ -30,8 +30,21 @@ export function sectionsOf(status: Status): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(sections).map(([id, html]) => [id, String(html)]));
 }
 
-/** All of it, with style and script inside. */
-export function documentOf(sections: Readonly<Record<string, string>>, nonce: string): string {
+/** Served at the page's own path, as a content security policy of `'self'` forbids inline code. */
+export const ASSETS: ReadonlyMap<string, { readonly type: string; readonly text: string }> =
+  new Map([
+    ["script", { type: "text/javascript", text: SCRIPT }],
+    ["style", { type: "text/css", text: STYLE }],
+    ["icon", { type: "image/svg+xml", text: '<svg xmlns="http://www.w3.org/2000/svg"/>' }],
+  ]);
+
+/** The whole document. Its assets keep the query `search`, which may carry a login token. */
+export function documentOf(
+  sections: Readonly<Record<string, string>>,
+  nonce: string,
+  search: string,
+): string {
+  const urlOf = (asset: string) => markup`${search === "" ? "?" : `${search}&`}ck-asset=${asset}`;
   const card = (id: string) => `<section class="card" id="${id}">${sections[id]}</section>`;
   return `<!doctype html>
 <html lang="en">
@@ -39,9 +52,9 @@ export function documentOf(sections: Readonly<Record<string, string>>, nonce: st
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
-<link rel="icon" href="data:,">
+<link rel="icon" href="${urlOf("icon")}">
 <title id="title">${sections.title}</title>
-<style>${STYLE}</style>
+<link rel="stylesheet" href="${urlOf("style")}">
 </head>
 <body>
 <header>
@@ -59,7 +72,7 @@ ${card("queues")}
 ${card("members")}
 <div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>
 </main>
-<script type="module" nonce="${nonce}">${SCRIPT}</script>
+<script type="module" nonce="${nonce}" src="${urlOf("script")}"></script>
 </body>
 </html>
 `;

@@ -213,7 +213,7 @@ ${scrolling("Memory of each member", markup`<ul>${inventory.memory.map(gauge)}</
 function gauge(memory: MemoryStatus): Markup {
   const { member, dataBytes, evictableBytes, budgetBytes } = memory;
   const part = (kind: string, bytes: number) =>
-    markup`<i class="${kind}" style="width:${
+    markup`<i class="${kind}" data-style="width:${
       (100 * bytes / Math.max(budgetBytes ?? Infinity, dataBytes)).toFixed(1)
     }%"></i>`;
   return markup`<li><b>${member}</b>

@@ -65,7 +65,7 @@ function partitionBars({ members, partitions }: Status): Bar {
         ? [stretch(kind, ids.length / max)]
         : ids.map((id) => markup`<i class="${kind}" data-p="${id}"><span>${id}</span></i>`)
     );
-    return markup`<td class="picture"><div class="bar" aria-hidden="true" style="--tiles:${max}">${tiles}</div></td>
+    return markup`<td class="picture"><div class="bar" aria-hidden="true" data-style="--tiles:${max}">${tiles}</div></td>
 <td class="number" data-label="leads">${leads}</td><td class="number" data-label="holds">${holds}</td>`;
   };
 }
@@ -78,5 +78,5 @@ function shareBars({ members }: Status): Bar {
 }
 
 function stretch(kind: string, fraction: number): Markup {
-  return markup`<i class="${kind}" style="width:${(100 * fraction).toFixed(2)}%"></i>`;
+  return markup`<i class="${kind}" data-style="width:${(100 * fraction).toFixed(2)}%"></i>`;
 }

@@ -38,6 +38,11 @@ function localize(root) {
   }
 }
 
+// A content security policy forbids style attributes, but allows the CSS object model.
+function applyStyles() {
+  for (const node of document.querySelectorAll("[data-style]")) node.style.cssText = node.dataset.style;
+}
+
 function update(sections) {
   for (const [id, html] of Object.entries(sections)) {
     const template = document.createElement("template");
@@ -45,6 +50,7 @@ function update(sections) {
     localize(template.content);
     if (byId(id)) morph(byId(id), template.content);
   }
+  applyStyles();
   choose(chosen);
 }
 `;
@@ -149,6 +155,7 @@ byId("pause").onclick = ({ target }) => {
 };
 document.addEventListener("visibilitychange", listen);
 localize(document);
+applyStyles();
 choose(chosen);
 listen();
 `;
