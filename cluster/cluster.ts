@@ -26,7 +26,7 @@ import { type ClusterOptions, resolveOptions } from "./options.ts";
 import { configOf, type MemberOptions, profileOf, unstartedMember } from "./resolved_options.ts";
 import { memberOptions } from "./start/option_checks.ts";
 import { type Setting, settingOf } from "./setting.ts";
-import { storeOf } from "../store/store.ts";
+import { STORE_METHODS, storeOf } from "../store/store.ts";
 import type { Store, StoreOptions } from "../store/types.ts";
 import { internalsOf } from "./internals.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
@@ -152,6 +152,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Yields the current view, then the latest after each change. A slow consumer skips intermediate views. */
   watch(options: CallOptions = {}): AsyncIterableIterator<ClusterView> {
+    const { early, runtime } = this.#lifecycle;
+    if (early.isHolding && !runtime) return early.holdIterator(() => this.watch(options), options);
     const { watchers } = this.#lifecycle.running("watch");
     return watch({
       current: () => this.#view,
@@ -189,12 +191,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /** A partitioned, replicated key-value store. A name refers to the same store on every member. Not with `gossip()`. @throws {TypeError | RangeError} When the name or an option is invalid. */
   store<V>(name: string, options?: StoreOptions): Store<V> {
     this.#lifecycle.assertConsensus("use a store");
-    return storeOf<V>(name, options, {
+    const store = storeOf<V>(name, options, {
       onStart: internalsOf(this, "use a store").onStart,
       running: (action) => this.#lifecycle.running(action),
       partition: (key) => this.partition(key),
       waiting: (promise) => this.#lifecycle.waiting(promise),
     });
+    return this.#lifecycle.early.wrap(store, STORE_METHODS);
   }
 
   /**
@@ -213,11 +216,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   setting<V>(name: string): Setting<V> {
     this.#lifecycle.assertConsensus("use a setting");
-    return settingOf<V>(
+    const setting = settingOf<V>(
       name,
       (action) => this.#lifecycle.running(action),
       (promise) => this.#lifecycle.waiting(promise),
     );
+    return this.#lifecycle.early.wrap(setting, { set: 1, update: 1, watch: "watch" });
   }
 
   /**
@@ -276,7 +280,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /**
    * Starts the member and resolves when it can serve. Unreachable seeds are logged and retried until `signal`
-   * aborts.
+   * aborts. Meanwhile up to 10,000 calls of stores, settings, queues, channels, locks and objects wait in call order, each for at most 30 s.
    *
    * @param seeds `host:port` each; all members may share one list. Default: `CK_SEEDS` or `CLUSTER_SEEDS`, comma-separated. Without seeds it bootstraps a cluster.
    * @throws {ClusterError} When the cluster rejects the member: `nameTaken`, `otherSettings`.

@@ -7,6 +7,7 @@ import { RELEASE } from "../dashboard/software.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
+import type { EarlyCalls } from "./start/early_calls.ts";
 
 /** The internals of a `Cluster`. */
 export interface Internals {
@@ -16,6 +17,8 @@ export interface Internals {
   readonly onStart: (attach: (runtime: MemberRuntime) => void) => void;
   /** @throws {Error} Before the start. @throws {StoppedError} Once `close()` has drained all work. */
   readonly running: (action: string) => MemberRuntime;
+  /** Holds calls while the member starts. */
+  readonly early: EarlyCalls;
   /** Advances virtual time, if there is any, until the promise settles. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
   /** Records the signal that is about to shut the member down. */

@@ -1,3 +1,4 @@
+import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { guardListeners } from "../kit/guard.ts";
 import type { CallOptions } from "../kit/calls.ts";
@@ -11,12 +12,13 @@ import { levelOf } from "../coordination/protocol.ts";
 import { Shutdown } from "./handoff/shutdown.ts";
 import type { ShutdownCause } from "./handoff/successors.ts";
 import { reachableAt } from "../coordination/environment.ts";
-import { awaitLeaders } from "./operations.ts";
+import { awaitLeaders, awaitPartitionTable } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
 import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
 import { defineInternals } from "./internals.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
+import { EarlyCalls } from "./start/early_calls.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
@@ -42,6 +44,7 @@ export class Lifecycle {
   direct: DirectStreams | undefined;
   /** The member's timers and sockets. */
   readonly keepAlive: KeepAlive = new KeepAlive();
+  readonly early: EarlyCalls;
   addr: string;
   runtime: MemberRuntime | undefined;
   readonly #startListeners: ((runtime: MemberRuntime) => void)[] = [];
@@ -79,7 +82,12 @@ export class Lifecycle {
       })
       : undefined;
     this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
+    this.early = new EarlyCalls(
+      this.simulatedHost?.clock ?? systemClock(),
+      () => cluster.health.reasons,
+    );
     defineInternals(this.#cluster, {
+      early: this.early,
       onStart: (attach) =>
         this.runtime ? attach(this.runtime) : void this.#startListeners.push(attach),
       running: (action) => this.running(action),
@@ -100,7 +108,12 @@ export class Lifecycle {
   start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(new StoppedError("start"));
     if (this.#started === undefined) {
-      this.#started = this.waiting(this.#start(seedsOf(seeds), options.signal));
+      const starting = this.#start(seedsOf(seeds), options.signal);
+      this.early.begin();
+      this.#started = this.waiting(starting.catch((error) => {
+        this.early.fail(error);
+        throw error;
+      }));
       this.simulatedHost?.starting?.(this.#started);
     }
     return this.#started;
@@ -181,8 +194,10 @@ export class Lifecycle {
     monitor.attach(runtime, this.hasConsensus, () => this.#cluster.self.name);
     try {
       for (const attach of this.#startListeners.splice(0)) attach(runtime);
+      awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
       await runtime.start(signal);
       await awaitLeaders(runtime, signal);
+      this.early.release();
     } catch (error) {
       this.#closing ??= runtime.close(false).finally(() => this.#closed());
       await this.#closing;
@@ -192,6 +207,7 @@ export class Lifecycle {
 
   end(permanent: boolean, { signal }: CallOptions): Promise<void> {
     this.#standby?.abort();
+    this.early.fail(new StoppedError("complete a call"));
     this.#closing ??= this.waiting(this.#shutDown(permanent, signal))
       .finally(() => this.waiting(this.#closed()));
     return this.#closing;

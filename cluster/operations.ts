@@ -157,3 +157,11 @@ export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal)
     signal,
   );
 }
+
+/** Resolves once calls can be routed. It does not wait for leaders, which may wait for hooks that make calls. */
+export function awaitPartitionTable(runtime: MemberContext): Promise<void> {
+  return runtime.until(
+    (state) => state.partitions.length > 0 && dueUpgrade(state) === undefined,
+    "start",
+  );
+}

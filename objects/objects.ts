@@ -1,5 +1,6 @@
 import type { Cluster } from "../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../cluster/internals.ts";
+import { copyData } from "../cluster/start/copy_data.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { inSpan, isTracing } from "../kit/tracing.ts";
@@ -85,9 +86,10 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
     if (typeof name === "symbol" || name === "then" || name === "toJSON") return undefined;
     if (name === "toString") return () => labelOf({ kind: this.#kind.name, key });
     if (name === "valueOf") return undefined;
-    const send: (...args: unknown[]) => Promise<unknown> = name === "fetch"
-      ? (request, env) => this.#fetch(key, request as Request, env)
-      : (...args) => this.#call(key, name, args);
+    const send = (...args: unknown[]): Promise<unknown> =>
+      this.#internals.early.isHolding
+        ? this.#sendAfterStart(key, name, args)
+        : this.#send(key, name, args);
     if (!isTracing()) return send;
     const traced = { service: this.#kind.name, method: name };
     return (...args: unknown[]) => inSpan(traced, () => send(...args));
@@ -99,6 +101,26 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
 
   get #isRestoring(): boolean {
     return this.#gateway.readers.state.restore !== undefined;
+  }
+
+  #send(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
+    return method === "fetch"
+      ? this.#fetch(key, args[0] as Request, args[1])
+      : this.#call(key, method, args);
+  }
+
+  #sendAfterStart(key: string, method: string, args: readonly unknown[]): Promise<unknown> {
+    const copies = method === "fetch" ? args : copyData(args);
+    // The result is boxed, so that only a failed wait becomes `notRunning`.
+    return this.#internals.early.hold(() => ({ sent: this.#send(key, method, copies) })).then(
+      ({ sent }) => sent,
+      (error) => {
+        if (method === "fetch") return unavailable("notRunning", false);
+        if (error?.name === "StoppedError") throw error;
+        const failure = failureOf(labelOf({ kind: this.#kind.name, key }), "notRunning", false);
+        throw Object.assign(failure, { cause: error });
+      },
+    );
   }
 
   #call(key: string, method: string, args: readonly unknown[]): Promise<unknown> {

@@ -46,6 +46,23 @@ const READ_OPTIONS = ["from", "signal"];
 const WRITE_OPTIONS = ["ttlMs", "id", "confirm", "signal"];
 const PREFIX_OPTIONS = ["prefix", "signal"];
 
+/** The position of each method's options, for calls that wait for the member's start. */
+export const STORE_METHODS = {
+  get: 1,
+  entry: 1,
+  set: 2,
+  add: 2,
+  delete: 1,
+  take: 1,
+  touch: 1,
+  increment: 2,
+  update: 2,
+  getOrSet: 2,
+  clear: 0,
+  list: "scan",
+  entries: "scan",
+} as const;
+
 const ignore = (): void => {};
 const isTrue = (result: Served): boolean => (result as Done).result === "true";
 const decode = <V>(text: string | null | undefined) =>

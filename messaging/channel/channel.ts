@@ -64,7 +64,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
     return readyMember(internals, action);
   }
 
-  return Object.freeze({
+  const handle: Channel<T> = Object.freeze({
     name,
     // Not `async`: the calls of one turn share one promise.
     publish(message: T, options: CallOptions = NO_OPTIONS) {
@@ -88,6 +88,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       return await part.broker!.subscriberCount(name, options.signal);
     },
   });
+  return internals.early.wrap(handle, { publish: 1, subscribe: 1, subscriberCount: 0 });
 }
 
 /**

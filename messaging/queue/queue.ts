@@ -58,7 +58,7 @@ export function queue<T = unknown>(cluster: Cluster, name: string): Queue<T> {
   const client = queueClientOf<T>(name, { running, waiting, partition });
   const part = internals.part("queues", queuesPart);
   return Object.freeze({
-    ...client,
+    ...internals.early.wrap(client, { add: 1, stats: 0, retry: 1, remove: 1, failed: "scan" }),
     work: (handler: TaskHandler<T>, options: WorkOptions = {}) =>
       startWorker(internals, part, settingsOf(name, handler as TaskHandler<unknown>, options)),
   });

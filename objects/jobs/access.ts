@@ -80,7 +80,8 @@ export async function requestLeaderOf<T>(
   request: Extract<LeaderRequest, { readonly name: string }>,
   { timeoutMs = LEADER_TIMEOUT_MS, ...options }: CallOptions & { readonly timeoutMs?: number },
 ): Promise<T> {
-  const { running, waiting } = consensusInternals(cluster, action);
+  const { running, waiting, early } = consensusInternals(cluster, action);
+  if (early.isHolding) await early.hold(() => {}, options);
   const context = running(action);
   const partition = cluster.partition(request.name);
   const response = await waiting(context.calls.run(

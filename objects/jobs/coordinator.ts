@@ -37,7 +37,7 @@ const MIN_TIMEOUT_MS = 1_000;
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function coordinator(cluster: Cluster): RunCoordinator {
-  const { running } = consensusInternals(cluster, ACTION);
+  const { running, early } = consensusInternals(cluster, ACTION);
   return Object.freeze({
     async shouldRun(name: string, ttlMs: number): Promise<boolean> {
       assertName(ACTION, name);
@@ -46,6 +46,7 @@ export function coordinator(cluster: Cluster): RunCoordinator {
       }
       // A call that retried for longer could arrive after another member's claim has expired.
       const timeoutMs = Math.min(LEADER_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, ttlMs));
+      if (early.isHolding) await early.hold(() => {});
       const by = running(ACTION).requests.uniqueName();
       return await requestLeaderOf<boolean>(cluster, ACTION, { type: "claim", name, ttlMs, by }, {
         timeoutMs,

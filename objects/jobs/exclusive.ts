@@ -82,13 +82,16 @@ export async function exclusive<R>(
   work: (lock: Held) => R,
   options: ExclusiveOptions = {},
 ): Promise<Awaited<R> | undefined> {
-  const { running, waiting } = consensusInternals(cluster, ACTION);
+  const { running, waiting, early } = consensusInternals(cluster, ACTION);
   assertName(ACTION, name);
   assertFunction(ACTION, "work", work);
   assertKnown(ACTION, options, ["signal", "ifAvailable"]);
   const { signal, ifAvailable = false } = options;
   if (typeof ifAvailable !== "boolean") {
     throw new TypeError(misuse(ACTION, "'ifAvailable' must be true or false", ifAvailable));
+  }
+  if (early.isHolding) {
+    return await early.hold(() => exclusive(cluster, name, work, options), options);
   }
   const service = jobServiceOf(running(ACTION));
   const lock = await waiting(service.lock(cluster.partition(name), name, signal, ifAvailable));
