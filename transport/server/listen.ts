@@ -7,6 +7,7 @@ import { hostPort } from "../../kit/ip.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { guarded } from "./guard.ts";
+import { assertLimits, limitingBodies, MAX_LIMITS, timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort } from "./listen_types.ts";
 import { deferringUpgrades, websocket } from "../websocket/bun.ts";
 
@@ -60,6 +61,7 @@ interface BunServe {
  * @throws {Error} When the address cannot be listened on; `cause` is the runtime's own error.
  * @throws {TypeError} When there is no option of a name that is given, `fetch` is no function, keys or certificates are none, or there are
  * none to show.
+ * @throws {RangeError} When a limit is out of range.
  */
 export function listen(options: ListenOptions): Promise<Listener> {
   return listenWith(options, undefined);
@@ -73,7 +75,9 @@ export async function listenWith(
   check(options);
   options.signal?.throwIfAborted();
   const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // as URLs have IPv6
-  const fetch = guarded((request, env) => options.fetch(request, env));
+  const fetch = guarded(
+    limitingBodies((request, env) => options.fetch(request, env), options.maxBodyBytes),
+  );
   try {
     return await listenHere({ ...options, hostname, fetch }, member);
   } catch (cause) {
@@ -85,10 +89,18 @@ export async function listenWith(
   }
 }
 
-const KNOWN: readonly string[] = ["fetch", "hostname", "port", "tls", "signal"];
+const KNOWN: readonly string[] = [
+  "fetch",
+  "hostname",
+  "port",
+  "tls",
+  "signal",
+  ...Object.keys(MAX_LIMITS),
+];
 
 function check(options: ListenOptions): void {
   assertKnown("listen", options, KNOWN);
+  assertLimits(options);
   const kind = typeof options.fetch;
   if (kind === "function") return;
   throw new TypeError(
@@ -111,11 +123,14 @@ async function listenHere(options: Placed, member: MemberPort | undefined): Prom
       : listenDeno(Deno, placed, member?.keepAlive);
   const mayRelay = Deno === undefined ||
     Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
-  if (options.tls === undefined && (member === undefined || !mayRelay)) return native(options);
+  // `Deno.serve` has no timeouts.
+  const needsRelay = options.tls !== undefined ||
+    (Deno !== undefined && [options.headersTimeoutMs, options.idleTimeoutMs].some(Number.isFinite));
+  if (!needsRelay && (member === undefined || !mayRelay)) return native(options);
   const { listenRelayed } = await import("./relay_server.ts");
   return await listenRelayed(
     options,
-    (fetch) => native({ hostname: "127.0.0.1", fetch }),
+    (fetch) => native({ hostname: "127.0.0.1", fetch, headersTimeoutMs: Infinity }),
     member,
   );
 }
@@ -140,17 +155,27 @@ function listenDeno(
   });
 }
 
+/** Bun checks timeouts every 4 s, so one may fire that much early. */
+function bunSeconds(ms: number): number {
+  return ms === 0 ? 0 : Math.ceil(ms / 1_000) + 4;
+}
+
 function listenBun(runtime: BunServe, options: Placed, keepAlive: KeepAlive | undefined): Listener {
+  const { headersMs, idleMs } = timeoutsOf(options);
+  const fetch = deferringUpgrades(options.fetch);
   const server = runtime.serve({
     hostname: options.hostname,
     port: options.port ?? 0,
     http2: true,
-    // Sessions between peers are silent for minutes.
-    idleTimeout: 0,
-    // A connection between them is one request; by default it ends after 128 MiB.
+    // Applies until the headers are complete; then the request gets its own.
+    idleTimeout: bunSeconds(headersMs),
+    // A connection between peers is one request; by default it ends after 128 MiB.
     maxRequestBodySize: Infinity,
     websocket: websocket(),
-    fetch: deferringUpgrades(options.fetch),
+    fetch(request: Request, env: { timeout(request: Request, seconds: number): void }) {
+      if (idleMs !== headersMs) env.timeout(request, bunSeconds(idleMs));
+      return fetch(request, env);
+    },
   });
   keepAlive?.add(server);
   const { address } = server.address; // `hostname` is as it was given

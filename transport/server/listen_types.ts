@@ -40,6 +40,25 @@ export interface ListenOptions {
   readonly port?: number;
   /** TLS, HTTP/2 and HTTP/1.1 by ALPN. Default: cleartext, HTTP/2 with prior knowledge and HTTP/1.1. */
   readonly tls?: ServerTlsOptions;
+  /**
+   * Closes an HTTP/1 connection whose request headers stay incomplete for this long: 1 to 240,000, or `Infinity`. Deno and Bun time only a
+   * connection's first request. On Deno without TLS there is no default, and a value adds a slower relay.
+   *
+   * @default {15000}
+   */
+  readonly headersTimeoutMs?: number;
+  /**
+   * Closes a connection that carries no bytes for this long, also during a request: 1 to 240,000, or `Infinity`. On Deno it adds a slower relay.
+   *
+   * @default {Infinity}
+   */
+  readonly idleTimeoutMs?: number;
+  /**
+   * Responds with 413 to a larger request body. Paths below `/api/v1/ckit/transport/` are exempt, as `routes()` has its own limits.
+   *
+   * @default {Infinity}
+   */
+  readonly maxBodyBytes?: number;
   /** Closes the server when aborted. */
   readonly signal?: AbortSignal;
 }

@@ -23,8 +23,10 @@ import {
 import { getRequestListener, type HttpBindings } from "@hono/node-server";
 import { hostPort } from "../../kit/ip.ts";
 import { logFailure, reportHandshake } from "./guard.ts";
+import { respondAfterFin } from "./half_close.ts";
+import { timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
-import { type DirectHandler, sniff } from "../direct/sniff.ts";
+import { sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
 import { withOwnFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
@@ -57,6 +59,10 @@ export async function listenNode(
   );
   const answer: RequestListener = (incoming, outgoing) => {
     const env = { incoming, outgoing } as HttpBindings;
+    if (member !== undefined && incoming.httpVersionMajor === 1) {
+      if (isPeers(env)) env.incoming.socket.allowHalfOpen = false;
+      else respondAfterFin(env.incoming.socket, env.outgoing);
+    }
     const request = isPeers(env) ? undefined : plainGet(env);
     // `respond` rejects when Node refuses a header, because it sends its error response with the same headers.
     const sent = request === undefined
@@ -69,8 +75,8 @@ export async function listenNode(
   };
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
-    ? cleartext(answer, options, member?.onDirect)
-    : upgrading(secure(answer, options.tls), options);
+    ? cleartext(answer, options, member)
+    : upgrading(configured(secure(answer, options.tls), options, member), options);
   server.on("connection", (socket: Socket) => hold(socket, sockets));
   await bind(server, options, member);
   const { address, port } = server.address() as AddressInfo;
@@ -101,6 +107,21 @@ function isPeers(env: { readonly incoming: { readonly url?: string | undefined }
 
 type RequestListener = ReturnType<typeof getRequestListener>;
 
+/** Sets the timeouts of a server that speaks HTTP/1, before it listens. */
+function configured<S extends Http1Server | Http2SecureServer>(
+  server: S,
+  options: ListenOptions,
+  member: MemberPort | undefined,
+): S {
+  const { headersMs, idleMs } = timeoutsOf(options);
+  return Object.assign(server, {
+    timeout: idleMs,
+    headersTimeout: headersMs,
+    ...(headersMs > 0 && { connectionsCheckingInterval: Math.ceil(headersMs / 3) }),
+    httpAllowHalfOpen: member !== undefined,
+  });
+}
+
 /** Has a server take WebSockets. A request that offers another upgrade, as `curl --http2` does, stays an ordinary one. */
 function upgrading<S extends Server>(server: S, options: ListenOptions): S {
   if (!("shouldUpgradeCallback" in server)) return server; // before Node 24.9
@@ -115,14 +136,18 @@ function upgrading<S extends Server>(server: S, options: ListenOptions): S {
 function cleartext(
   answer: RequestListener,
   options: ListenOptions,
-  onDirect?: DirectHandler,
+  member?: MemberPort,
 ): Server {
   const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, answer);
-  const http1: Http1Server = upgrading(createHttp1Server(answer), options);
+  const http1: Http1Server = upgrading(
+    configured(createHttp1Server(answer), options, member),
+    options,
+  );
+  http2.setTimeout(timeoutsOf(options).idleMs);
   http2.on("sessionError", () => {});
   const server = createTcpServer({ noDelay: true }, (socket) =>
     sniff(socket, (protocol) => {
-      if (protocol === "direct" && onDirect !== undefined) onDirect(socket);
+      if (protocol === "direct" && member !== undefined) member.onDirect(socket);
       else (protocol === "http2" ? http2 : http1).emit("connection", socket);
     }));
   // Only a server that listens looks for requests that never end.

@@ -9,6 +9,8 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { hostPort } from "../../kit/ip.ts";
 import { reportHandshake } from "./guard.ts";
+import { pipeDelayingFin } from "./half_close.ts";
+import { timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
 import { sniff } from "../direct/sniff.ts";
 import { withOwnFault } from "../tls/certificate_fault.ts";
@@ -34,6 +36,21 @@ async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void
   });
 }
 
+/** The inner server sees cleartext. Its request is kept where possible, as Deno upgrades only the original. */
+function withHttpsUrl(request: Request): Request {
+  if (!request.url.startsWith("http:")) return request;
+  const url = `https:${request.url.slice("http:".length)}`;
+  // Body limits copy a chunked request, and a copy ignores an overridden property.
+  return request.headers.has("transfer-encoding") && request.body !== null
+    ? new Request(url, request)
+    : Object.defineProperty(request, "url", { value: url });
+}
+
+interface Client {
+  readonly remoteAddr: object;
+  readonly cancelHeadersTimeout: () => void;
+}
+
 /** @param listenInner Starts the runtime's own server on a free loopback port. */
 export async function listenRelayed(
   options: ListenOptions,
@@ -41,10 +58,17 @@ export async function listenRelayed(
   member: MemberPort | undefined,
 ): Promise<Listener> {
   /** The client behind each socket of the relay, by that socket's local address. */
-  const remotes = new Map<string, object>();
+  const remotes = new Map<string, Client>();
   const sockets = new Set<Socket>();
-  const relay = (outside: Socket) => {
-    const remote = {
+  const { headersMs, idleMs } = timeoutsOf(options);
+  const relay = (outside: Socket, isHttp2 = Reflect.get(outside, "alpnProtocol") === "h2") => {
+    const hangUp = () => outside.destroy();
+    const timer = headersMs === 0 || isHttp2 ? undefined : setTimeout(hangUp, headersMs);
+    const cancelHeadersTimeout = () => clearTimeout(timer);
+    outside.on("close", cancelHeadersTimeout);
+    if (idleMs > 0) outside.setTimeout(idleMs, hangUp);
+    outside.allowHalfOpen = member !== undefined && !isHttp2;
+    const remoteAddr = {
       hostname: outside.remoteAddress ?? "",
       port: outside.remotePort ?? 0,
       transport: "tcp",
@@ -55,8 +79,9 @@ export async function listenRelayed(
     for (const socket of [outside, inside]) socket.setNoDelay(true).on("error", () => {});
     let local = "";
     inside.once("connect", () => {
-      remotes.set(local = `127.0.0.1:${inside.localPort}`, remote);
-      outside.pipe(inside);
+      remotes.set(local = `127.0.0.1:${inside.localPort}`, { remoteAddr, cancelHeadersTimeout });
+      if (outside.allowHalfOpen) pipeDelayingFin(outside, inside);
+      else outside.pipe(inside);
       inside.pipe(outside);
     });
     inside.on("close", () => {
@@ -69,16 +94,20 @@ export async function listenRelayed(
   const accept = member === undefined
     ? relay
     : (socket: Socket) =>
-      sniff(socket, (protocol) => (protocol === "direct" ? member.onDirect : relay)(socket));
+      sniff(socket, (protocol) =>
+        protocol === "direct" ? member.onDirect(socket) : relay(socket, protocol === "http2"));
   const server = options.tls === undefined
     ? createServer(accept)
     : await tlsServer(options.tls, accept);
   server.prependListener("connection", (socket: Socket) => hold(socket, sockets));
   const inner = listenInner((request, env) => {
-    const remoteAddr = remotes.get(remoteAddrOf(request, env));
-    return remoteAddr === undefined
-      ? new Response(null, { status: 403 })
-      : options.fetch(request, { remoteAddr });
+    const client = remotes.get(remoteAddrOf(request, env));
+    if (client === undefined) return new Response(null, { status: 403 });
+    client.cancelHeadersTimeout();
+    const { remoteAddr } = client;
+    return options.fetch(options.tls === undefined ? request : withHttpsUrl(request), {
+      remoteAddr,
+    });
   });
   await bind(server, options, member).catch(async (error) => {
     await inner.close();
