@@ -34,7 +34,7 @@ const SLOW: readonly RegExp[] = [
   /^(store\/(guarantees|wal\/rollback)|cluster\/backup\/backup|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
   /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|sharded_cache|interop\/driver)_test/,
-  /^transport\/(tests\/http2\w*|http1\/conformance|server\/listen_faults)_test/,
+  /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits))_test/,
 ];
 
 /** Whether a test file, given relative to the root, belongs to the quick tier. */
