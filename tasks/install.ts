@@ -1,12 +1,13 @@
 /**
  * `deno task install:check`: installs the npm package as users do, in empty folders outside of the repository, from the file that `npm pack`
  * makes and from a git URL, and runs there the README's cron job, an import of every export, the command line and a strict type check.
+ * It does the same with JSR's form of the package, as `deno pack` emulates it; `--jsr` checks only that.
  *
  * @module
  */
 import { dirname } from "node:path";
 import { Started } from "../cli/_harness.ts";
-import { manifest } from "./publish.ts";
+import { manifest, packAsJsr } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
 
@@ -19,6 +20,7 @@ const node = await runtime("node");
 const deno = [Deno.execPath(), "run", "-A"];
 /** A `bin` runs on the first `node` in the path, which may be too old. */
 const withNode = node === "node" ? [] : ["env", `PATH=${dirname(node)}:${Deno.env.get("PATH")}`];
+const tsc = `${place}/tools/node_modules/typescript/bin/tsc`;
 const hono = "hono@4";
 /** The exports that import an optional peer. All others must load without it. */
 const PEERS: Readonly<Record<string, string>> = {
@@ -142,9 +144,10 @@ async function commandLine(
   name: string,
   { launcher, runs }: Readonly<Record<"launcher" | "runs", readonly string[]>>,
   folder: string,
+  main = "node_modules/@ck/cluster/cli/bin.mjs",
 ): Promise<void> {
   await step(`${name}: the command line`, [...launcher, "help"], folder, /^Usage: ck-cluster/);
-  const bin = [...runs, "node_modules/@ck/cluster/cli/bin.mjs"];
+  const bin = [...runs, main];
   const up = new Started(["up", "--port=0", "--members=1"], { cwd: folder, env }, bin);
   try {
     await up.writes("out", "Ctrl-C");
@@ -156,7 +159,6 @@ async function commandLine(
 }
 
 async function types(name: string, folder: string): Promise<void> {
-  const tsc = `${place}/tools/node_modules/typescript/bin/tsc`;
   for (const resolution of ["nodenext", "bundler"]) {
     await step(`${name}: tsc, ${resolution}`, [node, tsc, "-p", `${resolution}.json`], folder);
   }
@@ -278,6 +280,33 @@ async function withDeno({ file }: Packages): Promise<void> {
   await programs("Deno, unpacked", [...deno, "--check"], unpacked);
 }
 
+/** JSR's form is not bundled, and has no `bin` and no peers. It runs here with the oldest Hono and on Node 22. */
+async function withJsr(): Promise<void> {
+  const all = Object.keys(exports);
+  const folder = await project("jsr", {
+    "all.ts": everyExport(all),
+    "mount.ts": `import type { Cluster, Node } from "@ck/cluster";
+      import type { RaftNode } from "@ck/cluster/raft";
+      import { Hono } from "hono";
+      export const mount = (member: Cluster | Node | RaftNode) => new Hono().route("/", member.routes());`,
+  });
+  if (!await packAsJsr(`${folder}/jsr.tgz`)) throw new Error("Cannot go on: 'deno pack' failed");
+  const arch = Deno.build.arch === "x86_64" ? "x64" : "arm64";
+  const wanted = ["./jsr.tgz", "hono@4.7", `node22@npm:node-${Deno.build.os}-${arch}@22`];
+  if (!await step("JSR", ["npm", "install", ...wanted], folder)) return;
+  await step("JSR: one Hono", ["npm", "ls", "--parseable", "hono"], folder, /^.*hono\n$/);
+  // JSR would install `@std`, which `deno pack` omits as it is linked.
+  await Deno.symlink(`${rootFolder}tasks/links`, `${folder}/node_modules/@std`);
+
+  const node22 = `${folder}/node_modules/node22/bin/node`;
+  const main = "node_modules/@ck/cluster/cli/mod.js";
+  for (const [name, path] of Object.entries({ "Node 22, JSR": node22, "Bun, JSR": bun })) {
+    await step(`${name}: all ${all.length} exports`, [path, "all.ts"], folder);
+    await commandLine(name, { launcher: [path, main], runs: [path] }, folder, main);
+  }
+  await step("JSR: tsc", [node, tsc, "-p", "nodenext.json", "--skipLibCheck"], folder);
+}
+
 /** Something in the way of the steps failed. */
 function broke(error: unknown): void {
   failed += 1;
@@ -288,10 +317,11 @@ async function check(): Promise<void> {
   const tools = `${place}/tools`;
   await Deno.mkdir(tools);
   await run("npm", ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7"], tools);
+  if (Deno.args.includes("--jsr")) return await withJsr();
   await run("npm", ["pack", "--silent", `--pack-destination=${place}`], rootFolder);
   const file = [...Deno.readDirSync(place)].find(({ name }) => name.endsWith(".tgz"))!.name;
   const packages = { file: `../${file}`, ...await repository() };
-  const installs = [withNpm, withPnpm, withBun, withDeno].map((install) => install(packages));
+  const installs = [withNpm, withPnpm, withBun, withDeno, withJsr].map((install) => install(packages));
   for (const ended of await Promise.allSettled(installs)) {
     if (ended.status === "rejected") broke(ended.reason);
   }
