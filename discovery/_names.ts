@@ -1,5 +1,5 @@
 /**
- * From one host name to all its addresses.
+ * Resolves a host name to all its addresses.
  *
  * @module
  */
@@ -9,17 +9,20 @@ import { timeout } from "../kit/timeout.ts";
 import { allFailed, NoRecordsError } from "./_outcome.ts";
 import type { DnsResolver } from "./dns_resolver.ts";
 
-/** How to find the addresses of a name. */
+/** Options of {@link addressesOf}. */
 export interface AddressesOptions {
   readonly resolver: DnsResolver;
   readonly family: 4 | 6 | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
-/** How long the other questions about a name may take once one has brought an address: more than the 50 ms of RFC 8305, as nobody watches. */
+/**
+ * The time that other queries get once one has found an address. It exceeds the 50 ms of RFC 8305,
+ * as discovery runs in the background.
+ */
 const othersMs = 250;
 
-/** After how long a silent DNS server is one that does not answer. */
+/** The time after which `lookup` is tried beside an unresponsive DNS server. */
 const silenceMs = 500;
 
 /** RFC 6761 section 6.3: these never go to a DNS server. */
@@ -36,7 +39,7 @@ function canonical(texts: readonly string[], family: 4 | 6 | undefined): readonl
   return [...addresses];
 }
 
-/** DNS knows the name, and no record of the type asked for. */
+/** Whether the name exists without a record of the queried type. */
 function hasNone(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENODATA";
 }
@@ -53,8 +56,9 @@ function addressesIn(answers: readonly Answer[]): readonly string[] {
 }
 
 /**
- * All addresses of `host`: A records, then AAAA, each once, in canonical spelling. Either family may fail as long as the other has
- * records, and is not waited for long once it has. `lookup` is asked when neither has any or DNS is silent, and at once for `localhost`.
+ * Returns the distinct addresses of `host` in canonical form: A records, then AAAA. One family may
+ * fail or be slow if the other has records. It falls back to `lookup` if neither has any or DNS
+ * does not respond, and uses `lookup` directly for `localhost`.
  */
 export async function addressesOf(
   host: string,

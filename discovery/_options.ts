@@ -1,12 +1,13 @@
 /**
- * Checks before anything is asked: a source that was set up wrongly must fail where it is written, not in a log of the background.
+ * Validates a source when it is created, so that a mistake throws there instead of being logged
+ * later.
  *
  * @module
  */
 import { isPort } from "../kit/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 
-/** The error of a setting that cannot be used. */
+/** Creates the error for an invalid option. */
 export function misuse(
   Class: TypeErrorConstructor | RangeErrorConstructor,
   rule: string,
@@ -15,7 +16,7 @@ export function misuse(
   return new Class(`Cannot look for peers as ${rule}: current value is ${shown(value)}`);
 }
 
-/** JSON has quotes around texts and shows what a terminal would not. */
+/** Uses JSON, which quotes strings and escapes invisible characters. */
 function shown(value: unknown): string {
   const text = typeof value === "string" || value instanceof Array
     ? JSON.stringify(value)
@@ -26,9 +27,9 @@ function shown(value: unknown): string {
 /**
  * Checks options that several sources share.
  *
- * @param known The names of the options that there are.
- * @throws {TypeError} When one is unknown or of the wrong kind.
- * @throws {RangeError} When `port` or `family` has no such value.
+ * @param known The valid option names.
+ * @throws {TypeError} When one is unknown or of the wrong type.
+ * @throws {RangeError} When `port` or `family` is out of range.
  */
 export function checkOptions(options: unknown, known: readonly string[]): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
@@ -48,9 +49,9 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
 }
 
 /**
- * Checks a DNS name, as far as that decides whether it can be asked for.
+ * Checks that a DNS name can be queried.
  *
- * @throws {TypeError} When it is no text.
+ * @throws {TypeError} When it is not a string.
  * @throws {RangeError} When it is empty, longer than DNS can carry (253 characters), or has blanks or control characters in it.
  */
 export function checkName(name: unknown): void {
@@ -62,9 +63,9 @@ export function checkName(name: unknown): void {
 }
 
 /**
- * Checks a list of addresses, which may be one text.
+ * Checks a list of addresses, which may be one string.
  *
- * @throws {TypeError} When it is none.
+ * @throws {TypeError} When it is not iterable.
  */
 export function listOf(addresses: Iterable<string>): Iterable<string> {
   if (typeof addresses?.[Symbol.iterator] !== "function") {

@@ -1,5 +1,5 @@
 /**
- * How the parts of a search end: aborted, failed, told.
+ * Aborts, combines and reports the failures of a discovery.
  *
  * @module
  */
@@ -12,7 +12,7 @@ export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undef
   return signal === undefined ? promise : abortable(promise, signal);
 }
 
-/** DNS has the name, and no address for it (NODATA, RFC 2308): as far as is known, nobody is there. */
+/** The name exists and has no address (NODATA, RFC 2308), so there are no known peers. */
 export class NoRecordsError extends AggregateError {
   /** For `switch` across realms. */
   override readonly name = "NoRecordsError";
@@ -22,13 +22,16 @@ export class NoRecordsError extends AggregateError {
   }
 }
 
-/** Several failures as one, with their messages in its own. */
+/** Combines failures into one error whose message lists them. */
 export function allFailed(errors: readonly unknown[], rule: string): AggregateError {
   const reasons = errors.map((error) => error instanceof Error ? error.message : String(error));
   return new AggregateError(errors, `${rule}: ${listed(reasons, "; ")}`);
 }
 
-/** Runs the one part that everything of `source` hangs on; its failure is told, and is then the source's. */
+/**
+ * Runs a step that the whole source depends on. Its failure goes to `onFailure`, and fails the
+ * source.
+ */
 export async function reported<T>(
   source: string,
   { signal, onFailure }: DiscoverOptions,

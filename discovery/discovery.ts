@@ -1,28 +1,28 @@
 /**
- * The contract of everything that knows where peers may be.
+ * The interface of all sources of peer addresses.
  *
  * @module
  */
 
-/** A source, or a part of one, that did not answer while others did. Frozen. */
+/** The failure of a source, or of a part of one. Frozen. */
 export interface DiscoveryFailure {
-  /** What failed: a host name, a path, or a whole source. */
+  /** The host name, path or source that failed. */
   readonly source: string;
-  /** Why. */
+  /** The cause. */
   readonly error: unknown;
 }
 
 /** Options of {@link Discovery.discover}. */
 export interface DiscoverOptions {
-  /** Ends the search; `discover` then rejects with the signal's reason. */
+  /** Aborts the search; `discover` then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** Told of every part that failed, also when others answered and `discover` resolves. Must not throw. */
+  /** Called for each part that fails, even if `discover` resolves. Must not throw. */
   readonly onFailure?: (failure: DiscoveryFailure) => void;
 }
 
 /**
- * Knows where peers may be. Asked again before every attempt to join, for as long as the node lives; nothing is cached between two
- * calls, a failure least of all.
+ * A source of peer addresses. A node queries it before every attempt to join, and caches neither
+ * results nor failures.
  */
 export interface Discovery {
   /** One line for logs and the status page: `dns A/AAAA peers.example:8080`. */
@@ -30,9 +30,9 @@ export interface Discovery {
   /**
    * Looks for peers now.
    *
-   * @returns `host:port` texts with IP addresses (IPv6 in brackets), each once. The own address may be among them. Empty: there is
-   * nobody, which is normal for the first node.
-   * @throws {AggregateError} When nothing at all could be found out. It holds every failure.
+   * @returns Distinct `ip:port` strings, with IPv6 in brackets. They may include the local address.
+   * An empty list is normal for the first node.
+   * @throws {AggregateError} When every part failed. It holds all failures.
    */
   discover(options?: DiscoverOptions): Promise<readonly string[]>;
 }

@@ -10,7 +10,9 @@ import { resolveAll } from "./resolve_all.ts";
 
 /** Options of {@link dnsPeers}. */
 export interface DnsPeersOptions {
-  /** The name, best fully qualified: search domains are only known to the fallback. */
+  /**
+   * The name. Prefer a fully qualified one, since only the `lookup` fallback uses search domains.
+   */
   readonly name: string;
   /** The port of every peer, 1 to 65535. */
   readonly port: number;
@@ -20,19 +22,20 @@ export interface DnsPeersOptions {
    * @default {undefined} both
    */
   readonly family?: 4 | 6;
-  /** Answers; the system's when absent. */
+  /** The DNS resolver. The default is the system's. */
   readonly resolver?: DnsResolver;
 }
 
 /**
- * Peers behind one DNS name: every one of its A and AAAA records is a peer. In Kubernetes that is a headless service; set
- * `publishNotReadyAddresses: true` on it, and only on it, or no pod becomes ready before it has found another that is.
+ * Discovers a peer for each A and AAAA record of a name. In Kubernetes, use a headless service and
+ * set `publishNotReadyAddresses: true` on that service alone. Otherwise pods wait for each other to
+ * become ready.
  *
- * A name without any record is a failure, not an empty answer: not every runtime tells a server's trouble from a name that does not
- * exist, and a misspelt name should be heard of.
+ * A name without any record is a failure, not an empty result: a misspelt name should be reported,
+ * and not every runtime distinguishes it from a server failure.
  *
- * @throws {TypeError} When an option is missing, unknown or of the wrong kind.
- * @throws {RangeError} When `name` is no DNS name, or `port` or `family` has no such value.
+ * @throws {TypeError} When an option is missing, unknown or of the wrong type.
+ * @throws {RangeError} When `name` is not a DNS name, or `port` or `family` is out of range.
  *
  * @example Usage
  * ```ts

@@ -50,14 +50,14 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals(v6, ["[2001:db8::1]:1", "[2001:db8::2]:1"]);
   });
 
-  it("dnsPeers() is content with one family", async () => {
+  it("dnsPeers() succeeds with records of one family", async () => {
     server.addresses.set(name, ["10.0.0.1"]);
     assertEquals(await dnsPeers({ name, port: 1, resolver }).discover(), ["10.0.0.1:1"]);
     server.addresses.set(name, ["2001:db8::1"]);
     assertEquals(await dnsPeers({ name, port: 1, resolver }).discover(), ["[2001:db8::1]:1"]);
   });
 
-  it("dnsPeers() asks again every time, and remembers no answer and no failure", async () => {
+  it("dnsPeers() caches neither answers nor failures", async () => {
     const peers = dnsPeers({ name, port: 1, family: 4, resolver });
     assertEquals(await peers.discover(), ["10.0.0.1:1", "10.0.0.2:1"]);
     server.addresses.set(name, ["10.0.0.3"]);
@@ -72,7 +72,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals(await peers.discover(), ["10.0.0.4:1"]);
   });
 
-  it("dnsPeers() gives up on a silent server in time, and recovers", async () => {
+  it("dnsPeers() times out on an unresponsive server, and recovers", async () => {
     const peers = dnsPeers({ name, port: 1, family: 4, resolver: impatient });
     server.mode = "silent";
     const failures: DiscoveryFailure[] = [];
@@ -118,7 +118,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals(await v6.discover(), ["[2001:db8::1]:1"]);
   });
 
-  it("srvPeers() lets a target that fails hide no other", async () => {
+  it("srvPeers() skips a target that fails", async () => {
     const service = "_cluster._tcp.test";
     server.services.set(service, [
       { name: "gone.test", port: 1, priority: 1, weight: 1 },
@@ -135,7 +135,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals(failures, ["gone.test:1", `dns SRV ${service}`]);
   });
 
-  it("srvPeers() finds nobody where the service is declared not to exist", async () => {
+  it("srvPeers() finds no peers if the service is declared unavailable", async () => {
     const records = [{ name: ".", port: 0, priority: 0, weight: 0 }];
     const declared = { ...resolver, resolveSrv: () => Promise.resolve(records) };
     assertEquals(await srvPeers({ name: "_x._tcp.test", resolver: declared }).discover(), []);
@@ -170,19 +170,19 @@ describe("resolveAll()", () => {
   const none = () => Promise.reject(new Error("ENODATA"));
   const nothing: DnsResolver = { resolve4: none, resolve6: none, resolveSrv: none };
 
-  it("resolves nothing to nothing", async () => {
+  it("resolves an empty list to an empty list", async () => {
     assertEquals(await resolveAll([]), []);
     assertEquals(await resolveAll(["10.0.0.1:1"], { self: "10.0.0.1:1" }), []);
   });
 
-  it("takes several addresses in one text, as an environment variable has them", async () => {
+  it("accepts several addresses in one string", async () => {
     const addresses = ["10.0.0.1:80", "10.0.0.2:80"];
     assertEquals(await resolveAll("10.0.0.1:80, 'http://10.0.0.2:80/'\n"), addresses);
     assertEquals(await resolveAll(["10.0.0.1:80;10.0.0.2:80", ""]), addresses);
     await assertRejects(() => resolveAll(""), AggregateError, "a host before the port");
   });
 
-  it("tells of what it cannot read, and fails when that is all", async () => {
+  it("reports invalid addresses, and fails if all are invalid", async () => {
     const failures: string[] = [];
     const onFailure = ({ source }: DiscoveryFailure) => failures.push(source);
     const addresses = ["10.0.0.1:0", "10.0.0.1", "x|y:1", "gone.test:1", "10.0.0.1:1"];
@@ -197,7 +197,7 @@ describe("resolveAll()", () => {
     await assertRejects(() => resolveAll(["10.0.0.1"], { defaultPort: 0 }), RangeError);
   });
 
-  it("asks lookup only for what DNS does not know, and for localhost at once", async () => {
+  it("uses lookup only for localhost and names that DNS lacks", async () => {
     const asked: string[] = [];
     const resolver: DnsResolver = {
       ...nothing,

@@ -1,5 +1,5 @@
 /**
- * Asking DNS: the interface that discovery uses, and the system's implementation.
+ * The DNS interface of discovery, and the system's implementation.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { abortable } from "@std/async";
 
 /** Options of one query. */
 export interface ResolveOptions {
-  /** Ends the query. */
+  /** Aborts the query. */
   readonly signal?: AbortSignal;
 }
 
@@ -16,15 +16,15 @@ export interface ResolveOptions {
 export interface SrvRecord {
   /** The host that offers the service. */
   readonly name: string;
-  /** The port that it offers it at. */
+  /** The port of the service. */
   readonly port: number;
-  /** Lower is asked first. */
+  /** Targets with lower values come first. */
   readonly priority: number;
   /** Share among those of equal priority. */
   readonly weight: number;
 }
 
-/** Answers questions about names. Every method asks anew, and rejects when there is no such record. */
+/** Resolves names. Each call sends a new query, and rejects if there is no such record. */
 export interface DnsResolver {
   /** All A records of `name`. */
   resolve4(name: string, options?: ResolveOptions): Promise<readonly string[]>;
@@ -32,7 +32,10 @@ export interface DnsResolver {
   resolve6(name: string, options?: ResolveOptions): Promise<readonly string[]>;
   /** All SRV records of `name`. */
   resolveSrv(name: string, options?: ResolveOptions): Promise<readonly SrvRecord[]>;
-  /** All addresses of `name` the way other programs find them (hosts file, search domains). Absent: there is no other way. */
+  /**
+   * An optional fallback that resolves `name` as `getaddrinfo` does, with the hosts file and search
+   * domains.
+   */
   lookup?(name: string, options?: ResolveOptions): Promise<readonly string[]>;
 }
 
@@ -45,14 +48,14 @@ export interface SystemResolverOptions {
    */
   readonly servers?: readonly string[];
   /**
-   * How long one query may take in all, with its repetitions, milliseconds, 1 to 60000.
+   * The timeout of one query including its retries, from 1 to 60000 ms.
    *
    * @default {5000}
    */
   readonly timeoutMs?: number;
   /**
-   * Whether to have {@link DnsResolver.lookup}. It reads `/etc/hosts` and knows search domains, but Node runs all lookups of a process
-   * on a pool of four threads, so it is only asked where DNS has no answer.
+   * Whether to provide {@link DnsResolver.lookup}, which uses `/etc/hosts` and search domains. Node
+   * runs all lookups on a pool of four threads, so it is used only when DNS has no answer.
    *
    * @default {true}
    */
@@ -60,8 +63,8 @@ export interface SystemResolverOptions {
 }
 
 /**
- * The resolver of `node:dns/promises`. Every query uses a resolver of its own: nothing is remembered, a changed `resolv.conf` counts at
- * once, and a query that is given up disturbs no other.
+ * Creates a resolver on `node:dns/promises`. Each query has its own `Resolver`, so nothing is
+ * cached, a changed `resolv.conf` applies at once, and an aborted query affects no other.
  *
  * @throws {RangeError} When `timeoutMs` is outside its range.
  *
@@ -100,7 +103,8 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     signal?.throwIfAborted();
     const { Resolver } = await import("node:dns/promises");
     signal?.throwIfAborted();
-    // One try and one repetition that waits twice as long. The bound over both is `bounded`: Bun rounds the resolver's up to seconds.
+    // The retry waits twice as long. `bounded` enforces the total, since Bun rounds this timeout up
+    // to seconds.
     const resolver = new Resolver({ timeout: Math.ceil(timeoutMs / 3), tries: 2 });
     if (servers !== undefined) resolver.setServers([...servers]);
     const answer = ask(resolver);

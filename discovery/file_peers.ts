@@ -14,7 +14,7 @@ import { resolveAll } from "./resolve_all.ts";
 
 /** Options of {@link filePeers}. */
 export interface FilePeersOptions {
-  /** Where the file is. */
+  /** The path of the file. */
   readonly path: string | URL;
   /** The port of addresses without one, 1 to 65535. */
   readonly port?: number;
@@ -24,27 +24,29 @@ export interface FilePeersOptions {
    * @default {undefined} both
    */
   readonly family?: 4 | 6;
-  /** Answers for host names; the system's when absent. */
+  /** Resolves host names. The default is the system's resolver. */
   readonly resolver?: DnsResolver;
 }
 
 /**
- * The addresses in the text of a file: one a line, or with commas, semicolons or spaces between them; with or without quotes, brackets or
- * `- ` before each. `#` and `//` begin a comment. What is no address is among them as it is, and refused by {@link resolveAll}.
+ * Parses a list of addresses, separated by lines, commas, semicolons or spaces. Quotes, brackets
+ * and a leading `- ` are ignored, and `#` and `//` begin a comment. Invalid entries are returned
+ * unchanged, for {@link resolveAll} to reject.
  *
- * @throws {SyntaxError} When a list in brackets does not end, or is JSON of other things than strings.
+ * @throws {SyntaxError} When a bracket is not closed, or a JSON array has items other than strings.
  */
 export function parsePeers(text: string): readonly string[] {
   return addressEntries(text).map((entry) => entry.text);
 }
 
 /**
- * Peers listed in a file, which is read anew each time: one address a line, or a JSON array of strings, or as people type lists (see
- * {@link parsePeers}), in UTF-8 or UTF-16. Host names are resolved to all their addresses. A line that is no address hides no other: it
- * is told to `onFailure`, with its number and what is wrong. Replace the file by renaming, so that no half of it is read.
+ * Discovers the peers listed in a file, which is read again each time. It is in UTF-8 or UTF-16, in
+ * any form that {@link parsePeers} accepts, such as one address a line or a JSON array. Host names
+ * resolve to all their addresses. An invalid line is skipped, and reported to `onFailure` with its
+ * number. Replace the file by renaming, so that a partial file is never read.
  *
- * @throws {TypeError} When an option is missing, unknown or of the wrong kind.
- * @throws {RangeError} When `port` or `family` has no such value.
+ * @throws {TypeError} When an option is missing, unknown or of the wrong type.
+ * @throws {RangeError} When `port` or `family` is out of range.
  *
  * @example Usage
  * ```ts

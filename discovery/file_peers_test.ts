@@ -17,7 +17,7 @@ describe("parsePeers()", () => {
     assertEquals(parsePeers("# nobody\n"), []);
   });
 
-  it("tells an array from a bracketed address", () => {
+  it("distinguishes an array from a bracketed address", () => {
     assertEquals(parsePeers("[::1]:2\n"), ["[::1]:2"]);
     assertEquals(parsePeers(' [ "10.0.0.1:1",\n"host" ]\n'), ["10.0.0.1:1", "host"]);
     assertEquals(parsePeers("[]"), []);
@@ -38,7 +38,7 @@ describe("filePeers()", needs("read", "write", "env"), () => {
   });
   after(() => rm(folder, { recursive: true }));
 
-  it("reads the file anew each time, and fills in the port", async () => {
+  it("rereads the file each time, and adds the default port", async () => {
     const peers = filePeers({ path, port: 8080 });
     const failures: string[] = [];
     const onFailure = ({ source }: DiscoveryFailure) => failures.push(source);
@@ -53,7 +53,7 @@ describe("filePeers()", needs("read", "write", "env"), () => {
     assertEquals(failures.length, 1);
   });
 
-  it("a line that is no address hides no other, and is told with its number", async () => {
+  it("skips an invalid line, and reports its number", async () => {
     await writeFile(path, "10.0.0.1:1,\n10.0.0.2:99999\n10.0.0.3:1\n10.0.0.4\n");
     const told: string[] = [];
     const onFailure = ({ error }: DiscoveryFailure) => told.push((error as Error).message);

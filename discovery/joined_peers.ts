@@ -8,12 +8,13 @@ import { allFailed, untilAborted } from "./_outcome.ts";
 import type { Discovery } from "./discovery.ts";
 
 /**
- * All that any of the sources finds, each address once, in the order of the sources. They are asked at the same time, and a source that
- * fails hides no other: it is told to `onFailure`.
+ * Combines the distinct addresses of several sources, in the sources' order. It queries them
+ * concurrently, and reports a failed one to `onFailure`.
  *
- * `discover` rejects with an `AggregateError` only if every source failed. Without sources there is nobody.
+ * `discover` rejects with an `AggregateError` only if every source failed. Without sources the
+ * result is empty.
  *
- * @throws {TypeError} When one of them is no discovery, such as a list of several.
+ * @throws {TypeError} When an argument is not a `Discovery`, such as an array of them.
  *
  * @example Usage
  * ```ts
@@ -39,7 +40,7 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
       const { signal, onFailure } = given;
       signal?.throwIfAborted();
       const asked = sources.map(async (source) => {
-        // A source reports its own parts; what it throws on top says that nothing of it is left.
+        // A source that has reported its parts is not reported again when it throws.
         let reports = 0;
         const report = onFailure === undefined ? {} : {
           onFailure: (failure: Parameters<typeof onFailure>[0]) => {

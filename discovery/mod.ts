@@ -1,5 +1,6 @@
 /**
- * Where peers may be: fixed addresses, DNS (A, AAAA, SRV), Kubernetes, a file, or several of these at once. Asked again before every attempt to join.
+ * Sources of peer addresses: a fixed list, DNS (A, AAAA, SRV), Kubernetes, a file, or a
+ * combination. A node queries its source before every attempt to join.
  *
  * @module
  */

@@ -3,7 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import type { DnsResolver } from "./dns_resolver.ts";
 import { resolveAll } from "./resolve_all.ts";
 
-/** A query that a firewall swallows, made of somebody who knows no signals. */
+/** A query that hangs and ignores its signal. */
 const never = () => new Promise<never>(() => {});
 const none = () => Promise.reject(Object.assign(new Error("queryA ENODATA"), { code: "ENODATA" }));
 const silent: DnsResolver = { resolve4: never, resolve6: never, resolveSrv: never };

@@ -29,7 +29,7 @@ describe("a discovery that is set up wrongly", () => {
     });
   }
 
-  it("takes what is right: a root dot, 253 characters, no addresses", () => {
+  it("accepts a root dot, 253 characters, and an empty list", () => {
     assertEquals(dnsPeers({ name: "a.test.", port: 80 }).source, "dns A/AAAA a.test.:80");
     const long = `${"x".repeat(61)}.`.repeat(4).slice(0, 253);
     assertEquals(srvPeers({ name: long }).source, `dns SRV ${long}`);

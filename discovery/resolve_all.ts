@@ -1,5 +1,5 @@
 /**
- * From `host:port` texts to addresses that can be dialled.
+ * Resolves `host:port` strings to addresses that can be dialled.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export interface ResolveAllOptions extends DiscoverOptions {
    * @default {undefined} an address without a port is a failure
    */
   readonly defaultPort?: number;
-  /** Own addresses, `host:port` with IPs, to leave out. */
+  /** Local addresses to exclude, as `ip:port`. */
   readonly self?: string | readonly string[];
   /**
    * Take only addresses of this family.
@@ -28,7 +28,7 @@ export interface ResolveAllOptions extends DiscoverOptions {
    * @default {undefined} both
    */
   readonly family?: 4 | 6;
-  /** Answers for host names; {@link systemResolver} when absent. */
+  /** Resolves host names. The default is {@link systemResolver}. */
   readonly resolver?: DnsResolver;
 }
 
@@ -48,20 +48,20 @@ function canonicalAddress(address: string): string {
 }
 
 /**
- * Resolves a list of `host:port` texts to IP addresses: all A and AAAA records of every name, each address once, own ones left out.
- * IP addresses pass through in canonical spelling. Nothing is cached: call it again for every attempt to join.
+ * Resolves `host:port` strings to the distinct addresses of all their A and AAAA records, excluding
+ * `self`. IP addresses pass through in canonical form. Nothing is cached.
  *
- * Names are asked of DNS directly, so that slow answers do not queue behind each other; `localhost`, and names for which DNS has no
- * answer within half a second, go to `lookup`, which reads `/etc/hosts` and knows search domains. Once one family has addresses, the
- * other is given a quarter of a second.
+ * It queries DNS directly, so that slow names do not queue behind each other. `localhost`, and
+ * names without a DNS answer after 500 ms, go to `lookup`, which uses `/etc/hosts` and search
+ * domains. Once one family has addresses, the other gets another 250 ms.
  *
- * A name that fails hides no other: it is told to `onFailure`, and the rest is returned.
+ * A name that fails is skipped, and reported to `onFailure`.
  *
- * @param addresses What to resolve, in order; a text may hold several, as people type them. An empty list resolves to an empty list.
- * @returns `ip:port` texts in the order of `addresses`; empty when all were own addresses.
+ * @param addresses The addresses, which may be none. One string may list several.
+ * @returns `ip:port` strings in the order of `addresses`; empty if all are local.
  * @throws {AggregateError} When every one of the addresses failed; it holds every failure.
  * @throws {RangeError} When `defaultPort` is outside its range.
- * @throws {TypeError} When `addresses` is no list.
+ * @throws {TypeError} When `addresses` is not iterable.
  *
  * @example Usage
  * ```ts

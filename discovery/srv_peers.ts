@@ -21,16 +21,17 @@ export interface SrvPeersOptions {
    * @default {undefined} both
    */
   readonly family?: 4 | 6;
-  /** Answers; the system's when absent. */
+  /** The DNS resolver. The default is the system's. */
   readonly resolver?: DnsResolver;
 }
 
 /**
- * Peers behind the SRV records of one name (RFC 2782): every address of every target is a peer, at the record's port, targets in the
- * order of their priority, then of their weight, largest first. A target that does not resolve hides no other.
+ * Discovers a peer for each address of each SRV target of a name (RFC 2782), at the record's port.
+ * Targets are sorted by priority, then by descending weight. A target that does not resolve is
+ * skipped.
  *
- * @throws {TypeError} When an option is missing, unknown or of the wrong kind.
- * @throws {RangeError} When `name` is no DNS name, or `family` has no such value.
+ * @throws {TypeError} When an option is missing, unknown or of the wrong type.
+ * @throws {RangeError} When `name` is not a DNS name, or `family` is out of range.
  *
  * @example Usage
  * ```ts

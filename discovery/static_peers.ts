@@ -19,18 +19,19 @@ export interface StaticPeersOptions {
    * @default {undefined} both
    */
   readonly family?: 4 | 6;
-  /** Answers for host names; the system's when absent. */
+  /** Resolves host names. The default is the system's resolver. */
   readonly resolver?: DnsResolver;
 }
 
 /**
- * Peers at fixed addresses. Host names among them are resolved anew each time, to all their addresses.
+ * Discovers peers at fixed addresses. Host names are resolved again each time, to all their
+ * addresses.
  *
- * @param addresses `host` or `host:port` texts; none: there is nobody. A text may hold several, with commas, spaces or lines between
- * them: `staticPeers(process.env.PEERS ?? [])`.
+ * @param addresses Any number of `host` or `host:port` strings. One string may list several,
+ * separated by commas, spaces or lines: `staticPeers(process.env.PEERS ?? [])`.
  *
- * @throws {TypeError} When `addresses` is no list, or an option is unknown or of the wrong kind.
- * @throws {RangeError} When `port` or `family` has no such value.
+ * @throws {TypeError} When `addresses` is not iterable, or an option is unknown or of the wrong type.
+ * @throws {RangeError} When `port` or `family` is out of range.
  *
  * @example Usage
  * ```ts

@@ -1,5 +1,5 @@
 /**
- * What a gossip core counts, as metrics.
+ * The counters of a gossip core, as metrics.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export type GossipEvent =
   | "node_update"
   | "node_conflict";
 
-/** Refusal reasons are words of our own cores; the bound keeps a mistake there from growing the registry. */
+/** The cores choose the refusal reasons. This bound keeps a bug there from growing the registry. */
 const maxReasons = 64;
 
 type Mapped =
@@ -35,12 +35,21 @@ const COUNTERS: Readonly<Record<GossipCounter, Mapped>> = {
   eventLocalState: { event: "get_local_state" },
   eventUnknownMessage: { event: "unknown_message" },
   broadcast: { broadcast: true },
-  probe: { name: "probes", help: "Probes of peers begun" },
-  probeFailed: { name: "probes_failed", help: "Probes that nobody acknowledged" },
-  nack: { name: "nacks", help: "Answers of helpers that could not reach a probed peer either" },
-  refutation: { name: "refutations", help: "Times this node had to contradict news of its death" },
+  probe: { name: "probes", help: "Probes started by this node" },
+  probeFailed: {
+    name: "probes_failed",
+    help: "Probes without a direct or indirect acknowledgement",
+  },
+  nack: { name: "nacks", help: "Negative acknowledgements of indirect probes" },
+  refutation: {
+    name: "refutations",
+    help: "Times this node refuted a report that it is suspect or dead",
+  },
   suspicion: { name: "suspicions", help: "Peers that this node began to suspect" },
-  lateTimer: { name: "late_timers", help: "Timers that fired so late that no peer was judged" },
+  lateTimer: {
+    name: "late_timers",
+    help: "Timers that fired so late that failure detection was postponed",
+  },
 };
 
 /** The push side of the gossip metrics. */
@@ -75,17 +84,17 @@ export function registerCounts(to: Destination, clusterName: string): Counts {
   };
   const events = counter(
     "cluster_node_gossip_received_events_total",
-    "Gossip events that this node took in",
+    "Gossip events received by this node",
     "event",
   );
   const broadcasts = counter(
     "cluster_node_gossip_broadcasts_total",
-    "News of others that this node began to pass on",
+    "Updates from other nodes that this node rebroadcast",
     "event",
   );
   const refusals = counter(
     "cluster_gossip_refused_total",
-    "What peers sent, or the own driver could not do, that had no effect",
+    "Rejected peer messages and failed local operations, by reason",
     "reason",
   );
   const broadcast = (by: number) => broadcasts(by, "state_change_message");
@@ -112,5 +121,5 @@ export function registerCounts(to: Destination, clusterName: string): Counts {
   };
 }
 
-/** Adds to a counter, to the part of it with this value of its label if it has one. */
+/** Increments a counter, for one value of its label if it has one. */
 type Adding = (by: number, value?: string) => void;

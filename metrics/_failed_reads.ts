@@ -1,5 +1,5 @@
 /**
- * What becomes of a metric that cannot be read: it is missing from that scrape, counted, and told once; all others are served.
+ * Handles a metric whose read fails: it is omitted from that scrape, counted, and reported once.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { logtape } from "../kit/logger.ts";
 import { plainMetric } from "./_plain_metric.ts";
 import type { Registry } from "./registry.ts";
 
-/** Told of a metric that could not be read, the first time that it happens. What it throws itself is dropped. */
+/** Called the first time that a metric cannot be read. Errors that it throws are ignored. */
 export type ReadFailed = (metric: string, error: unknown) => void;
 
 /** The counter's name. */
@@ -37,29 +37,29 @@ export function failedReadsOf(registry: Registry): ByMetric {
   });
 }
 
-/** Counts the failed reads of one registry, and tells of the first one of each metric. */
+/** Counts the failed reads of one registry, and reports the first of each metric. */
 export class FailedReads {
   readonly #registry: Registry;
-  readonly #tell: ReadFailed;
-  readonly #told = new Set<string>();
+  readonly #report: ReadFailed;
+  readonly #reported = new Set<string>();
 
-  /** Without `tell` they are told to LogTape's category `["@ck/cluster"]`. */
-  constructor(registry: Registry, tell: ReadFailed = logged) {
+  /** By default it reports to LogTape's category `["@ck/cluster"]`. */
+  constructor(registry: Registry, report: ReadFailed = logged) {
     this.#registry = registry;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   /** A metric could not be read. */
   add(metric: string, error: unknown): void {
-    // Neither a metric of that name with other labels nor a logger that throws may take the scrape down after all.
+    // Neither a conflicting metric nor a logger that throws may fail the scrape.
     try {
       failedReadsOf(this.#registry).inc({ metric });
-    } catch { /* uncounted, and told all the same */ }
-    if (this.#told.has(metric)) return;
-    this.#told.add(metric);
+    } catch { /* it is still reported */ }
+    if (this.#reported.has(metric)) return;
+    this.#reported.add(metric);
     try {
-      this.#tell(metric, error);
-    } catch { /* nobody left to tell */ }
+      this.#report(metric, error);
+    } catch { /* there is no other way to report it */ }
   }
 }
 

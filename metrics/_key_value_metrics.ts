@@ -1,16 +1,19 @@
 /**
- * The metrics of a protocol whose nodes own keys: Kite's six, and what else tells how it is.
+ * The metrics of a gossip protocol with per-node keys: Kite's six, and further ones.
  *
  * @module
  */
 import type { ScuttlebuttStats } from "../gossip/scuttlebutt/mod.ts";
 import { type Destination, inSeconds, pulled, pulledHistogram } from "./_pulled.ts";
 
-/** What a protocol whose nodes own keys tells. The functions are called on every scrape, more than once. */
+/**
+ * The statistics of a gossip protocol with per-node keys. Each scrape calls the functions several
+ * times.
+ */
 export interface KeyValueSource {
   /** Its counts and gauges. */
   stats(): ScuttlebuttStats;
-  /** How suspect each other node is that has not left: `[name, φ]`. */
+  /** The suspicion level of each peer that has not left, as `[name, φ]`. */
   phis(): readonly (readonly [name: string, phi: number])[];
 }
 
@@ -23,11 +26,11 @@ interface TotalOf {
 
 const TOTALS: Readonly<Record<string, TotalOf>> = {
   connections: {
-    help: "Exchanges by stream: joins, syncs, goodbyes",
+    help: "Stream exchanges (joins, syncs and leaves)",
     read: { inbound: (s) => s.streamsInbound, outbound: (s) => s.streamsOutbound },
   },
   stream_bytes: {
-    help: "Bytes of exchanges by stream",
+    help: "Bytes of stream exchanges",
     read: { inbound: (s) => s.streamBytesInbound, outbound: (s) => s.streamBytesOutbound },
   },
   packet_bytes: {
@@ -35,11 +38,11 @@ const TOTALS: Readonly<Record<string, TotalOf>> = {
     read: { inbound: (s) => s.packetBytesInbound, outbound: (s) => s.packetBytesOutbound },
   },
   digest_entries: {
-    help: "Lines of digests",
+    help: "Digest entries",
     read: { inbound: (s) => s.digestEntriesInbound, outbound: (s) => s.digestEntriesOutbound },
   },
   delta_entries: {
-    help: "Entries of keys in deltas",
+    help: "Key-value entries in deltas",
     read: { inbound: (s) => s.deltaEntriesInbound, outbound: (s) => s.deltaEntriesOutbound },
   },
 };
@@ -52,43 +55,43 @@ type Row = readonly [
 ];
 
 const ROWS: readonly Row[] = [
-  ["counter", "rounds_total", "Rounds that this node began", (stats) => stats.rounds],
+  ["counter", "rounds_total", "Gossip rounds started by this node", (stats) => stats.rounds],
   [
     "counter",
     "compactions_total",
-    "Times that this node dropped its tombstones and sent its keys anew",
+    "Times this node dropped its tombstones and republished its keys",
     (stats) => stats.compactions,
   ],
   [
     "counter",
     "stall_seconds_total",
-    "Silence that was held against nobody, as this process slept",
+    "Seconds excluded from failure detection because this process was paused",
     (stats) => stats.stalledMs / 1000,
   ],
   [
     "gauge",
     "digest_bytes",
-    "Bytes of a digest of all nodes; above the packet size it goes by pages",
+    "Size of a full digest in bytes; one above the packet size is paginated",
     (stats) => stats.digestBytes,
   ],
   [
     "gauge",
     "digest_coverage",
-    "Part of the nodes that a page of a peer's digest tells of; failures take as much longer to find as it is below 1",
+    "Fraction of the nodes covered by one page of a peer's digest; failure detection slows in proportion",
     (stats) => stats.digestCoverage,
   ],
   ["gauge", "state_bytes", "Bytes of all keys of all nodes", (stats) => stats.stateBytes],
   [
     "gauge",
     "backlog_bytes",
-    "About how much did not fit into a packet since the last round",
+    "Estimated bytes of updates that did not fit into packets since the last round",
     (stats) => stats.backlogBytes,
   ],
-  ["gauge", "graves", "Removed lives that are remembered", (stats) => stats.graves],
+  ["gauge", "graves", "Tombstones of removed node generations", (stats) => stats.graves],
   [
     "gauge",
     "suspicion_max",
-    "Silence of the most silent peer that is up, in mean gaps of its heartbeats; down above the threshold",
+    "Longest time since a live peer's heartbeat, in mean heartbeat intervals; a peer above the threshold is marked down",
     (stats) => stats.worstSuspicion,
   ],
 ];
@@ -131,20 +134,20 @@ export function registerKeyValues(
     });
   byLabel(
     "exchanges_total",
-    "Exchanges by stream that this node began and that ended, by what became of them",
+    "Finished outbound stream exchanges, by result",
     "result",
     (stats) => stats.exchanges,
   );
-  byLabel("events_total", "What watchers were told", "type", (stats) => stats.events);
+  byLabel("events_total", "Events delivered to watchers, by type", "type", (stats) => stats.events);
   pulledHistogram("cluster_gossip_heartbeat_gap_seconds", {
     ...to,
-    help: "From one heartbeat of another node that was news here to the next",
+    help: "Interval between new heartbeats received for a peer",
     labels: cluster,
     read: () => inSeconds(source.stats().heartbeatGaps),
   });
   pulled("gauge", "cluster_gossip_entries", {
     ...to,
-    help: "Entries held of all nodes: live keys, deleted ones, and the protocol's own",
+    help: "Stored entries of all nodes: live keys, tombstones and internal entries",
     read: () => {
       const { liveEntries, tombstones, internalEntries } = source.stats();
       return [
@@ -157,7 +160,7 @@ export function registerKeyValues(
   pulled("gauge", "cluster_gossip_phi", {
     ...to,
     help:
-      "How suspect each other node is: the negative decimal logarithm of the chance that it is only late",
+      "Phi accrual suspicion level of each peer: -log10 of the probability that its heartbeat is only late",
     read: () => source.phis().map(([node, phi]) => [{ ...cluster, node }, phi]),
   });
 }

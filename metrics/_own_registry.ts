@@ -1,5 +1,5 @@
 /**
- * The registry of a node that was given none: it holds metrics without prom-client, which is loaded when somebody reads them.
+ * A node's default registry. It loads prom-client only when the metrics are first read.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Registry } from "./registry.ts";
 
 type ContentType = Registry["contentType"];
 
-/** What prom-client's registry does, with the same results. */
+/** Behaves like prom-client's registry. */
 export class OwnRegistry implements Registry {
   readonly #metrics = new Map<string, Metric>();
   #defaultLabels: object = {};
@@ -60,11 +60,11 @@ export class OwnRegistry implements Registry {
   }
 
   /**
-   * Registers all metrics in another registry, too, or none.
+   * Also registers all metrics in another registry, atomically.
    *
-   * @param owner Whose they are, for the error.
+   * @param owner Names them in the error.
    * @throws {Error} A name is taken there.
-   * @returns Takes them out again. Idempotent.
+   * @returns An idempotent function that unregisters them.
    */
   registerIn(registry: Registry, owner: string): () => void {
     const names = [...this.#metrics.keys()];
@@ -92,7 +92,7 @@ export class OwnRegistry implements Registry {
     const metric = this.#metrics.get(name);
     if (metric === undefined) throw new TypeError(`Cannot read a metric as there is none: ${name}`);
     const loaded = await this.#loaded([metric]);
-    // In OpenMetrics a counter that was read once goes by its name without the ending.
+    // In OpenMetrics, the first read removes `_total` from a counter's name.
     return await loaded.getSingleMetricAsString(loaded.getMetricsAsArray()[0]!.name);
   }
 

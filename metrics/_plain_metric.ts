@@ -1,5 +1,6 @@
 /**
- * Metrics as registries take them, without the classes of prom-client, which take more memory than a whole node.
+ * Metrics that a registry accepts, without prom-client's classes, which use more memory than a
+ * node.
  *
  * @module
  */
@@ -13,18 +14,18 @@ export interface Line {
   readonly value: number;
 }
 
-/** What {@link plainMetric} makes. */
+/** Options of {@link plainMetric}. */
 export interface PlainMetricOptions {
   readonly type: "counter" | "gauge" | "histogram" | "summary";
   readonly name: string;
   readonly help: string;
-  /** All lines now. */
+  /** Returns the current samples. */
   readonly lines: () => readonly Line[];
-  /** Called when the registry is told to forget what was counted. */
+  /** Called when the registry resets its metrics. */
   readonly reset?: (() => void) | undefined;
 }
 
-/** A metric that asks for its lines whenever it is read. */
+/** Creates a metric that calls `lines` on each read. */
 export function plainMetric(options: PlainMetricOptions): Metric {
   const { type, name, help, lines, reset = () => {} } = options;
   const aggregator = "sum";

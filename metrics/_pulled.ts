@@ -1,5 +1,5 @@
 /**
- * Metrics whose values are read when scraped. What is counted meanwhile stays in plain numbers.
+ * Metrics that read their values at scrape time, so that counting needs only plain numbers.
  *
  * @module
  */
@@ -11,55 +11,55 @@ import type { Registry } from "./registry.ts";
 /** One value with its labels. */
 export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number];
 
-/** Where metrics go. */
+/** A registry and the handler of its failed reads. */
 export interface Destination {
-  /** Where they are registered. */
   readonly registry: Registry;
-  /** Where those end that cannot be read. */
   readonly failures: FailedReads;
 }
 
-/** What {@link pulled} makes. */
+/** Options of {@link pulled}. */
 export interface PulledOptions extends Described {
-  /** All values now; `undefined` and empty: there are none, and no line appears. */
+  /** Returns the current values. With `undefined` or an empty list, the metric has no samples. */
   readonly read: () => number | undefined | readonly Sample[];
 }
 
 /**
- * Registers a counter or a gauge that asks `read` on every scrape. When `read` throws, or says what is no number, this metric alone has no
- * lines in that scrape.
+ * Registers a counter or gauge that calls `read` on each scrape. If `read` throws or returns an
+ * invalid value, only this metric is omitted.
  */
 export function pulled(kind: "counter" | "gauge", name: string, options: PulledOptions): void {
   registered(kind, name, options, () => {
     const values = options.read();
     const samples: readonly Sample[] = typeof values === "number" ? [[{}, values]] : values ?? [];
     return samples.map(([labels, value]) => {
-      if (typeof value !== "number") throw new TypeError(`What was read is no number: ${value}`);
+      if (typeof value !== "number") {
+        throw new TypeError(`A metric's value is not a number: ${value}`);
+      }
       if (kind === "counter" && value < 0) throw new RangeError(`A counter is below 0: ${value}`);
       return { labels, value };
     });
   });
 }
 
-/** What a histogram shows: `atMost` holds, ascending by bound, how many were no more. */
+/** A histogram. `atMost` holds its cumulative buckets, in ascending order. */
 export interface Distribution {
   readonly count: number;
   readonly sum: number;
   readonly atMost: readonly (readonly [bound: number, count: number])[];
 }
 
-/** Durations as Prometheus wants them: in seconds. */
+/** Converts durations to seconds, the base unit of Prometheus. */
 export function inSeconds({ count, sumMs, atMost }: DurationStats): Distribution {
   return { count, sum: sumMs / 1_000, atMost: atMost.map(([ms, upTo]) => [ms / 1_000, upTo]) };
 }
 
-/** What {@link pulledHistogram} makes. */
+/** Options of {@link pulledHistogram}. */
 export interface PulledHistogramOptions extends Described {
   readonly labels: Readonly<Record<string, string>>;
   readonly read: () => Distribution;
 }
 
-/** Registers a histogram of what is counted elsewhere. */
+/** Registers a histogram that calls `read` on each scrape. */
 export function pulledHistogram(name: string, options: PulledHistogramOptions): void {
   pulledHistograms(name, { ...options, read: () => [[options.labels, options.read()]] });
 }
@@ -89,16 +89,16 @@ export function pulledHistograms(
   );
 }
 
-/** What {@link pulledSummary} makes. */
+/** Options of {@link pulledSummary}. */
 export interface PulledSummaryOptions extends Described {
-  /** All now; empty: there are none, and no line appears. */
+  /** Returns the current totals for each set of labels. */
   readonly read: () => readonly (readonly [labels: Sample[0], total: Total])[];
 }
 
-/** How often, and how much together. */
+/** The count and sum of observations. */
 export type Total = Pick<Distribution, "count" | "sum">;
 
-/** Registers a summary without quantiles: two lines for each set of labels, which give the mean of any time. */
+/** Registers a summary without quantiles. Its count and sum give the mean over any period. */
 export function pulledSummary(name: string, options: PulledSummaryOptions): void {
   registered(
     "summary",
@@ -115,10 +115,10 @@ function totals(name: string, labels: Sample[0], { count, sum }: Total): readonl
   ];
 }
 
-/** What every metric here has. */
+/** Options that all these metrics share. */
 interface Described extends Destination {
   readonly help: string;
-  /** Called when the registry is told to forget what was counted. */
+  /** Called when the registry resets its metrics. */
   readonly reset?: () => void;
 }
 

@@ -6,17 +6,20 @@
 import type { TransportStats } from "../transport/transport.ts";
 import { type Destination, pulled } from "./_pulled.ts";
 
-/** What a transport tells, with what only some transports can tell. Where a field is missing, so is its metric. */
+/**
+ * A transport's statistics, with optional fields that only some have. A missing field has no
+ * metric.
+ */
 export interface TransportReading extends TransportStats {
   /** Packets received and not yet processed; 0 when missing. */
   readonly receivedQueue?: number;
   /** Reads from connections. */
   readonly connectionReads?: number;
-  /** Those of them that failed. */
+  /** Failed reads from connections. */
   readonly connectionReadsFailed?: number;
   /** Writes to connections. */
   readonly connectionWrites?: number;
-  /** Those of them that failed. */
+  /** Failed writes to connections. */
   readonly connectionWritesFailed?: number;
 }
 
@@ -33,13 +36,13 @@ const ROWS: readonly Row[] = [
   [
     "counter",
     "tx_packets_total",
-    "Packets sent to peers, also those that did not arrive",
+    "Packets sent to peers, including failed ones",
     (s) => s.packetsSent + s.packetsFailed,
   ],
   [
     "counter",
     "tx_bytes_total",
-    "Bytes of packets sent to peers, also of those that did not arrive",
+    "Bytes of packets sent to peers, including failed ones",
     (s) => s.bytesSent + s.bytesFailed,
   ],
   [
@@ -112,7 +115,7 @@ const ROWS: readonly Row[] = [
   [
     "counter",
     "requests_refused_total",
-    "Requests refused before any packet came of them",
+    "Incoming requests that were rejected",
     (s) => s.requestsRefused,
   ],
   [

@@ -1,5 +1,5 @@
 /**
- * How long the event loop was blocked, as a timer sees it.
+ * Measures event loop lag with a timer.
  *
  * @module
  */
@@ -16,9 +16,9 @@ export interface EventLoopLagOptions {
    * @default {100}
    */
   readonly intervalMs?: number;
-  /** Told of every sample, milliseconds. Must not throw. */
+  /** Called with each sample, in ms. Must not throw. */
   readonly onSample?: (lagMs: number) => void;
-  /** Time and timers; by default those of the machine, and the timer does not keep the process alive. */
+  /** The default is the system clock, with a timer that does not keep the process alive. */
   readonly clock?: Clock;
 }
 
@@ -44,8 +44,8 @@ const backgroundClock: Clock = Object.freeze<Clock>({
 });
 
 /**
- * Samples the event loop's lag: a timer is set, and how much later than asked it fires is the lag. This reads the same on Deno, Bun and
- * Node, which the histogram of `node:perf_hooks` does not.
+ * Samples event loop lag as the lateness of a timer. Unlike the histogram of `node:perf_hooks`,
+ * this gives the same results on Deno, Bun and Node.
  *
  * One sampler serves all nodes of a process.
  *

@@ -17,11 +17,11 @@ import { registerTransport, type TransportReading } from "./_transport_metrics.t
 import { viewHash } from "./view_hash.ts";
 
 /**
- * Options of {@link nodeMetrics}. The functions are called on every scrape and must be quick. While one throws, the metrics that it is read
- * for are missing; all others are served.
+ * Options of {@link nodeMetrics}. Each scrape calls the functions, so they must be fast. If one
+ * throws, only the metrics that depend on it are omitted.
  */
 export interface NodeMetricsOptions {
-  /** Where the metrics go; a registry holds one node. A new one when absent. */
+  /** The registry, which can hold one node. The default is a new one. */
   readonly registry?: Registry;
   /** The node's name. */
   readonly name: string;
@@ -33,16 +33,17 @@ export interface NodeMetricsOptions {
   readonly protocolVersion?: number;
   /** The peers as this node sees them, itself included, sorted by name. */
   readonly peers: () => readonly Peer[];
-  /** The numbers of the gossip core. */
+  /** The statistics of the gossip core. */
   readonly gossip: () => GossipStats;
-  /** The numbers of the transport; without it there are no `cluster_transport_*` metrics. */
+  /** The statistics of the transport, for the `cluster_transport_*` metrics. */
   readonly transport?: () => TransportReading;
-  /** The numbers of a protocol whose nodes own keys; without it there are none of their metrics. */
+  /** The statistics of a protocol with per-node keys, for its additional metrics. */
   readonly keyValues?: KeyValueSource;
-  /** How many observers there are; without it there is no `cluster_node_update_observers`. */
+  /** The number of observers, for `cluster_node_update_observers`. */
   readonly observers?: () => number;
   /**
-   * Told once of each metric that could not be read; every time counts in `cluster_metrics_failed_reads_total`.
+   * Called once for each metric that cannot be read. Every failure counts in
+   * `cluster_metrics_failed_reads_total`.
    *
    * @default {a warning in LogTape's category `["@ck/cluster"]`}
    */
@@ -59,24 +60,26 @@ export interface NodeMetricsOptions {
 export interface NodeMetrics {
   /** Holds the metrics; renders them with `await registry.metrics()`. */
   readonly registry: Registry;
-  /** Counts what a gossip core counted: pass every `counted` effect on. */
+  /** Increments a counter of the gossip core. Call it for each `counted` effect. */
   count(counter: GossipCounter, by?: number): void;
   /** Counts an event that has no {@link GossipCounter}. */
   event(event: GossipEvent, by?: number): void;
-  /** Counts news of others that this node began to pass on. */
+  /** Counts updates from other nodes that this node rebroadcasts. */
   broadcast(by?: number): void;
   /** Counts a refusal by its reason. */
   refused(reason: string): void;
   /** Takes one sample of the event loop's lag, milliseconds: the `onSample` of `eventLoopLag`. */
   observeLag(lagMs: number): void;
-  /** An observer began to process a change of the peers. Call what it returns when it is done. */
+  /**
+   * Starts timing an observer's update. Call the returned function when the observer has finished.
+   */
   updateStarted(): () => void;
   /**
-   * An own state change began. Call what it returns once the core reports it `done`, which is when the news was sent for the last time;
-   * drop it when the change failed.
+   * Starts timing a local state change. Call the returned function when the core reports `done`,
+   * after the last retransmission. Do not call it if the change fails.
    */
   stateChangeStarted(): () => void;
-  /** Takes the metrics out of the registry; they count on, unseen. Idempotent. */
+  /** Unregisters the metrics. Later calls still succeed. Idempotent. */
   close(): void;
 }
 
@@ -90,7 +93,7 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
   const cluster = { cluster_name: clusterName };
   pulled("gauge", "cluster_node_peers", {
     ...to,
-    help: "Live peers that this node sees, itself included, by what they declare to be",
+    help: "Live peers in this node's view, including itself, by state",
     read: () =>
       STATES.map((state) => [
         { ...cluster, state },
@@ -99,7 +102,7 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
   });
   pulled("gauge", "cluster_node_info", {
     ...to,
-    help: "Always 1; the label says what this node declares to be",
+    help: "Always 1; the label is this node's state",
     read: () => [[{ ...cluster, state: peers().find((peer) => peer.self)?.state ?? "" }, 1]],
   });
   pulled("gauge", "cluster_node_name_info", {
@@ -119,17 +122,17 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
   });
   pulled("gauge", "cluster_node_gossip_health_score", {
     ...to,
-    help: "How unwell this node finds itself: 0 is healthy, more is worse",
+    help: "Lifeguard local health score: 0 is healthy, higher is worse",
     read: () => [[cluster, gossip().healthScore]],
   });
   pulled("gauge", "cluster_node_gossip_alive_peers", {
     ...to,
-    help: "Members that the gossip protocol holds to be there, suspected ones and itself included",
+    help: "Alive and suspect members, including this node",
     read: () => [[cluster, gossip().alive + gossip().suspect]],
   });
   pulled("gauge", "cluster_gossip_members", {
     ...to,
-    help: "Members that the gossip protocol remembers, by what it believes of them",
+    help: "Members known to the gossip protocol, by liveness state",
     read: () => {
       const { alive, suspect, dead, left } = gossip();
       return Object.entries({ alive, suspect, dead, left })
@@ -138,7 +141,7 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
   });
   pulled("gauge", "cluster_gossip_queued_broadcasts", {
     ...to,
-    help: "News waiting to be sent again",
+    help: "Broadcasts queued for retransmission",
     read: () => [[cluster, gossip().queuedBroadcasts]],
   });
   if (protocolVersion !== undefined) {
@@ -158,14 +161,14 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
 }
 
 /**
- * The metrics of one node. Names, labels and meanings are ckit's where ckit has the metric, so that dashboards and alerts made for it
- * work; `docs/reference/node-metrics.md` lists all of them.
+ * Creates the metrics of one node. Metrics that ckit also has keep its names, labels and meanings,
+ * so its dashboards and alerts work. `docs/reference/node-metrics.md` lists them all.
  *
- * Most values are pulled when scraped. What only happens once is pushed: counts, refusals, durations, lag.
+ * Most values are read at scrape time. Counts, refusals, durations and lag are pushed.
  *
- * `cluster_gossip_propagation_seconds` is measured at the origin alone, with its own clock, since no time of day travels with the news:
- * from the call that changes the state to the moment its news was sent for the last time. By then, every node should have it; that each
- * one has is not known.
+ * `cluster_gossip_propagation_seconds` is measured only at the origin, since updates carry no
+ * timestamp. It runs from the state change to its last retransmission, by when every node should
+ * have the update, though none confirms it.
  *
  * @throws {Error} When the registry already holds a node; it is then unchanged.
  *
@@ -196,7 +199,7 @@ export function nodeMetrics(options: NodeMetricsOptions): NodeMetrics {
       `Cannot register node ${options.name} as a registry holds one node: current value has one already`,
     );
   }
-  // Built apart first, so that a name the registry already uses for something else leaves no half of a node in it.
+  // A separate registry first, so that a name conflict leaves the caller's unchanged.
   const own = new OwnRegistry();
   const cluster = { cluster_name: clusterName };
   const to: Destination = {
@@ -220,7 +223,7 @@ export function nodeMetrics(options: NodeMetricsOptions): NodeMetrics {
   };
   const updated = timing(
     "cluster_node_update_duration_seconds",
-    "How long an observer took to process a change of the peers",
+    "Time an observer took to process a change of the peers",
     DEFAULT_BUCKETS_MS,
   );
   let updating = 0;
@@ -231,17 +234,18 @@ export function nodeMetrics(options: NodeMetricsOptions): NodeMetrics {
   });
   const propagated = timing(
     "cluster_gossip_propagation_seconds",
-    "From an own state change to the last time that its news was sent",
+    "Time from a local state change to its last retransmission",
     [50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000],
   );
   const lagged = timing(
     "cluster_event_loop_lag_seconds",
-    "How much later than asked a timer fired",
+    "Event loop lag, measured as the lateness of a timer",
     [1, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000],
   );
 
   const unregister = own.registerIn(registry, `node ${options.name}`);
-  // Last, so that it counts the scrape that shows it. What else is in the registry may have it already, and keeps it then.
+  // Registered last, so that it includes the current scrape. If another component registered it,
+  // that one owns it.
   let countsFailedReads = registry.getSingleMetric(FAILED_READS) === undefined;
   failedReadsOf(registry);
 

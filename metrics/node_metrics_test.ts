@@ -92,7 +92,7 @@ describe("nodeMetrics()", () => {
     }
   });
 
-  it("exports its own", async () => {
+  it("exports the metrics that ckit lacks", async () => {
     const samples = await scrape(nodeMetrics({ ...options, protocol: "swim" }).registry);
     const expected: Record<string, number> = {
       'cluster_node_name_info{cluster_name="prod",node="a",protocol="swim"}': 1,
@@ -113,7 +113,7 @@ describe("nodeMetrics()", () => {
     }
   });
 
-  it("omits what has no source", async () => {
+  it("omits metrics without a source", async () => {
     const bare = await nodeMetrics({
       name: "a",
       clusterName: "",
@@ -132,7 +132,7 @@ describe("nodeMetrics()", () => {
     assertEquals(told.get("cluster_transport_rx_packet_queue_length"), 12);
   });
 
-  it("reads its sources anew on every scrape", async () => {
+  it("reads its sources on every scrape", async () => {
     let state: PeerState = "viewer";
     let received = 1;
     const { registry } = nodeMetrics({
@@ -206,7 +206,7 @@ describe("nodeMetrics()", () => {
     assertEquals([of("reason0"), of("reason63"), of("other")], [2, 1, 36]);
   });
 
-  it("updateStarted() and stateChangeStarted() time what they are told", async () => {
+  it("updateStarted() and stateChangeStarted() record durations", async () => {
     let now = 1000;
     const metrics = nodeMetrics({ ...options, now: () => now });
     const first = metrics.updateStarted();
@@ -253,7 +253,7 @@ describe("nodeMetrics()", () => {
     assertEquals(registry.getMetricsAsArray().length, 1);
   });
 
-  it("leaves out what cannot be read, counts it each time, tells of it once, and serves the rest", async () => {
+  it("omits a metric whose read fails, counts each failure, and reports the first", async () => {
     const told: (readonly [string, unknown])[] = [];
     const problem = new Error("closed");
     let broken = true;

@@ -13,7 +13,8 @@ export type Hono = App;
 /** Options of {@link metricsRoutes}. */
 export interface MetricsRoutesOptions {
   /**
-   * Told once of each metric that could not be read; every time counts in `cluster_metrics_failed_reads_total` of the registry.
+   * Called once for each metric that cannot be read. Every failure counts in
+   * `cluster_metrics_failed_reads_total`.
    *
    * @default {a warning in LogTape's category `["@ck/cluster"]`}
    */
@@ -21,8 +22,8 @@ export interface MetricsRoutesOptions {
 }
 
 /**
- * `GET /metrics`: all metrics of a registry in its text format. Mount it beside the node's own routes, or on a port of its own. A metric
- * whose `collect` throws, whoever registered it, is missing; all others are served.
+ * Serves a registry in its text format at `GET /metrics`. Mount it beside the node's routes, or on
+ * a separate port. Any metric whose `collect` throws is omitted, and the others are still served.
  *
  * @example Usage
  * ```ts
@@ -43,9 +44,10 @@ export function metricsRoutes(registry: Registry, options: MetricsRoutesOptions 
   });
 }
 
-/** What `registry.metrics()` gives, without the metrics that cannot be read. */
+/** Renders a registry without the metrics that cannot be read. */
 async function oneByOne(registry: Registry, failures: FailedReads): Promise<string> {
-  // In OpenMetrics prom-client takes the ending off the names of counters, but keeps them under their whole names.
+  // In OpenMetrics, prom-client removes `_total` from a counter's name, but still indexes it by the
+  // full name.
   const names = registry.getMetricsAsArray().map(({ name }) =>
     registry.getSingleMetric(name) === undefined ? `${name}_total` : name
   );

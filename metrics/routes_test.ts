@@ -20,7 +20,7 @@ describe("metricsRoutes()", () => {
     assertEquals((await app.request("/metrics", { method: "POST" })).status, 404);
   });
 
-  it("serves all others when somebody's metric cannot be read, counts it, and tells of it once", async () => {
+  it("omits a foreign metric whose read fails, counts it, and reports it once", async () => {
     for (const type of [Registry.PROMETHEUS_CONTENT_TYPE, Registry.OPENMETRICS_CONTENT_TYPE]) {
       const registry = new Registry();
       registry.setContentType(type as typeof Registry.PROMETHEUS_CONTENT_TYPE);

@@ -6,8 +6,9 @@
 import type { Peer } from "../shard/peer.ts";
 
 /**
- * FNV-1a, 32 bits, over name, address and state of every peer in the order given. Nodes with the same view of the cluster have the same
- * hash, so different hashes that stay show a split, also one into halves of equal size. It is no measure of how much two views differ.
+ * Returns the 32-bit FNV-1a hash of each peer's name, address and state, in the given order. Nodes
+ * with equal views have equal hashes, so a lasting difference reveals a split brain, even into
+ * halves of equal size. It does not measure how much two views differ.
  *
  * @param peers Sorted by name, as a node reports them.
  * @returns A whole number from 0 to 4294967295.

@@ -1,5 +1,5 @@
 /**
- * An API server that answers as a test tells it, over TLS on loopback, and the files of a pod's account.
+ * A scripted API server with TLS on loopback, and the files of a service account.
  *
  * @module
  */
@@ -53,7 +53,7 @@ export class FakeApiServer {
   readonly accountDir: string = mkdtempSync(`${tmpdir()}/account-`);
   /** Requests that no test took yet. */
   readonly asked: Asked[] = [];
-  /** Hears each request. */
+  /** Called for each request. */
   heard: (asked: Asked) => void = (asked) => this.asked.push(asked);
   port = 0;
   #server: Server | undefined;

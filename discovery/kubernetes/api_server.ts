@@ -1,5 +1,5 @@
 /**
- * The two requests to the API server of Kubernetes, with the pod's own account.
+ * The list and watch requests to the Kubernetes API server, with the pod's service account.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { splitHostPort } from "../../kit/ip.ts";
 import { decodeText } from "../../kit/text.ts";
-import type { ReflectorEffect, ReflectorInput, Trouble } from "./core/reflector.ts";
+import type { ReflectorEffect, ReflectorInput, RequestFailure } from "./core/reflector.ts";
 import { objectsOf, type Slice } from "./core/slices.ts";
 
 /** Options of {@link ApiServer}. */
@@ -20,15 +20,15 @@ export interface ApiServerOptions {
   readonly service: string;
 }
 
-/** Characters of a list or an event: some 40,000 pods. */
-const MOST_LENGTH = 16 * 1024 * 1024;
+/** The maximum length of a list or an event, enough for about 40,000 pods. */
+const MAX_LENGTH = 16 * 1024 * 1024;
 
 const remedies: Readonly<Record<number, string>> = {
   401: ": the pod's token is not accepted, start the pod again",
   403: ": bind the pod's service account to a Role that may list and watch endpointslices",
 };
 
-class StatusError extends Error implements Trouble {
+class StatusError extends Error implements RequestFailure {
   readonly status: number;
   readonly retryAfterMs: number;
 
@@ -39,7 +39,7 @@ class StatusError extends Error implements Trouble {
   }
 }
 
-/** Asks for the slices of one Service. */
+/** Requests the EndpointSlices of one Service. */
 export class ApiServer {
   readonly #options: ApiServerOptions;
   readonly #lastRead = new Map<string, string>();
@@ -48,7 +48,7 @@ export class ApiServer {
     this.#options = options;
   }
 
-  /** All pages of the list. @throws {Trouble} */
+  /** All pages of the list. @throws {RequestFailure} */
   async list(signal: AbortSignal): Promise<ReflectorInput> {
     const slices: Slice[] = [];
     for (let query = {};;) {
@@ -61,7 +61,7 @@ export class ApiServer {
     }
   }
 
-  /** What one watch tells, to its end. @throws {Trouble} */
+  /** Yields the events of one watch until it ends. @throws {RequestFailure} */
   async *watch(
     { version, timeoutSeconds }: Extract<ReflectorEffect, { readonly type: "watch" }>,
     signal: AbortSignal,
@@ -108,7 +108,7 @@ export class ApiServer {
     throw new StatusError(response.statusCode!, parsed(text).message ?? text.trim(), retryAfterMs);
   }
 
-  /** For each request anew, as the kubelet swaps these files. */
+  /** Reads the file for each request, as the kubelet rotates it. */
   async #read(name: string): Promise<string> {
     const path = `${this.#options.accountDir}/${name}`;
     try {
@@ -126,7 +126,7 @@ export class ApiServer {
 }
 
 /** A list, an event or a Status. */
-interface Said {
+interface ApiResponse {
   readonly items?: readonly Slice[];
   readonly metadata?: { readonly resourceVersion?: unknown; readonly continue?: string };
   readonly message?: unknown;
@@ -134,7 +134,7 @@ interface Said {
   readonly object?: Slice & { readonly code?: unknown; readonly message?: unknown };
 }
 
-function parsed(text: string): Said {
+function parsed(text: string): ApiResponse {
   try {
     return JSON.parse(text) ?? {};
   } catch {
@@ -149,6 +149,6 @@ async function textOf(response: IncomingMessage): Promise<string> {
 }
 
 function bounded(text: string): string {
-  if (text.length > MOST_LENGTH) throw new StatusError(200, "more than 16 MiB at once");
+  if (text.length > MAX_LENGTH) throw new StatusError(200, "more than 16 MiB at once");
   return text;
 }

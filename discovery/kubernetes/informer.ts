@@ -1,5 +1,5 @@
 /**
- * Gives {@link Reflector} its clock and its network.
+ * Drives a {@link Reflector} with a clock and the network.
  *
  * @module
  */
@@ -26,14 +26,14 @@ export class Informer {
     this.#timer = new DeadlineTimer({ clock, expired, fired: () => {} });
   }
 
-  /** What is known, after the list if one is due. */
-  async ask(): Promise<Pick<Reflector, "slices" | "trouble">> {
+  /** Returns the cached state, after waiting for a list if one is due. */
+  async ask(): Promise<Pick<Reflector, "slices" | "failure">> {
     this.#feed({ type: "asked" });
     if (this.#reflector.listing) await new Promise<void>((wake) => this.#waiting.push(wake));
     return this.#reflector;
   }
 
-  /** Ends the request and the timer. It must not be asked any more. */
+  /** Cancels the request and the timer. No query may follow. */
   close(): void {
     this.#request?.abort();
     this.#timer.cancel();
@@ -65,7 +65,7 @@ export class Informer {
       if (effect.type === "list") feed(await server.list(signal));
       else for await (const input of server.watch(effect, signal)) feed(input);
     } catch (error) {
-      feed({ type: "failed", trouble: error as Error });
+      feed({ type: "failed", failure: error as Error });
     }
   }
 }

@@ -18,11 +18,15 @@ export interface KubernetesPeersOptions {
   readonly service: string;
   /** The members' port in their pods, 1 to 65535. */
   readonly port: number;
-  /** A named port of the Service, which goes before `port` in the pods that have it. @default {undefined} */
+  /**
+   * A named port of the Service, which overrides `port` in the pods that have it.
+   *
+   * @default {undefined}
+   */
   readonly portName?: string;
-  /** Where the Service is. @default {the pod's own} */
+  /** The namespace of the Service. @default {the pod's own} */
   readonly namespace?: string;
-  /** Which address counts of a pod that has two. @default {that of the API server's address} */
+  /** The address family to use for a dual-stack pod. @default {that of the API server's address} */
   readonly family?: 4 | 6;
   /** `host:port` of the API server. @default {KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT} */
   readonly apiServer?: string;
@@ -32,9 +36,12 @@ export interface KubernetesPeersOptions {
   readonly clock?: Clock;
 }
 
-/** A discovery that keeps a watch open while it is asked. */
+/** A discovery that keeps a watch open while it is in use. */
 export interface KubernetesPeers extends Discovery, AsyncDisposable {
-  /** Ends the watch now; else it ends 10 s after the last question. Later questions throw `StoppedError`. */
+  /**
+   * Ends the watch, which otherwise ends 10 s after the last `discover()`. Later calls throw
+   * `StoppedError`.
+   */
   close(): Promise<void>;
 }
 
@@ -50,13 +57,15 @@ const KNOWN = [
 ];
 
 /**
- * The pods of a Kubernetes Service, by its EndpointSlices: also those that are not ready yet or are ending, and without the delay of DNS
- * caches. The pod's service account must be allowed to `list` and `watch` `endpointslices`.
+ * Discovers the pods of a Kubernetes Service from its EndpointSlices, without the delay of DNS
+ * caches. It includes pods that are not ready or are terminating. The pod's service account must be
+ * allowed to `list` and `watch` `endpointslices`.
  *
- * While the API server is away, `discover()` gives the pods that it knew last, and tells `onFailure` why they may be old.
+ * While the API server is unreachable, `discover()` returns the last known pods, and reports the
+ * cause to `onFailure`.
  *
  * @throws {TypeError} When an option is missing or unknown, or outside of a pod without `apiServer`.
- * @throws {RangeError} When a name is none that Kubernetes has, or `port` or `family` has no such value.
+ * @throws {RangeError} When a name is not valid in Kubernetes, or `port` or `family` is out of range.
  *
  * @example Usage
  * ```ts
@@ -94,8 +103,8 @@ export function kubernetesPeers(options: KubernetesPeersOptions): KubernetesPeer
       given.signal?.throwIfAborted();
       if (closed) throw new StoppedError("look for peers");
       return await reported(source, given, async () => {
-        const { slices, trouble } = await untilAborted(informer.ask(), given.signal);
-        const error = trouble && new Error(trouble.message, { cause: trouble });
+        const { slices, failure } = await untilAborted(informer.ask(), given.signal);
+        const error = failure && new Error(failure.message, { cause: failure });
         if (slices === undefined) throw error ?? new StoppedError("look for peers");
         if (error !== undefined) given.onFailure?.(Object.freeze({ source, error }));
         const addrs = podsOf(slices, { port, portName, family })
@@ -112,7 +121,11 @@ export function kubernetesPeers(options: KubernetesPeersOptions): KubernetesPeer
 function checkLabel(option: string, name: unknown): void {
   if (typeof name !== "string") throw misuse(TypeError, `'${option}' must be a string`, name);
   if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return;
-  throw misuse(RangeError, `'${option}' must have 1 to 63 small letters, digits and hyphens`, name);
+  throw misuse(
+    RangeError,
+    `'${option}' must have 1 to 63 lowercase letters, digits and hyphens`,
+    name,
+  );
 }
 
 function apiServerOfPod(): string | undefined {

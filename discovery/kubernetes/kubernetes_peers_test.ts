@@ -40,7 +40,7 @@ async function pod(options: Partial<KubernetesPeersOptions> = {}) {
     server,
     peers,
     hasTimer: () => timer !== undefined,
-    /** Lets time pass up to the timer. @returns How much. */
+    /** Advances the clock to the timer. @returns The elapsed time. */
     wait() {
       const { atMs, fire } = timer!;
       const passedMs = atMs - nowMs;
@@ -48,7 +48,7 @@ async function pod(options: Partial<KubernetesPeersOptions> = {}) {
       fire();
       return passedMs;
     },
-    /** Lets time pass while somebody asks. */
+    /** Advances the clock while the discovery is in use. */
     async pass(seconds: number) {
       for (let i = 0; i < seconds; i++) {
         if (timer!.atMs <= nowMs + 1_000) self.wait();
@@ -113,7 +113,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     });
   }
 
-  it("follows pages, also empty ones, and begins anew when they expire", async () => {
+  it("follows pages, including empty ones, and restarts when they expire", async () => {
     await using p = await pod();
     const found = p.peers.discover();
     for (
@@ -132,7 +132,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     assertEquals(await found, ["10.0.0.1:1", "10.0.0.2:1"]);
   });
 
-  it("follows events, passes over unknown ones, and goes on from the last", async () => {
+  it("applies events, skips unknown ones, and resumes from the last", async () => {
     await using p = await pod();
     const watch = await p.listed();
     watch.write(event("ADDED", slice("b", 11, ["10.0.0.1", "10.0.0.2"])));
@@ -190,7 +190,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     });
   }
 
-  it("loses nothing when the server goes in the middle of a line, and comes back", async () => {
+  it("loses no event when the server restarts in the middle of a line", async () => {
     await using p = await pod();
     (await p.listed()).write(`${event("ADDED", slice("b", 11, ["10.0.0.2"]))}{"type":"DEL`);
     await p.finds("10.0.0.1:1,10.0.0.2:1");
@@ -204,7 +204,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     await p.finds("10.0.0.2:1");
   });
 
-  it("gives up a watch that is silent beyond its time", async () => {
+  it("times out an unresponsive watch", async () => {
     await using p = await pod();
     (await p.listed()).write(event("ADDED", slice("b", 11, ["10.0.0.2"])));
     await p.finds("10.0.0.1:1,10.0.0.2:1");
@@ -214,7 +214,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     await p.next("11");
   });
 
-  it("ends its watch when nobody asks, and lists at the next question", async () => {
+  it("ends an unused watch, and lists at the next query", async () => {
     await using p = await pod();
     const watch = await p.listed();
     let isOpen = true;
@@ -225,7 +225,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     await p.listed();
   });
 
-  it("takes a new token, and keeps it while the file is away", async () => {
+  it("uses a rotated token, and keeps it while the file is missing", async () => {
     await using p = await pod();
     (await p.listed()).writeHead(401).end(json(401, "Unauthorized"));
     await p.fails(/token/);
@@ -238,14 +238,14 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     assertEquals([authorization, again], ["Bearer second", "Bearer second"]);
   });
 
-  it("says what helps when it may not list, and does not ask again at once", async () => {
+  it("names the remedy when listing is forbidden, and backs off", async () => {
     await using p = await pod();
     let count = 0;
     p.server.heard = ({ response }) => response.writeHead(403).end(json(403, `no ${++count}`));
     for (const _ of [1, 2]) await assertRejects(p.peers.discover, AggregateError, "(no 1): bind");
   });
 
-  it("names a missing account, and shows its token to no other authority's server", async () => {
+  it("reports a missing account, and sends no token to an untrusted server", async () => {
     await using p = await pod();
     rmSync(`${p.server.accountDir}/ca.crt`);
     await assertRejects(p.peers.discover, AggregateError, "automountServiceAccountToken");

@@ -1,10 +1,10 @@
 /**
- * From the EndpointSlices of a Service to one address for each pod.
+ * Extracts one address for each pod from the EndpointSlices of a Service.
  *
  * @module
  */
 
-/** What is read of an EndpointSlice. Kubernetes writes `null` for empty lists. */
+/** The fields of an EndpointSlice that are used. Kubernetes writes `null` for empty lists. */
 export interface Slice {
   readonly metadata?: { readonly name?: string; readonly resourceVersion?: string };
   readonly addressType?: string;
@@ -17,23 +17,23 @@ interface Endpoint {
   readonly targetRef?: { readonly uid?: string };
 }
 
-/** Which of a pod's addresses and ports is that of its member. */
+/** Selects the member's address and port among those of its pod. */
 export interface Choice {
   readonly port: number;
   readonly portName: string | undefined;
-  /** Of a pod with two addresses. */
+  /** The preferred family of a dual-stack pod. */
   readonly family: 4 | 6;
 }
 
-/** Where a member may be. */
+/** The address of a possible member. */
 export interface Pod {
   readonly host: string;
   readonly port: number;
 }
 
 /**
- * Each pod once, in however many slices it stands. Conditions are not looked at: members must meet before they are ready, and one that ends
- * still hands on its data.
+ * Returns each pod once, even if several slices list it. Conditions are ignored: members must meet
+ * before they are ready, and a terminating one still hands off its data.
  */
 export function podsOf(slices: Iterable<Slice>, choice: Choice): readonly Pod[] {
   const pods = new Map<string, Pod>();
@@ -51,7 +51,7 @@ export function podsOf(slices: Iterable<Slice>, choice: Choice): readonly Pod[] 
   return [...pods.values()];
 }
 
-/** The objects of what should be a list of them. */
+/** Returns the objects of an unvalidated list. */
 export function objectsOf<T>(list: readonly T[] | null | undefined): readonly T[] {
   return Array.isArray(list) ? list.filter((one) => typeof one === "object" && one !== null) : [];
 }
