@@ -1,8 +1,9 @@
-import { assert, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
 import { Node } from "../../membership/mod.ts";
+import { MemoryLogStore, MemorySnapshotStore, RaftNode } from "../../raft/mod.ts";
 import { needs } from "../../tests/_needs.ts";
-import { listen } from "../../transport/mod.ts";
+import { http2, listen } from "../../transport/mod.ts";
 import { Cluster, gossip, raft } from "../mod.ts";
 
 const SLOW = { timeout: 60_000 };
@@ -40,5 +41,34 @@ describe("a peer whose routes are behind a login", needs("net"), () => {
     });
     await node.start([own.addr, seed.addr]);
     assertMatch(node.health.lastError.message, REMEDY);
+  });
+
+  it("appears in the status of a RaftNode until the login is removed", SLOW, async () => {
+    const transports = [http2(), http2()];
+    const routes = transports.map((transport) => transport.routes());
+    let hasLogin = true;
+    await using first = await listen({ fetch: routes[0].fetch });
+    await using second = await listen({
+      fetch: (request, env) =>
+        hasLogin ? new Response(null, { status: 401 }) : routes[1].fetch(request, env),
+    });
+    const bootstrap = [{ id: "a", address: first.addr }, { id: "b", address: second.addr }];
+    const open = (index) =>
+      RaftNode.open({
+        ...bootstrap[index],
+        bootstrap,
+        clusterName: "c",
+        transport: transports[index],
+        log: new MemoryLogStore(),
+        snapshots: new MemorySnapshotStore(),
+        stateMachine: { apply: (all) => all, snapshot: () => [], restore: async () => {} },
+        logger: false,
+      });
+    await using a = await open(0);
+    await using _b = await open(1);
+    for await (const { unreachable } of a.watch()) if (REMEDY.test(unreachable.b)) break;
+    hasLogin = false;
+    for await (const { leader } of a.watch()) if (leader !== undefined) break;
+    assertEquals(a.status.unreachable, {});
   });
 });

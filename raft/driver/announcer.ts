@@ -71,17 +71,21 @@ export class Announcer {
   /** Nobody answers where a member should be. That a stream ended is no news, nor is a refusal, which was told as such. */
   unreachable(member: NodeId, error: unknown): void {
     if (!(error instanceof UnreachableError)) return;
-    this.#warn("a member cannot be reached", `unreachable ${member}`, {
-      member,
-      error: error.message,
-    });
+    const subject = `unreachable ${member} ${error.status}`;
+    const fields = { member, error: error.message };
+    // 503 ends when the peer has started. Any other status needs a change to its server.
+    const needsOperator = error.status !== undefined && error.status !== 503;
+    if (needsOperator) this.watchers.changedSoon();
+    this.#warn("a member cannot be reached", subject, fields, needsOperator);
   }
 
   /** What fails may be tried again with every heartbeat. */
-  #warn(message: string, subject: string, fields: LogFields): void {
-    const { clock, logger, id } = this.#options;
+  #warn(message: string, subject: string, fields: LogFields, needsOperator = false): void {
+    const { clock, logger, id, usesConsole } = this.#options;
     const held = this.#throttle.pass(subject, clock.now());
-    if (held !== undefined) logger.warn(message, { id, ...fields, held });
+    if (held === undefined) return;
+    logger.warn(message, { id, ...fields, held });
+    if (needsOperator && usesConsole) lastResort("warn", message, { id, ...fields });
   }
 
   /** There will be no change any more; the last one is seen first. */

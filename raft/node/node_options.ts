@@ -7,7 +7,7 @@ import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import { splitHostPort } from "../../kit/ip.ts";
 import { type Clock, systemClock } from "../../kit/clock.ts";
 import { cryptoRandom } from "../../kit/random.ts";
-import { harmless, type Logger, logtape } from "../../kit/logger.ts";
+import { harmless, type Logger, logtape, SILENT } from "../../kit/logger.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { NodeId } from "../core/entry.ts";
@@ -141,8 +141,8 @@ export interface RaftNodeOptions<Result = unknown> {
   readonly random?: Prng;
   /** Calls back in a later turn of the event loop; what is proposed until then becomes one batch. @default {setImmediate} */
   readonly defer?: (callback: () => void) => void;
-  /** Where to write what happens. @default {logtape()} */
-  readonly logger?: Logger;
+  /** The destination of log lines; `false` disables logging. @default {logtape()} */
+  readonly logger?: Logger | false;
 }
 
 /** Numbers of {@link RaftNodeOptions}, all in place. */
@@ -171,16 +171,15 @@ export type RaftNodeNumbers = Required<
 
 /** {@link RaftNodeOptions} with every default in place. */
 export type ResolvedRaftNodeOptions<Result> =
-  & RaftNodeOptions<Result>
+  & Omit<RaftNodeOptions<Result>, "logger">
   & RaftNodeNumbers
-  & { readonly usesConsole: boolean }
+  & { readonly logger: Logger; readonly usesConsole: boolean }
   & Required<
     Pick<
       RaftNodeOptions<Result>,
       | "clock"
       | "random"
       | "defer"
-      | "logger"
       | "forwardProposals"
       | "leaseReads"
       | "maxClockDrift"
@@ -325,7 +324,7 @@ export function resolveRaftNodeOptions<Result>(
     clock: options.clock ?? systemClock(),
     random: options.random ?? cryptoRandom(),
     defer: options.defer ?? defer,
-    logger: harmless(options.logger ?? logtape()),
+    logger: options.logger === false ? SILENT : harmless(options.logger ?? logtape()),
     usesConsole: options.logger === undefined,
     forwardProposals: options.forwardProposals ?? false,
     leaseReads: options.leaseReads ?? false,

@@ -43,6 +43,8 @@ export interface RaftNodeStatus {
   readonly snapshot: SnapshotMeta | undefined;
   /** The other members; only a leader knows them, elsewhere empty. */
   readonly peers: readonly MemberProgress[];
+  /** The members that this node last failed to connect to, each with the cause, such as an HTTP status and its remedy. */
+  readonly unreachable: Readonly<Record<NodeId, string>>;
 }
 
 /** All numbers of a node, at one instant. Frozen. */

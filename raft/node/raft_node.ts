@@ -126,6 +126,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       appliedIndex: applier.position.index,
       snapshot: snapshots.latest,
       peers: progress,
+      unreachable: this.#engine.transport.unreachable,
     });
   }
 

@@ -99,6 +99,8 @@ const MAX_STRANGERS = 1_024;
 interface Peer {
   readonly control: Lane;
   readonly append: Lane;
+  /** The reason that the last attempt to open a stream failed. */
+  failure?: string | undefined;
 }
 
 /** Sends and receives for one node. */
@@ -325,11 +327,26 @@ export class RaftTransport {
     const known = this.#addresses.of(to);
     if (known === undefined) throw new Error(`Nobody knows where ${to} is reached`);
     try {
-      return await this.#openAt(known, { to, lane, signal });
+      const stream = await this.#openAt(known, { to, lane, signal });
+      this.#setFailure(to, undefined);
+      return stream;
     } catch (error) {
+      if (!signal.aborted && error instanceof Error) this.#setFailure(to, error.message);
       if (isElsewhere(error) && !signal.aborted) this.#addresses.missed(to, known);
       throw error;
     }
+  }
+
+  #setFailure(id: NodeId, failure: string | undefined): void {
+    const peer = this.#peers.get(id);
+    if (peer !== undefined) peer.failure = failure;
+  }
+
+  /** The peers whose last stream could not be opened, with the reason. */
+  get unreachable(): Readonly<Record<NodeId, string>> {
+    const failures: [NodeId, string][] = [];
+    for (const [id, { failure }] of this.#peers) if (failure) failures.push([id, failure]);
+    return Object.freeze(Object.fromEntries(failures));
   }
 
   /** Looks for a node there, too, when it is not where the configuration says. */
