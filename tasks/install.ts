@@ -280,7 +280,7 @@ async function withDeno({ file }: Packages): Promise<void> {
   await programs("Deno, unpacked", [...deno, "--check"], unpacked);
 }
 
-/** JSR's form is not bundled, and has no `bin` and no peers. It runs here with the oldest Hono and on Node 22. */
+/** JSR's form is not bundled, and has no `bin` and no peers. It runs here with the oldest Hono. */
 async function withJsr(): Promise<void> {
   const all = Object.keys(exports);
   const folder = await project("jsr", {
@@ -291,18 +291,17 @@ async function withJsr(): Promise<void> {
       export const mount = (member: Cluster | Node | RaftNode) => new Hono().route("/", member.routes());`,
   });
   if (!await packAsJsr(`${folder}/jsr.tgz`)) throw new Error("Cannot go on: 'deno pack' failed");
-  const arch = Deno.build.arch === "x86_64" ? "x64" : "arm64";
-  const wanted = ["./jsr.tgz", "hono@4.7", `node22@npm:node-${Deno.build.os}-${arch}@22`];
-  if (!await step("JSR", ["npm", "install", ...wanted], folder)) return;
+  if (!await step("JSR", ["npm", "install", "./jsr.tgz", "hono@4.7"], folder)) return;
   await step("JSR: one Hono", ["npm", "ls", "--parseable", "hono"], folder, /^.*hono\n$/);
   // JSR would install `@std`, which `deno pack` omits as it is linked.
   await Deno.symlink(`${rootFolder}tasks/links`, `${folder}/node_modules/@std`);
 
-  const node22 = `${folder}/node_modules/node22/bin/node`;
+  // Like Node 22, which takes long to install, this rejects `using`.
+  const oldNode = [node, "--no-js-explicit-resource-management"];
   const main = "node_modules/@ck/cluster/cli/mod.js";
-  for (const [name, path] of Object.entries({ "Node 22, JSR": node22, "Bun, JSR": bun })) {
-    await step(`${name}: all ${all.length} exports`, [path, "all.ts"], folder);
-    await commandLine(name, { launcher: [path, main], runs: [path] }, folder, main);
+  for (const [name, runs] of Object.entries({ "Node, JSR": oldNode, "Bun, JSR": [bun] })) {
+    await step(`${name}: all ${all.length} exports`, [...runs, "all.ts"], folder);
+    await commandLine(name, { launcher: [...runs, main], runs }, folder, main);
   }
   await step("JSR: tsc", [node, tsc, "-p", "nodenext.json", "--skipLibCheck"], folder);
 }
@@ -321,7 +320,9 @@ async function check(): Promise<void> {
   await run("npm", ["pack", "--silent", `--pack-destination=${place}`], rootFolder);
   const file = [...Deno.readDirSync(place)].find(({ name }) => name.endsWith(".tgz"))!.name;
   const packages = { file: `../${file}`, ...await repository() };
-  const installs = [withNpm, withPnpm, withBun, withDeno, withJsr].map((install) => install(packages));
+  const installs = [withNpm, withPnpm, withBun, withDeno, withJsr].map((install) =>
+    install(packages)
+  );
   for (const ended of await Promise.allSettled(installs)) {
     if (ended.status === "rejected") broke(ended.reason);
   }

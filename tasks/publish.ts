@@ -58,7 +58,10 @@ async function inPublishedCopy(
       await Deno.mkdir(dirname(`${copy}/${path}`), { recursive: true });
       // `deno pack` has no --no-check.
       const header = options.skipsTypeCheck && path.endsWith(".ts") ? "// @ts-nocheck\n" : "";
-      await Deno.writeTextFile(`${copy}/${path}`, header + await Deno.readTextFile(rootFolder + path));
+      await Deno.writeTextFile(
+        `${copy}/${path}`,
+        header + await Deno.readTextFile(rootFolder + path),
+      );
     }
     const { code } = await new Deno.Command(Deno.execPath(), {
       args: [...args, "--allow-dirty"],
