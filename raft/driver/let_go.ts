@@ -15,9 +15,9 @@ interface Closable {
  * @returns What came of each.
  */
 export async function letGo(
-  { transport, snapshots, log }: Readonly<Record<"transport" | "snapshots" | "log", Closable>>,
+  { transport, snapshots, log }: Partial<Record<"transport" | "snapshots" | "log", Closable>>,
 ): Promise<readonly PromiseSettledResult<void>[]> {
-  const close = async (part: Closable) => await part.close();
+  const close = async (part?: Closable) => await part?.close();
   const others = await Promise.allSettled([transport, snapshots].map(close));
   return [...others, ...await Promise.allSettled([close(log)])];
 }

@@ -9,6 +9,7 @@ import { type Clock, systemClock } from "../../kit/clock.ts";
 import { cryptoRandom } from "../../kit/random.ts";
 import { harmless, type Logger, logtape, SILENT } from "../../kit/logger.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
+import { http2 } from "../../transport/http2.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { NodeId } from "../core/entry.ts";
 import type { LogStore, SnapshotStore } from "../log_store.ts";
@@ -33,8 +34,12 @@ export interface RaftNodeOptions<Result = unknown> {
   readonly clusterName: string;
   /** Where the other members reach this one: `host:port`. */
   readonly address: string;
-  /** Moves bytes: `http2()`, one half of `shareTransport(http2())`, or a memory network's. Closed with the node. */
-  readonly transport: Transport;
+  /**
+   * The transport, such as `http2({ tls })`, one half of `shareTransport(http2())`, or a memory network's. Closed with the node.
+   *
+   * @default {http2()}
+   */
+  readonly transport?: Transport;
   /** Keeps the log. Opened and closed by the node. */
   readonly log: LogStore;
   /** Keeps snapshots. Opened and closed by the node. */
@@ -177,6 +182,7 @@ export type ResolvedRaftNodeOptions<Result> =
   & Required<
     Pick<
       RaftNodeOptions<Result>,
+      | "transport"
       | "clock"
       | "random"
       | "defer"
@@ -276,6 +282,7 @@ export function resolveRaftNodeOptions<Result>(
   }
   for (const [name, methods] of Object.entries(PARTS)) {
     const part = options[name as keyof typeof PARTS] as unknown as Record<string, unknown> | null;
+    if (name === "transport" && part === undefined) continue;
     if (methods.every((method) => typeof part?.[method] === "function")) continue;
     throw new TypeError(
       `Cannot open a node as '${name}' must have the methods ${methods.join(", ")}`,
@@ -321,6 +328,7 @@ export function resolveRaftNodeOptions<Result>(
   return {
     ...options,
     ...resolved,
+    transport: options.transport ?? http2(),
     clock: options.clock ?? systemClock(),
     random: options.random ?? cryptoRandom(),
     defer: options.defer ?? defer,

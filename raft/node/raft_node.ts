@@ -6,6 +6,8 @@
 import { nextTurn } from "../../kit/next_turn.ts";
 import type { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { watch } from "../../kit/watch.ts";
+import type { Hono } from "../../transport/http2.ts";
+import type { Transport } from "../../transport/transport.ts";
 import type { CallOptions, ChangeOptions, ProposeOptions } from "./call_options.ts";
 import type { MemberChange } from "../core/contract.ts";
 import { Calls } from "../driver/calls.ts";
@@ -49,7 +51,7 @@ import type { RaftNodeStats, RaftNodeStatus } from "./node_status.ts";
  *   id: "a",
  *   clusterName: "example",
  *   address: "10.0.0.1:8080",
- *   transport: memoryNetwork().transport("10.0.0.1:8080"), // between processes: http2()
+ *   transport: memoryNetwork().transport("10.0.0.1:8080"), // between processes: omit it, and mount routes()
  *   log: new MemoryLogStore(), // that survives: FileLogStore
  *   snapshots: new MemorySnapshotStore(),
  *   stateMachine: new Counter(),
@@ -162,6 +164,21 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         restore: engine.applier.restoreDurations.stats,
       }),
     });
+  }
+
+  /**
+   * The routes for traffic between members: `app.route("/", node.routes())`, before all middleware.
+   *
+   * @throws {TypeError} When the transport has no routes of its own, as a shared or in-memory one.
+   */
+  routes(): Hono {
+    const transport: Transport & { routes?(): Hono } = this.#engine.options.transport;
+    if (transport.routes === undefined) {
+      throw new TypeError(
+        "Cannot give routes as the node's transport has none: omit 'transport', or mount the routes of the transport that it shares",
+      );
+    }
+    return transport.routes();
   }
 
   /**
