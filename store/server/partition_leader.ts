@@ -131,7 +131,7 @@ export class PartitionLeader implements PartitionData {
   execute(operation: Operation, caller: Caller): void {
     if (
       !this.#host.expiryClock.isChecked &&
-      (operation.ttlMs > 0 || awaitsWrites(operation) ||
+      (operation.ttlMs > 0 || (awaitsWrites(operation) && this.#host.expiryClock.hasWaiting) ||
         this.replica.entries.earliestExpiryMs < Infinity)
     ) {
       return this.#host.expiryClock.afterCheck(() => this.execute(operation, caller));
