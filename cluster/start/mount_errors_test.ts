@@ -16,14 +16,16 @@ describe("a peer whose routes are behind a login", needs("net"), () => {
       await using own = await login();
       await using seed = await login();
       const { promise, resolve } = Promise.withResolvers();
-      const warn = (line) => line.startsWith("waits for") && resolve(line);
+      const warn = (line, fields) =>
+        REMEDY.test(`${line} ${fields?.error}`) &&
+        resolve([`${line} ${fields?.error}`, member.health.reasons.join()]);
       await using member = new Cluster({
         advertiseAddr: own.addr,
         coordination: strategy(),
         logger: { debug() {}, info() {}, warn, error() {} },
       });
       member.start([seed.addr]).catch(() => {});
-      for (const text of [await promise, member.health.reasons.join()]) {
+      for (const text of await promise) {
         assertMatch(text, REMEDY);
         assert(!/start (it|one)/.test(text), text);
       }

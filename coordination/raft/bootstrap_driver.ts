@@ -246,7 +246,10 @@ export class BootstrapDriver {
     } catch (error) {
       if (!this.#running) return;
       this.#watch.delete(addr);
-      this.#rejections.record(addr, error);
+      if (this.#rejections.record(addr, error)) {
+        // The last warning may have advised to start this seed.
+        this.#nextWarningMs = Math.min(this.#nextWarningMs, clock.now() + WARN_AFTER_MS);
+      }
       const refused = error instanceof UnreachableError &&
         (error as { readonly refused?: boolean }).refused === true;
       const why = error instanceof SecretError ? error.message : undefined;

@@ -7,12 +7,14 @@ const MAX_ADDRESSES = 64;
 export class Rejections {
   readonly #messages = new Map<string, string>();
 
-  /** Records the outcome of a dial. Without an HTTP status in `error`, it forgets the address. */
-  record(addr: string, error?: unknown): void {
+  /** Records the outcome of a dial. Without an HTTP status in `error`, it forgets the address. @returns Whether the address has a new status. */
+  record(addr: string, error?: unknown): boolean {
+    const before = this.#messages.get(addr);
     if (error instanceof UnreachableError && error.status !== undefined) {
       this.#messages.set(addr, error.message);
       trimOldest(this.#messages, MAX_ADDRESSES);
     } else this.#messages.delete(addr);
+    return this.#messages.has(addr) && this.#messages.get(addr) !== before;
   }
 
   /** The status code and its remedy, by address. */
