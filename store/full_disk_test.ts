@@ -62,9 +62,11 @@ describe("reads with full disks", () => {
     for (const one of members) assertEquals(await reads(one.store("idle")), [1, 1, 2]);
     const { clock, local } = runtimeOf(a);
     const startMs = clock.now();
-    assertEquals(await reads(a.store("busy"), "y"), [1, 1, "diskFailed"]);
+    // The reads of `a` wait behind its own write.
+    const busy = members[1].store("busy");
+    assertEquals(await reads(busy, "y"), [1, 1, "diskFailed"]);
     assert(clock.now() - startMs < 2 * local.leaseMs);
-    await assertRefused(a.store("busy").get("x"), "diskFailed");
+    await assertRefused(busy.get("x"), "diskFailed");
   });
 
   it("fail within two leases if they depend on an expiry that cannot commit", async () => {

@@ -100,10 +100,10 @@ describe("store writes", () => {
   }
 
   it('with confirm: "leader" resolve before replication, and are visible after it', async () => {
-    const { world, a, b } = await clusterOf("ab");
+    const { world, a, b, c } = await clusterOf("abc");
     world.pause("b", 500);
     await store(a).set("key", 2, { confirm: "leader" });
-    assertEquals(await store(a).get("key"), 1);
+    assertEquals([await store(c).get("key"), await store(a).get("key")], [1, 2]);
     await world.advance(2_000);
     assertEquals([await store(a).get("key"), await nearest(b)], [2, 2]);
   });
