@@ -98,7 +98,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "read-overtakes-write",
     "A read does not wait for its member's unawaited write.",
-    "store",
+    "client/store_calls",
     "isOrdered: true, readLocally",
     "readLocally",
   ),
@@ -293,7 +293,7 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "nearest-overtakes-write",
     "A local read does not wait for its member's unawaited write.",
-    "store",
+    "client/store_calls",
     " && !requests.hasPendingWrites(partition, fullKey)",
     "",
   ),

@@ -1,0 +1,242 @@
+import { upgradePending } from "../../coordination/protocol.ts";
+import { captureContext } from "../../kit/context.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import {
+  AWAIT_PENDING_WRITES,
+  checkedTtlMs,
+  checkKey,
+  checkName,
+  invalid,
+  warnOfUnknown,
+  warnOnce,
+} from "./arguments.ts";
+import type { ResultHandler, Served } from "./call.ts";
+import { restoring } from "./failures.ts";
+import { SingleFlight } from "./get_or_set.ts";
+import type { StoreContext, StoreHost } from "./member.ts";
+import { namedRequest } from "../core/deduplication.ts";
+import { storeNamespace } from "../core/keys.ts";
+import { ABSENT, AWAIT_COMMIT, type Operation, operation, type Value } from "../core/operation.ts";
+import type { StoreCounters } from "../stats.ts";
+import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
+import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../values.ts";
+
+/** How long an update's turn lasts. It doubles whenever that was too short. */
+const RESERVATION_MS = 200;
+export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
+export const READ_OPTIONS: readonly string[] = ["from", "signal"];
+const WRITE_OPTIONS = ["ttlMs", "id", "confirm", "signal"];
+const PREFIX_OPTIONS = ["prefix", "signal"];
+
+/** Decodes a stored value; `undefined` if there is none. */
+export const decode = <V>(text: string | null | undefined): V | undefined =>
+  typeof text === "string" ? decodeValue(text) as V : undefined;
+
+function encode(context: StoreContext, value: unknown): string | null {
+  return value === undefined ? null : encodeValue(value, context, MAX_VALUE_LENGTH);
+}
+
+/** Validates the calls of one store's handle, and turns them into operations. */
+export class StoreCalls {
+  readonly namespace: string;
+  readonly #name: string;
+  readonly #host: StoreHost;
+  readonly #defaultTtlMs: number;
+  /** Set by `enter`. */
+  #counters!: StoreCounters;
+  #counted: StoreContext | undefined;
+
+  constructor(name: string, ttlMs: number, host: StoreHost) {
+    checkName("its name", name);
+    if (name.includes("\0")) invalid("its name must not contain NUL", name);
+    this.namespace = storeNamespace(name);
+    this.#name = name;
+    this.#host = host;
+    this.#defaultTtlMs = checkedTtlMs(ttlMs);
+  }
+
+  /** @param method Given for a method that needs protocol 2. */
+  enter(options: unknown, known: readonly string[], method?: string): StoreContext {
+    const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
+    if (context !== this.#counted) {
+      this.#counters = (this.#counted = context).data.stats.of(this.#name);
+    }
+    if (context.state.restore !== undefined) {
+      const error = restoring("use a store");
+      const stats = known === WRITE_OPTIONS ? this.#counters.writes : this.#counters.reads;
+      stats.count++;
+      stats.addFailure(error);
+      throw error;
+    }
+    if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
+    if (method !== undefined && context.data.level < 2) {
+      throw upgradePending(context.state, `call ${method}()`);
+    }
+    return context;
+  }
+
+  #ttlOf(context: StoreContext, ttlMs: number | undefined): number {
+    if (context.data.level >= 2) {
+      return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
+    }
+    if (ttlMs !== undefined || this.#defaultTtlMs > 0) {
+      warnOnce(
+        context,
+        `ttlMs is ignored. ${upgradePending(context.state, "expire entries").message}`,
+      );
+    }
+    return 0;
+  }
+
+  readonly #countHit = (result: Served): Value => {
+    if ((result as Value).text !== null) this.#counters.hits++;
+    return result as Value;
+  };
+
+  read(
+    context: StoreContext,
+    key: string,
+    options: ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boolean },
+  ): Value | Promise<Value> {
+    const { from = "leader", signal } = options;
+    if (from !== "leader" && from !== "nearest") invalid("'from' must be leader or nearest", from);
+    checkKey(key);
+    const { requests } = context;
+    const [partition, fullKey] = [this.#host.partition(key), this.namespace + key];
+    const stats = this.#counters.reads;
+    stats.count++;
+    if (from === "nearest" && !requests.hasPendingWrites(partition, fullKey)) {
+      signal?.throwIfAborted();
+      const value = this.#readReplica(context, partition, fullKey);
+      if (value !== undefined) return this.#countHit(value);
+    }
+    const readLocally = from === "nearest"
+      ? () => this.#readReplica(context, partition, fullKey)
+      : undefined;
+    const get = operation("get", fullKey, null, options[AWAIT_PENDING_WRITES] ? AWAIT_COMMIT : 0);
+    return this.#host.waiting(
+      requests.run(partition, get, { signal, stats, isOrdered: true, readLocally }, this.#countHit),
+    );
+  }
+
+  #readReplica(
+    context: StoreContext,
+    partition: number,
+    fullKey: string,
+  ): Value | undefined {
+    const { requests, data } = context;
+    const replica = requests.ownWrites.readable(partition);
+    if (replica === undefined) return undefined;
+    const value = replica.entries.get(fullKey);
+    if (value !== ABSENT && data.replicas.usage.isEvictable(this.namespace)) {
+      data.evictor.noteRead(partition, fullKey);
+    }
+    const isExpired = value.expiresAtMs < Infinity && value.expiresAtMs <= context.wallMs();
+    return isExpired ? ABSENT : value;
+  }
+
+  /** Not `async`: a write has one promise. */
+  write<T>(
+    type: Operation["type"],
+    key: string,
+    value: unknown,
+    options: WriteOptions,
+    handle: ResultHandler<T>,
+    argument: number = 0,
+  ): Promise<T> {
+    try {
+      const isReleased = type === "set" || type === "reserve";
+      const context = this.enter(options, WRITE_OPTIONS, isReleased ? undefined : type);
+      const { id, confirm = "all", ttlMs, signal } = options;
+      if (id !== undefined) checkName("'id'", id);
+      if (confirm !== "all" && confirm !== "leader") {
+        invalid("'confirm' must be all or leader", confirm);
+      }
+      checkKey(key);
+      const fullKey = this.namespace + key;
+      const request = id === undefined
+        ? undefined
+        : namedRequest(fullKey, id, ...isReleased ? [] : [type]);
+      const first = operation(
+        type,
+        fullKey,
+        encode(context, value),
+        argument,
+        this.#ttlOf(context, ttlMs),
+        confirm === "leader",
+      );
+      const stats = this.#counters.writes;
+      stats.count++;
+      const settings = { signal, request, stats, isOrdered: true };
+      return this.#host.waiting(
+        context.requests.run(this.#host.partition(key), first, settings, handle),
+      );
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async update<V>(
+    key: string,
+    change: (old: V | undefined) => V | undefined,
+    options: WriteOptions,
+  ): Promise<V | undefined> {
+    if (typeof change !== "function") invalid("'change' must be a function", change);
+    const context = this.#host.running("write");
+    const inCallerContext = captureContext();
+    let reservationMs = context.data.level < 2 ? 0 : RESERVATION_MS;
+    return await this.write("reserve", key, undefined, options, (result, call) => {
+      const sent = call.operation;
+      if (result.type === "done") {
+        return decode<V>(result.result === undefined ? sent.text : result.result);
+      }
+      if (sent.type === "swap" && reservationMs > 0) {
+        reservationMs = Math.min(2 * reservationMs, context.local.leaseMs);
+        return void (call.operation = {
+          ...sent,
+          type: "reserve",
+          text: null,
+          argument: reservationMs,
+        });
+      }
+      const { text: old, position } = result as Value;
+      const text = inCallerContext(() => encode(context, change(decode<V>(old))));
+      call.operation = { ...sent, type: "swap", text, argument: position };
+    }, reservationMs);
+  }
+
+  async getOrSet<V>(
+    key: string,
+    compute: () => V | PromiseLike<V>,
+    options: GetOrSetOptions,
+  ): Promise<V> {
+    if (typeof compute !== "function") invalid("'compute' must be a function", compute);
+    const context = this.enter(options, ["ttlMs", ...READ_OPTIONS], "getOrSet");
+    const ttlMs = this.#ttlOf(context, options.ttlMs);
+    const { text } = await this.read(context, key, options);
+    if (text !== null) return decode<V>(text)!;
+    const loading = context.service(
+      "store flights",
+      () => new SingleFlight(context, this.#host.waiting),
+    ).load({
+      partition: this.#host.partition(key),
+      key: this.namespace + key,
+      ttlMs,
+      signal: options.signal,
+      compute,
+    });
+    return await loading as V;
+  }
+
+  /** Strict, unlike other options: a misspelt prefix would clear the whole store. */
+  prefixOf(options: { readonly prefix?: string }, method: string): string {
+    if (typeof options !== "object" || options === null) {
+      invalid(`${method}() takes options, as in { prefix }`, options);
+    }
+    assertKnown(`${method} a store`, options, PREFIX_OPTIONS);
+    this.enter(NO_OPTIONS, PREFIX_OPTIONS, method);
+    const { prefix = "" } = options;
+    checkKey(prefix);
+    return this.namespace + prefix;
+  }
+}
