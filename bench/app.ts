@@ -10,10 +10,11 @@
  */
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import { runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
-import { median, soak } from "./app/soak.ts";
+import { soak } from "./app/soak.ts";
 import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
 import { closedLoop } from "./objects/load.ts";
 import { installPeers } from "./objects/peers/packages.ts";

@@ -7,6 +7,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import { Remote } from "../tests/support/remote.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { packages } from "../tasks/runtimes.ts";
@@ -18,7 +19,6 @@ import type { functions as clientFunctions } from "./channels/redis_client.ts";
 import { installPeers } from "./objects/peers/packages.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { startRedis } from "./objects/redis.ts";
-import { median } from "./raft/results.ts";
 
 /** Concurrent publishers in each process. */
 const PUBLISHERS = [200, 8, 1];

@@ -5,11 +5,11 @@
  *
  * @module
  */
+import { median } from "../kit/pure/median.ts";
 import { startEtcd } from "../coordination/etcd/client/_harness.ts";
 import { commandOf, goClient, type Moved, startMember } from "../tests/interop/grpc/processes.ts";
 import { rootFolder, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";
-import { median } from "./raft/results.ts";
 
 async function* outside(what: string, name: RuntimeName): AsyncGenerator<string> {
   await using etcd = what === "etcd" ? await startEtcd() : undefined;

@@ -6,11 +6,11 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import { fromFileUrl } from "../tests/interop/paths.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { freePorts } from "../tests/_free_ports.ts";
-import { median } from "./raft/results.ts";
 import { type Line, Program } from "./cluster/program.ts";
 
 interface Settings {

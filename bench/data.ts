@@ -9,6 +9,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
@@ -23,7 +24,6 @@ import { besideBullmq } from "./data/queue.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
 import { contention, lru, partitions, scale } from "./data/workloads.ts";
-import { median } from "./raft/results.ts";
 
 const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["memory", (bench) => besideRedis(bench, false)],

@@ -15,6 +15,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as lasting } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import {
   eventually,
   listenablePorts,
@@ -25,7 +26,6 @@ import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
 import type { Report } from "./etcd/member.ts";
-import { median } from "./raft/results.ts";
 
 const ENDS = [
   ["a member is killed", "SIGKILL", false],

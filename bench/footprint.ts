@@ -11,10 +11,10 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import { fromFileUrl } from "../tests/interop/paths.ts";
 import { rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
-import { median } from "./raft/results.ts";
 
 /** What one process showed. */
 interface Seen {

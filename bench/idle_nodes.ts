@@ -8,10 +8,10 @@
  */
 import { delay } from "@std/async";
 import { parseArgs } from "node:util";
+import { median } from "../kit/pure/median.ts";
 import { rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
-import { median } from "./raft/results.ts";
 
 const RUNTIMES: readonly string[] = ["deno", "bun", "node"];
 /** Time for the gossip and the extra state exchanges of the joins to end. */

@@ -11,6 +11,7 @@
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
+import { median } from "../kit/pure/median.ts";
 import { runtime } from "../tasks/runtimes.ts";
 import { type Case, cases, npmCases, type NpmTask, sizes } from "./peers/cases.ts";
 import { showRatio, showTime } from "./peers/show.ts";
@@ -60,11 +61,6 @@ function options() {
 async function output(program: string, ...args: string[]): Promise<string> {
   const { stdout, success } = await new Deno.Command(program, { args, stderr: "null" }).output();
   return success ? new TextDecoder().decode(stdout) : "";
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[sorted.length >> 1]!;
 }
 
 function machine(): string {

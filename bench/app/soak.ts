@@ -4,6 +4,7 @@
  * @module
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { median } from "../../kit/pure/median.ts";
 import { closedLoop } from "../objects/load.ts";
 import type { Usage } from "../../tests/support/program.ts";
 import { head, MIB, row } from "../objects/table.ts";
@@ -14,11 +15,6 @@ const SAMPLES = 30;
 const REQUESTS_PER_SECOND = 600;
 /** What the last third's median may exceed the middle third's by. The first third is warm-up. */
 const TOLERANCES = { heap: 0.05, RSS: 0.1 } as const;
-
-/** The middle value. */
-export function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
-}
 
 /** Prints each copy's memory over time, and returns whether it stayed flat. */
 export async function soak(

@@ -6,9 +6,9 @@
  */
 import process from "node:process";
 import { setTimeout as rest } from "node:timers/promises";
+import { median } from "../../kit/pure/median.ts";
 import { type ClusterClient, createClient } from "../../client/mod.ts";
 import { etcd } from "../../cluster/mod.ts";
-import { median } from "../raft/results.ts";
 
 const [what, addr] = process.argv.slice(2);
 const endpoints = [addr!];

@@ -1,8 +1,8 @@
 /** What the parts of the benchmark share. */
+import { median } from "../../kit/pure/median.ts";
 import type { MemberStart } from "../../tests/support/store_member.ts";
 import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { median } from "../raft/results.ts";
 import type { Done } from "./load.ts";
 import type { functions } from "./member.ts";
 

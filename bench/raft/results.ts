@@ -1,4 +1,5 @@
 /** Renders the results as Markdown. */
+import { median } from "../../kit/pure/median.ts";
 import type { Measured, Row, Target } from "./rows.ts";
 
 /** What one contender's measurements of a row came to. */
@@ -30,12 +31,6 @@ export interface Run {
 }
 
 const RIVAL = "go";
-
-/** The middle value, or the mean of the two. */
-export function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
-}
 
 function amount(value: number, unit: Row["unit"]): string {
   return unit === "ms"

@@ -1,8 +1,9 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
+import { median } from "../../kit/pure/median.ts";
 import { whyVoid } from "./gate.ts";
 import type { AppliedReply } from "./line_protocol.ts";
-import { type Cell, median, meets, render, showCell } from "./results.ts";
+import { type Cell, meets, render, showCell } from "./results.ts";
 import type { Row, Target } from "./rows.ts";
 
 const cell = (...values: number[]): Cell => ({

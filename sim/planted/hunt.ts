@@ -1,3 +1,4 @@
+import { median } from "../../kit/pure/median.ts";
 import { campaign, drawn, type Failure } from "../campaign/campaign.ts";
 import type { AnyProtocol } from "../protocol.ts";
 import type { PlantedBug } from "./patch.ts";
@@ -63,17 +64,10 @@ export function hunt(buggy: AnyProtocol, bug: PlantedBug, options: HuntOptions):
     bug: bug.name,
     seeds,
     quickest: quickest?.seed,
-    median: medianOf(seeds.map((count) => count ?? Infinity)),
+    median: median(seeds.map((count) => count ?? Infinity)),
     invariants,
     caught: expected && !seeds.includes(undefined),
   };
-}
-
-/** The middle one, or the mean of the middle two. */
-export function medianOf(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = sorted.length >> 1;
-  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
 /** The heads of the columns of {@link describeCaught}. */

@@ -5,7 +5,8 @@
  * @module
  */
 import { readFile, writeFile } from "node:fs/promises";
-import { type Caught, CAUGHT_HEADS, medianOf } from "../../sim/planted/hunt.ts";
+import { median } from "../../kit/pure/median.ts";
+import { type Caught, CAUGHT_HEADS } from "../../sim/planted/hunt.ts";
 import type { PlantedBug } from "../../sim/planted/patch.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
 import type { Job } from "./jobs.ts";
@@ -67,7 +68,7 @@ export async function record({ name }: AnyProtocol, found: readonly Caught[]): P
 export function summaryOf(found: readonly Caught[]): readonly string[] {
   const caught = found.filter((each) => each.caught).length;
   return [
-    `median over all bugs: ${medianOf(found.map(({ median }) => median))} seeds`,
+    `median over all bugs: ${median(found.map(({ median }) => median))} seeds`,
     `planted: ${caught} passed, ${found.length - caught} failed`,
   ];
 }
