@@ -199,7 +199,7 @@ const PROGRAMS = [
       run(
         `import { createStorage } from "unstorage";
       const storage = createStorage();
-      const [useStorage, defineNitroPlugin] = [() => storage, (plugin) => plugin()];
+      const [useStorage, defineNitroPlugin] = [() => storage, (plugin) => plugin({ hooks: { hook() {} } })];
       ${code}await storage.setItem("drafts:ada", "Notes");
       console.log(storage.getMount("drafts:ada").base, await storage.getItem("drafts:ada"));`,
         /drafts: Notes/,
