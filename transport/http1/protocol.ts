@@ -24,8 +24,8 @@ export const PROBE_HEADER = "x-ck-probe";
 /** The status of an upload whose connection has ended. */
 export const GONE = 410;
 
-/** The longest upload. */
-export const MAX_UPLOAD_BYTES: number = 512 * 1024;
+/** The longest upload, within the common body limit of a megabyte. */
+export const MAX_UPLOAD_BYTES = 1_000_000;
 /** The unread data that each end accepts. Bun's server has no back-pressure of its own. */
 export const WINDOW_BYTES: number = 1024 * 1024;
 /** The acceptor sends a byte this often, well within Bun's default idle timeout of 10 s. */

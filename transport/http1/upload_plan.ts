@@ -10,10 +10,11 @@
 import { MAX_UPLOAD_BYTES } from "./protocol.ts";
 
 /** An upload reserves room for the writes of one such period, and waits for them twice as long. */
-const PERIOD_MS = 125;
+const PERIOD_MS = 250;
 /** A connection with this many writes in a period is busy. */
 const BUSY_WRITES = 8;
-const MIN_PROBE_MS = 25;
+/** Long enough for a loaded peer. A server that buffers bodies delays writes by this much at each probe. */
+const MIN_PROBE_MS = 100;
 const MIN_RESERVE_BYTES = 4 * 1024;
 const MIN_LIMIT_BYTES = 256;
 /** The longest pause between probes, and how long a failure lowers the length limit. */

@@ -15,27 +15,27 @@ describe("UploadPlan", () => {
     const plan = new UploadPlan();
     plan.recordRoundTrip(5);
     assertEquals(after(plan, 7, 0), EXACT);
-    assertEquals(after(plan, 1, 0), { length: 8_010, holdMs: 35, probe: 1 });
+    assertEquals(after(plan, 1, 0), { length: 8_010, holdMs: 110, probe: 1 });
     assertEquals(after(plan, 1, 1), EXACT);
     plan.recordStreaming();
-    assertEquals(after(plan, 1, 125), { length: 9_010, holdMs: 250, probe: 0 });
-    assertEquals(plan.next(MAX_UPLOAD_BYTES, 125), { ...EXACT, length: MAX_UPLOAD_BYTES });
-    assertEquals(after(plan, 1, 250), EXACT);
-    after(plan, 8, 250);
+    assertEquals(after(plan, 1, 250), { length: 9_010, holdMs: 500, probe: 0 });
+    assertEquals(plan.next(MAX_UPLOAD_BYTES, 250), { ...EXACT, length: MAX_UPLOAD_BYTES });
     assertEquals(after(plan, 1, 500), EXACT);
-    plan.recordFailure(EXACT, 500);
-    assertEquals(after(plan, 8, 500).probe, 2);
+    after(plan, 8, 500);
+    assertEquals(after(plan, 1, 1_000), EXACT);
+    plan.recordFailure(EXACT, 1_000);
+    assertEquals(after(plan, 8, 1_000).probe, 2);
   });
 
   it("probes a server that buffers bodies ever more rarely", () => {
     const plan = new UploadPlan();
-    const times = Array.from({ length: 16 }, (_, i) => 125 * i);
+    const times = Array.from({ length: 16 }, (_, i) => 250 * i);
     assertEquals(times.filter((nowMs) => after(plan, 8, nowMs).probe > 0), [
       0,
-      125,
-      375,
-      875,
-      1_875,
+      250,
+      750,
+      1_750,
+      3_750,
     ]);
   });
 
@@ -47,7 +47,7 @@ describe("UploadPlan", () => {
     };
     assertEquals([
       limitAfter(4_096, 0),
-      limitAfter(4_096, 250),
+      limitAfter(4_096, 500),
       limitAfter(9_000, 1_000),
       limitAfter(300, 1_001),
     ], [MAX_UPLOAD_BYTES, MAX_UPLOAD_BYTES, 4_500, 256]);
