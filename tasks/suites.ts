@@ -1,13 +1,14 @@
 /**
- * `deno task test [deno|bun|node]… [FILE]… [--all|--slow]`: without arguments, runs the quick tier on Deno.
+ * `deno task test [deno|bun|node]… [FILE]… [--all|--slow] [--busy]`: without arguments, runs the quick tier on Deno.
  *
  * With arguments, runs the named files (default: all) on the named runtimes (default: all three). A missing runtime is a failure.
  * `--all` runs everything; `--slow` leaves out what the quick tier has run.
+ * `--busy` leaves out the files that need a quiet machine.
  *
  * @module
  */
 import { packages, rootFolder, runtime, type RuntimeName } from "./runtimes.ts";
-import { isQuick } from "./test_tiers.ts";
+import { isQuick, needsQuietMachine } from "./test_tiers.ts";
 import { help } from "./usage.ts";
 
 interface Counts {
@@ -123,15 +124,17 @@ const suites: Readonly<
   },
 };
 
+const FLAGS: readonly string[] = ["--all", "--slow", "--busy"];
+
 help(import.meta.url);
 const quick = Deno.args.length === 0;
 for (const arg of Deno.args) {
-  if (arg in suites || arg === "--all" || arg === "--slow" || arg.endsWith("_test.ts")) continue;
+  if (arg in suites || FLAGS.includes(arg) || arg.endsWith("_test.ts")) continue;
   // A misspelt name must not run everything instead.
   console.error(
-    `Cannot test as each argument must be ${
-      Object.keys(suites).join(", ")
-    }, --all, --slow or a *_test.ts: ` +
+    `Cannot test as each argument must be ${Object.keys(suites).join(", ")}, ${
+      FLAGS.join(", ")
+    } or a *_test.ts: ` +
       `current value is ${arg}`,
   );
   Deno.exit(2);
@@ -145,7 +148,7 @@ const names: readonly RuntimeName[] = quick
   : ["deno", "bun", "node"];
 const candidates = only.length > 0
   ? only.map((file) => `./${file.replace(/^\.\//, "")}`)
-  : await testFiles();
+  : (await testFiles()).filter((file) => !Deno.args.includes("--busy") || !needsQuietMachine(file));
 
 let sound = true;
 const lines: string[] = [];

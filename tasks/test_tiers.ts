@@ -37,6 +37,11 @@ const SLOW: readonly RegExp[] = [
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits))_test/,
 ];
 
+/** Test files whose processes need both cores of a small machine. */
+export function needsQuietMachine(file: string): boolean {
+  return file.endsWith("examples/without-redis/deploy_test.ts");
+}
+
 /** Whether a test file, given relative to the root, belongs to the quick tier. */
 export function isQuick(file: string): boolean {
   return !SLOW.some((pattern) => pattern.test(file.replace(/^\.\//, "")));
