@@ -1,6 +1,5 @@
 /**
- * What the simulator draws from a stream of random numbers. Only additions and multiplications: no logarithm and no power, whose last
- * bits differ between engines.
+ * Random distributions. They avoid logarithms and powers, whose last bits differ between engines.
  *
  * @module
  */
@@ -16,12 +15,12 @@ export function chance(random: Prng, probability: number): boolean {
   return random() < probability;
 }
 
-/** One of several. */
+/** Picks one item uniformly. */
 export function oneOf<T>(random: Prng, items: readonly T[]): T {
   return items[Math.floor(random() * items.length)]!;
 }
 
-/** Some of several, each at most once, in random order. */
+/** Samples up to `count` items without replacement, in random order. */
 export function some<T>(random: Prng, items: readonly T[], count: number): T[] {
   const left = [...items];
   const taken: T[] = [];
@@ -31,7 +30,7 @@ export function some<T>(random: Prng, items: readonly T[], count: number): T[] {
   return taken;
 }
 
-/** A number with a heavy tail: it doubles as long as a coin of `probability` falls well, up to `most`. */
+/** Samples a heavy tail: the value keeps doubling with the given probability, up to `most`. */
 export function heavyTailed(
   random: Prng,
   options: { readonly least: number; readonly most: number; readonly probability: number },

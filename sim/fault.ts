@@ -3,65 +3,67 @@ import type { Cluster } from "./cluster.ts";
 import type { Details } from "./campaign/plan.ts";
 import type { Skies } from "./network/conditions.ts";
 
-/** What a fault may know when it draws itself. */
+/** Limits for generating a fault. */
 export interface Scope {
   /** Machines of the main cluster. */
   readonly nodes: number;
-  /** How long a fault may last, milliseconds. */
+  /** Maximum duration of a fault. */
   readonly longestMs: number;
 }
 
-/** A fault as drawn. */
+/** The randomly chosen parameters of a fault. */
 export interface Drawn {
-  /** How long it lasts, milliseconds; 0: it happens at once. */
+  /** Duration, or 0 for an instantaneous fault. */
   readonly forMs: number;
-  /** The rest. Slots are named by numbers below `Scope.nodes`, and taken modulo the nodes that a shrunk run has. */
+  /**
+   * Fault-specific parameters. Slot numbers are below `Scope.nodes`, and are taken modulo the node
+   * count in a shrunk run.
+   */
   readonly details: Details;
 }
 
-/** Where weather strikes: whatever has a network. */
+/** The target of a network fault. */
 export interface WeatherSite {
-  /** The network, and the instant in microseconds. */
+  /** The network and the current time in microseconds. */
   readonly cluster: { readonly network: { readonly skies: Skies }; readonly now: number };
   /** Machines of the main cluster: slots 0 and up. */
   readonly nodes: number;
 }
 
-/** Where a fault strikes. */
+/** The target of a fault that also affects processes. */
 export interface Site extends WeatherSite {
-  /** Everything. */
   readonly cluster: Cluster;
   /** Machines of the main cluster: slots 0 and up. */
   readonly nodes: number;
-  /** Randomness for what is not in the details. */
+  /** Randomness for choices that the plan does not record. */
   readonly random: Prng;
-  /** Begins a process on a free slot and lets it join, unless the run is over by then. */
+  /** Starts a process on a free slot and joins it, unless the run has ended. */
   readonly boot: (slot: number, options?: { readonly address?: string }) => void;
-  /** Whether a slot should run once all faults are over. */
+  /** The slots that should be running after all faults end. */
   readonly wanted: Set<number>;
-  /** Does something later, if the run still goes on. */
+  /** Schedules a callback, which is skipped if the run has ended. */
   readonly later: (ms: number, run: () => void) => void;
 }
 
-/** One way in which the world is bad. */
+/** A kind of fault that the simulator can inject. */
 export interface Fault<Place extends WeatherSite = Site> {
   /** Its name in plans and reports. */
   readonly name: string;
-  /** How often it is drawn, relative to others. @default {1} */
+  /** Relative probability of choosing this fault. @default {1} */
   readonly weight?: number;
-  /** Draws one. */
+  /** Chooses random parameters. */
   draw(random: Prng, scope: Scope): Drawn;
-  /** Begins it; what it returns ends it. */
+  /** Injects the fault, and may return a function that ends it. */
   begin(site: Place, drawn: Drawn): (() => void) | void;
 }
 
-/** A detail that is a number. */
+/** Reads a numeric parameter, defaulting to 0. */
 export function numberOf(details: Details, name: string): number {
   const value = details[name];
   return typeof value === "number" ? value : 0;
 }
 
-/** A detail that is a list of numbers. */
+/** Reads a list parameter, defaulting to an empty list. */
 export function listOf(details: Details, name: string): readonly number[] {
   const value = details[name];
   return typeof value === "object" ? value : [];

@@ -1,13 +1,13 @@
 import type { Bounds } from "./protocol.ts";
 import type { Facts, Watcher } from "./observation.ts";
 
-/** What an invariant of all protocols may know. */
+/** The inputs of a protocol-independent invariant. */
 export interface InvariantContext {
-  /** The truth. */
+  /** The actual state of the cluster. */
   readonly facts: Facts;
-  /** How long things may take. */
+  /** The protocol's time bounds. */
   readonly bounds: Bounds;
 }
 
-/** Makes a watcher that throws a `ViolationError` as soon as something holds no longer. */
+/** Creates a watcher that throws a `ViolationError` as soon as the invariant is violated. */
 export type Invariant = (context: InvariantContext) => Watcher;

@@ -1,6 +1,6 @@
 /**
- * Clusters in virtual time, for tests: a seeded world of nodes that run the real protocol cores over a simulated network. See
- * `docs/modules/simulator.md`.
+ * Deterministic cluster simulation for tests. Nodes run the real protocol cores over a simulated
+ * network in virtual time. See `docs/modules/simulator.md`.
  *
  * @module
  */

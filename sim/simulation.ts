@@ -3,58 +3,54 @@ import { EventHeap, type Scheduled, type Task } from "../kit/pure/event_heap.ts"
 import { Streams } from "../kit/pure/prng.ts";
 import { TraceHash } from "./trace_hash.ts";
 
-/** Time, order, chance and record of one run: whatever happens is an event of this. */
+/** The virtual clock, event queue, random streams and trace of one run. */
 export class Simulation {
-  /** The instant, whole microseconds since the run began. */
+  /** Whole microseconds since the run began. */
   now = 0;
-  /** Events that happened. */
+  /** Number of events processed. */
   events = 0;
-  /** Digest of all that happened. */
   readonly trace: TraceHash = new TraceHash();
   readonly #streams: Streams;
   readonly #heap = new EventHeap();
 
-  /** @param seed What everything follows from. */
   constructor(seed: number) {
     this.#streams = new Streams(seed);
   }
 
-  /** The seed. */
   get seed(): number {
     return this.#streams.seed;
   }
 
-  /** Events to come. */
+  /** Number of scheduled events. */
   get pending(): number {
     return this.#heap.size;
   }
 
-  /** A stream of random numbers of its own. */
+  /** Returns an independent random stream for a name. */
   random(name: string): Prng {
     return this.#streams.named(name);
   }
 
-  /** Lets something happen at an instant, now at the earliest. */
+  /** Schedules a callback at a virtual time, or now if that time has passed. */
   at(us: number, run: () => void): Scheduled {
     return this.schedule(us, { run });
   }
 
-  /** As {@link Simulation.at}, for what happens often. */
+  /** Like {@link Simulation.at}, but avoids an allocation on hot paths. */
   schedule(us: number, task: Task): Scheduled {
     return this.#heap.add(us < this.now ? this.now : us, task);
   }
 
-  /** Takes back what was to happen. */
   cancel(scheduled: Scheduled): void {
     this.#heap.cancel(scheduled);
   }
 
   /**
-   * Lets time pass.
+   * Advances time and processes the events that become due.
    *
-   * @param us The instant to stop at: everything up to it happens.
-   * @param done Asked after every event; `true` stops there and then.
-   * @returns Whether `done` said so.
+   * @param us The time to stop at, inclusive.
+   * @param done Called after every event; returning `true` stops immediately.
+   * @returns Whether `done` stopped the run.
    */
   run(us: number, done?: () => boolean): boolean {
     const heap = this.#heap;

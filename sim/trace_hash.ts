@@ -1,6 +1,6 @@
 /**
- * A streaming 64-bit digest of what happened, as two lanes of 32 bits: one mixes words as murmur3 does, the other as FNV-1a. Depends
- * on integers and code units only, so that equal runs have equal digests on every engine.
+ * A streaming 64-bit hash of a run, with one 32-bit murmur3 lane and one FNV-1a lane. It uses only
+ * integers and code units, so it is the same on every engine.
  */
 export class TraceHash {
   #a = 0x1234_5678;
@@ -12,13 +12,11 @@ export class TraceHash {
     if (value > 0x7fff_ffff || value < -0x8000_0000) this.#word(Math.floor(value / 2 ** 32) | 0);
   }
 
-  /** Adds a text. */
   text(value: string): void {
     this.#word(value.length);
     for (let i = 0; i < value.length; i++) this.#word(value.charCodeAt(i));
   }
 
-  /** Adds bytes. */
   bytes(value: Uint8Array): void {
     const { length } = value;
     this.#word(length);

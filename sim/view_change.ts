@@ -1,36 +1,36 @@
 import type { Peer } from "../shard/peer.ts";
 import type { ViewChange } from "./observation.ts";
 
-/** Where two lists begin to differ, and how many last peers they share behind that. */
+/** The lengths of the common prefix (`start`) and common suffix (`shared`) of two lists. */
 export interface Differing {
   readonly start: number;
   readonly shared: number;
 }
 
-/** What two lists are to each other. */
 interface Difference extends Differing {
   readonly lost: readonly Peer[];
   readonly gained: readonly Peer[];
 }
 
-// All who watch ask for the same change, one after the other: in a world of a thousand nodes that is a thousand pairs of peers each time.
+// Cache the last result: every watcher asks about the same change, and comparing is linear in the
+// size of the view.
 let asked: ViewChange | undefined;
 let answer: Difference = { start: 0, shared: 0, lost: [], gained: [] };
 
 /**
- * What two lists do not share at their beginnings and ends. A core hands out the same frozen peers as long as nothing is new of them, so
- * that this takes little more than the length of a list, and what follows takes what changed. A change and its lists stay as they are.
+ * Finds the changed range of a view. Cores reuse the frozen objects of unchanged peers, so
+ * comparing by identity is enough. The change and its lists must not be mutated.
  */
 export function differing(change: ViewChange): Differing {
   return differenceOf(change);
 }
 
-/** Peers of the list before of whose names there is none now. Neither list has a name twice: see `view-well-formed`. */
+/** Returns the peers whose names left the view. `view-well-formed` ensures unique names. */
 export function lost(change: ViewChange): readonly Peer[] {
   return differenceOf(change).lost;
 }
 
-/** Peers now of whose names there was none before. */
+/** Returns the peers whose names are new in the view. */
 export function gained(change: ViewChange): readonly Peer[] {
   return differenceOf(change).gained;
 }

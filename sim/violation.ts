@@ -1,16 +1,16 @@
 /** Safety: something bad happened. Liveness: something good did not happen in time. */
 export type ViolationKind = "safety" | "liveness";
 
-/** Thrown out of a world when an invariant does not hold. */
+/** Thrown when a simulation violates an invariant. */
 export class ViolationError extends Error {
-  /** For `switch` across realms. */
+  /** Identifies the error across realms, where `instanceof` fails. */
   override readonly name = "ViolationError";
-  /** Which invariant. */
+  /** The name of the violated invariant, such as `converges`. */
   readonly invariant: string;
-  /** Which kind. */
+  /** Whether a safety or a liveness property was violated. */
   readonly kind: ViolationKind;
 
-  /** Says what happened. */
+  /** Creates an error with the message `invariant: detail`. */
   constructor(invariant: string, detail: string, kind: ViolationKind = "safety") {
     super(`${invariant}: ${detail}`);
     this.invariant = invariant;

@@ -9,36 +9,40 @@ import { Member, type WorldNode } from "./world_node.ts";
 
 /** Options of {@link world}. */
 export interface WorldOptions {
-  /** What everything follows from: equal seeds and equal calls give equal worlds. A non-negative integer. @default {1} */
+  /** Random seed, a non-negative integer. The same seed and calls give the same run. @default {1} */
   readonly seed?: number;
-  /** How many nodes, 1 to 10,000. They start one after the other, joined through the first. @default {3} */
+  /** Number of nodes, 1 to 10,000. They start in order and join the first. @default {3} */
   readonly nodes?: number;
   /** The gossip protocol. @default {swim("fast")} */
   readonly gossip?: GossipStrategy;
-  /** How keys are placed. @default {ring({ tokens: 64 })} */
+  /** The algorithm that assigns keys to nodes. @default {ring({ tokens: 64 })} */
   readonly sharder?: Algorithm;
   /** The cluster's name. @default {"sim"} */
   readonly clusterName?: string;
-  /** Least and greatest time of a packet on its way, milliseconds, at most a minute. @default {[0.2, 2]} */
+  /** Minimum and maximum one-way latency in milliseconds, up to 60,000. @default {[0.2, 2]} */
   readonly latencyMs?: readonly [number, number];
-  /** Time between two rounds of looking for missing members, from 100; `Infinity`: never. @default {60000} */
+  /**
+   * Milliseconds between attempts to rejoin missing members, at least 100. `Infinity` disables them.
+   *
+   * @default {60000}
+   */
   readonly rejoinIntervalMs?: number;
   /** Whether every node declares itself a participant at its start. @default {true} */
   readonly participate?: boolean;
-  /** Whether the nodes have found each other when {@link world} returns. @default {true} */
+  /** Whether {@link world} advances time until the cluster has converged. @default {true} */
   readonly formed?: boolean;
 }
 
-/** How a node comes back, see {@link World.restart}. */
+/** Options of {@link World.restart}. */
 export interface RestartOptions {
-  /** `same`: where it was. `new`: elsewhere. @default {"same"} */
+  /** Whether the node keeps its address or gets a new one. @default {"same"} */
   readonly address?: "same" | "new";
 }
 
-/** The longest time that may pass at once, milliseconds: 24.8 days, as with timers. */
+/** Maximum duration of one call: 24.8 days, the same limit as timers have. */
 const LONGEST_MS = 2 ** 31 - 1;
 
-/** Refuses a number outside its range; `NaN` is outside all. */
+/** Throws a `RangeError` if the value is out of range or `NaN`. */
 function requireWithin(
   action: string,
   name: string,
@@ -52,11 +56,11 @@ function requireWithin(
 }
 
 /**
- * A cluster in virtual time: real protocol cores and codecs, a simulated network, no timer and no promise. Time passes only in
- * {@link World.advance} and {@link World.expectConverged}.
+ * A simulated cluster that runs the real protocol cores and codecs synchronously. Virtual time
+ * passes only in {@link World.advance} and {@link World.expectConverged}.
  */
 export class World {
-  /** The nodes. */
+  /** All nodes, running or not. Methods identify a node by its index in this list. */
   readonly nodes: readonly WorldNode[];
   readonly #cluster: Cluster;
   #heal: (() => void)[] = [];
@@ -97,24 +101,25 @@ export class World {
     return this.#cluster.simulation.now / 1000;
   }
 
-  /** Events so far. */
+  /** Number of simulation events processed so far. */
   get events(): number {
     return this.#cluster.simulation.events;
   }
 
-  /** Digest of all that happened: equal on every runtime for equal seeds and calls. */
+  /** Hash of the run so far. The same seed and calls give the same hash on every runtime. */
   get traceHash(): string {
     return this.#cluster.simulation.trace.digest;
   }
 
-  /** Lets time pass. @param ms Virtual milliseconds, 0 to 2³¹ − 1. */
+  /** Advances virtual time. @param ms Milliseconds, 0 to 2³¹ − 1. */
   advance(ms: number): void {
     requireWithin("advance", "ms", ms, [0, LONGEST_MS]);
     this.#pass(ms);
   }
 
   /**
-   * Parts the network: packets pass within a group only; nodes that no group names form one more.
+   * Partitions the network so that packets are delivered only within each group. Unlisted nodes
+   * form one additional group.
    *
    * @throws {RangeError} When there is no such node, or it is in two groups.
    */
@@ -135,35 +140,36 @@ export class World {
     }));
   }
 
-  /** Loses a share of all packets, until {@link World.heal}. @param share From 0 to 1. */
+  /** Drops a fraction of all packets until {@link World.heal}. @param share From 0 to 1. */
   lose(share: number): void {
     requireWithin("lose packets", "share", share, [0, 1]);
     this.#heal.push(this.#cluster.network.skies.begin({ loss: share }));
   }
 
-  /** Ends what {@link World.partition} and {@link World.lose} began. */
+  /** Ends all network partitions and packet loss. */
   heal(): void {
     for (const end of this.#heal.splice(0)) end();
   }
 
-  /** Ends a node's process without a word to anybody. */
+  /** Kills a node's process without notifying its peers. */
   crash(node: number): void {
     this.#process(node)?.crash();
   }
 
-  /** Lets a node say goodbye; its process ends when the others were told. */
+  /** Makes a node leave gracefully. Its process exits after broadcasting the leave message. */
   leave(node: number): void {
     this.#process(node)?.leave();
   }
 
-  /** Lets a node's process sleep, as a blocked event loop does: timers late, packets waiting. */
+  /** Blocks a node's event loop for `ms` milliseconds: timers fire late and packets queue up. */
   pause(node: number, ms: number): void {
     requireWithin("pause a node", "ms", ms, [0, LONGEST_MS]);
     this.#process(node)?.pause(ms);
   }
 
   /**
-   * Begins a process for a node; one that runs is ended first. It joins through `seeds` and looks for others by itself.
+   * Starts a new process for a node, killing any current one. The process joins through `seeds` and
+   * then discovers the other members.
    *
    * @param seeds Addresses to join. @default The other nodes' addresses.
    */
@@ -172,16 +178,18 @@ export class World {
     member.restart(options.address ?? "same", seeds);
   }
 
-  /** Whether every node that runs lists exactly those that run, with their addresses and states. */
+  /**
+   * Whether every running node sees exactly the running nodes, with correct addresses and states.
+   */
   get converged(): boolean {
     return this.#cluster.converged();
   }
 
   /**
-   * Lets time pass until the world is {@link World.converged}.
+   * Advances time until the world has {@link World.converged}.
    *
    * @returns The virtual milliseconds it took.
-   * @throws {ViolationError} When it is not within `withinMs`. @default {120000}
+   * @throws {ViolationError} When it does not converge within `withinMs` (default: 120,000).
    */
   expectConverged(options: { readonly withinMs?: number } = {}): number {
     const { withinMs = 120_000 } = options;
@@ -198,7 +206,7 @@ export class World {
     return (simulation.now - begin) / 1000;
   }
 
-  /** Lets time pass, until `done` says so. @returns Whether it did. */
+  /** Advances time by up to `ms`. Returns whether `done` stopped it. @returns Whether it did. */
   #pass(ms: number, done?: () => boolean): boolean {
     if (this.#isPassing) {
       throw new RangeError("Cannot let time pass as it must stand still: time passes already");
@@ -228,7 +236,8 @@ export class World {
 }
 
 /**
- * Creates a cluster in virtual time, to test what a program does when members come, go, stall and are cut off.
+ * Creates a simulated cluster, for testing how a program handles joins, leaves, crashes, pauses and
+ * network partitions.
  *
  * @example Usage
  * ```ts
@@ -239,7 +248,7 @@ export class World {
  * const seen: number[] = [];
  * w.nodes[0]!.observe((peers) => void seen.push(peers.length));
  *
- * w.partition([0, 1], [2, 3, 4]); // two sides that do not hear each other
+ * w.partition([0, 1], [2, 3, 4]); // the two sides cannot reach each other
  * w.advance(30_000); // thirty seconds, in a few milliseconds
  * assertEquals(w.nodes[0]!.peers.map((peer) => peer.name), ["n0", "n1"]);
  *
@@ -249,9 +258,9 @@ export class World {
  * assertEquals(w.nodes[0]!.lookup("user:42", 1), w.nodes[0]!.lookup("user:42", 1));
  * ```
  *
- * @param options The seed, the size, and what the nodes are made of.
+ * @param options The seed, the number of nodes and their configuration.
  * @throws {RangeError} When an option is outside its range.
- * @throws {ViolationError} When the nodes do not find each other.
+ * @throws {ViolationError} When the new cluster does not converge.
  */
 export function world(options: WorldOptions = {}): World {
   return new World(options);

@@ -6,25 +6,25 @@ import type { LookupOptions } from "../shard/placement.ts";
 import type { Cluster } from "./cluster.ts";
 import type { MemberProcess } from "./process/member_process.ts";
 
-/** One node of a `World`. It survives its processes: a crash ends one, a restart begins another. */
+/** A node of a `World`. The object stays valid across crashes and restarts of its process. */
 export interface WorldNode {
   /** Position in `World.nodes`. */
   readonly index: number;
-  /** Its name. */
+  /** The node's name: `n` followed by its zero-padded index. */
   readonly name: string;
-  /** Where its process listens, or did last. */
+  /** The address of the node's current or most recent process. */
   readonly address: Address;
-  /** Whether a process runs. */
+  /** Whether the node's process is running. */
   readonly running: boolean;
-  /** What it believes: all members, itself included, sorted by name. Empty while no process runs. */
+  /** The members in this node's view, including itself, sorted by name. Empty while stopped. */
   readonly peers: readonly Peer[];
-  /** What it declared last. */
+  /** The state that the node last announced, or `viewer` while it is stopped. */
   readonly state: PeerState;
   /**
    * The owners of a key, as this node sees them.
    *
    * @throws {NotEnoughNodesError} When it knows fewer than `count` eligible members.
-   * @throws {RangeError} When no process runs.
+   * @throws {RangeError} When the node is not running.
    */
   lookup(
     key: Key | string,
@@ -33,22 +33,24 @@ export interface WorldNode {
     options?: LookupOptions,
   ): readonly Peer[];
   /**
-   * Declares another state, as `Node.changeState`. Takes effect as time advances.
+   * Announces a new state, like `Node.changeState`. The change spreads as time advances.
    *
-   * @throws {RangeError} When no process runs.
+   * @throws {RangeError} When the node is not running.
    */
   changeState(state: PeerState): void;
   /**
-   * Calls an observer with the whole peer list after each change, over restarts of the process as well, as `Node.observe`. An
-   * observer that returns a promise is busy until that settles: no promise settles within `World.advance`. What an observer
-   * throws comes out of the call that lets time pass, and the world is of no use after it.
+   * Calls an observer with the full peer list after each change, like `Node.observe`. The
+   * subscription survives restarts.
    *
-   * @returns Ends it.
+   * An observer that returns a promise is not called again until it settles, which cannot happen
+   * during `World.advance`. An exception from an observer propagates out of the call that advances
+   * time and leaves the world unusable.
+   *
+   * @returns A function that unsubscribes the observer.
    */
   observe(observer: Observer): () => void;
 }
 
-/** What a {@link Member} begins with. */
 export interface MemberOptions {
   readonly index: number;
   readonly name: string;
@@ -59,11 +61,11 @@ export interface MemberOptions {
 
 interface Follower {
   readonly observer: Observer;
-  /** Ends it in the process that runs. */
+  /** Unsubscribes from the current process. */
   end: () => void;
 }
 
-/** A node of a world: a slot of the cluster, and who follows it. */
+/** A cluster slot together with its observers. */
 export class Member implements WorldNode {
   readonly index: number;
   readonly name: string;
@@ -71,7 +73,7 @@ export class Member implements WorldNode {
   readonly #participates: boolean;
   readonly #followers = new Set<Follower>();
 
-  /** Takes the next slot; no process runs. */
+  /** Allocates the next slot without starting a process. */
   constructor(cluster: Cluster, { index, name, clusterName, participates }: MemberOptions) {
     this.#cluster = cluster;
     this.#participates = participates;
@@ -80,7 +82,6 @@ export class Member implements WorldNode {
     cluster.slot({ name, clusterName });
   }
 
-  /** What runs. */
   get process(): MemberProcess | undefined {
     return this.#cluster.running(this.index);
   }

@@ -1,7 +1,8 @@
 /**
- * Fuzzes every decoder of the wire: `deno task fuzz [--inputs N] [--seed S] [--target NAME]`. N inputs a target, one million by default;
- * with NAME only the target of that name, or all whose names begin with that word, such as `scuttlebutt`. Ends with status 1 at the first
- * failure, and prints the input and the command that repeats it.
+ * Fuzzes every wire decoder: `deno task fuzz [--inputs N] [--seed S] [--target NAME]`. Each target
+ * gets N inputs, one million by default. NAME selects one target, or all that begin with that word,
+ * such as `scuttlebutt`. The first failure prints the input and a command to reproduce it, and
+ * exits with status 1.
  */
 import { encodeHex } from "@std/encoding";
 import process from "node:process";
@@ -12,7 +13,7 @@ import { raftTargets } from "../raft/wire/_harness_fuzz.ts";
 import { help, understood, usage, whole } from "./usage.ts";
 import { seeded } from "../kit/pure/_harness_seeded.ts";
 
-/** An input that takes longer of a processor is a failure: all of them are small. */
+/** CPU time limit for one input. All inputs are small, so exceeding it is a failure. */
 const MAX_INPUT_MS = 2_000;
 
 interface Counts {
@@ -39,7 +40,7 @@ function fuzz(target: FuzzTarget, { inputs, seed }: { inputs: number; seed: numb
     try {
       if (target.run(bytes, random)) accepted += 1;
       const elapsedMs = performance.now() - start;
-      // A busy machine keeps a small input waiting, too.
+      // Wall time alone would fail small inputs on a busy machine.
       if (elapsedMs > MAX_INPUT_MS && cpuMs(used) > MAX_INPUT_MS) {
         throw new Error(`It took ${Math.round(elapsedMs)} ms`);
       }
@@ -78,7 +79,7 @@ if (targets.length === 0) {
     }: current value is ${values.target}`,
   );
 }
-// Refusals are errors by the million: their stacks would be most of the time.
+// Millions of inputs are rejected, and capturing their stacks would dominate the run time.
 Error.stackTraceLimit = 0;
 console.log(`seed ${seed}, ${inputs} inputs a target`);
 console.log(

@@ -1,7 +1,8 @@
 /**
- * `deno task ok`: the whole gate. Every step runs, so that one run shows all that is wrong; the exit code is non-zero if any failed.
+ * `deno task ok` runs all checks. It continues after a failure, and exits non-zero if any failed.
  *
- * `--tested`: `deno task test deno` has just passed, so of the tests only the examples of the docs are run.
+ * Pass `--tested` after `deno task test deno` has passed, to skip all tests except the doc
+ * examples.
  *
  * @module
  */
@@ -18,7 +19,7 @@ function command(...args: readonly string[]): () => Promise<boolean> {
   return async () => await exitCode(Deno.execPath(), args) === 0;
 }
 
-/** The Go programs that this library is compared with and talks to; left out where there is no Go. */
+/** Checks the Go programs used for comparison and interoperability. Skipped without Go. */
 async function goPrograms(): Promise<boolean> {
   let go: string;
   try {
@@ -37,7 +38,7 @@ async function goPrograms(): Promise<boolean> {
   return passed;
 }
 
-/** Both manifests must offer the same modules: JSR reads one, npm the other, which names what `deno task build` makes of them. */
+/** The JSR and npm manifests must export the same modules, as source and as build output. */
 async function manifestsAgree(): Promise<boolean> {
   const built = Object.entries(exports).map(([name, source]) => {
     const path = source.slice(2, -3);

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** Two halves that hear each other only through one node in the middle; or a ring, in which each hears its neighbours alone. */
+/** Connects two halves through a single node, or connects each node only to its ring neighbours. */
 export const bridge: Fault<WeatherSite> = {
   name: "bridge",
   draw: (random, { nodes, longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between, oneOf } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** Links hold everything back for a while, then deliver all of it at once, in order; now and then. */
+/** Links intermittently hold all traffic, then deliver it at once and in order. */
 export const clogging: Fault<WeatherSite> = {
   name: "clogging",
   weight: 2,
@@ -11,7 +11,7 @@ export const clogging: Fault<WeatherSite> = {
       node: between(random, 0, nodes - 1),
       // One other node, or all.
       other: between(random, 0, 1) === 0 ? between(random, 0, nodes - 1) : -1,
-      // Both ways, what it says, or what it hears.
+      // Both directions, outbound only or inbound only.
       ways: between(random, 0, 2),
       holdMs: between(random, 50, oneOf(random, [500, 3000, longestMs >> 2])),
       openMs: between(random, 10, oneOf(random, [100, 3000])),

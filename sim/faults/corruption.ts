@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** A share of packets arrives changed or cut short. */
+/** Corrupts or truncates a fraction of packets. */
 export const corruption: Fault<WeatherSite> = {
   name: "corruption",
   draw: (random, { longestMs }) => ({

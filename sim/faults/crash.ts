@@ -2,7 +2,8 @@ import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
 /**
- * A process dies, perhaps between two effects of one step; it comes back at once, late or never, where it was or elsewhere.
+ * Crashes a process, possibly between two effects of one step. It restarts immediately, later or
+ * never, at the same or a new address.
  */
 export const crash: Fault = {
   name: "crash",

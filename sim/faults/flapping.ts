@@ -19,7 +19,8 @@ export const flapping: Fault<WeatherSite> = {
     const start = cluster.now;
     return cluster.network.skies.begin({
       cut: true,
-      // Cut off for as long as a suspicion lasts it believes all others dead, and says so when it is back.
+      // A node isolated for a whole suspicion timeout declares all peers dead, and gossips that
+      // when it reconnects.
       covers: (from, to) =>
         (from === node || to === node) && (cluster.now - start) % periodUs < downUs,
     });

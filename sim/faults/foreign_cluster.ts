@@ -1,10 +1,10 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** As long as the name of the main cluster: only the letters tell them apart. */
+/** Has the same length as the main cluster's name, so comparing lengths is not enough. */
 const FOREIGN = "mis";
 
-/** Nodes of another cluster on the same network, with seeds of this one, one of them at an address that was used here. */
+/** Starts nodes of another cluster with this cluster's seeds. One reuses an address from it. */
 export const foreignCluster: Fault = {
   name: "foreignCluster",
   draw: (random, { nodes }) => ({

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** As many as a large cluster is to begin with; more only take time. */
+/** The initial size of a large cluster. More nodes would only slow the run. */
 const MOST = 60;
 
 /** Many new nodes start at one instant. */

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** Some packets are heard a second time up to minutes later, when their sender, their receiver or their news are of a former life. */
+/** Redelivers packets up to minutes later, when they may refer to a previous generation. */
 export const latePackets: Fault<WeatherSite> = {
   name: "latePackets",
   draw: (random, { longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** A node says goodbye; perhaps it comes back. */
+/** A node leaves gracefully and may rejoin. */
 export const leave: Fault = {
   name: "leave",
   weight: 2,

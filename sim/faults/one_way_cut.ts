@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** One node does not hear another one, which hears it. */
+/** Blocks traffic between two nodes in one direction. */
 export const oneWayCut: Fault<WeatherSite> = {
   name: "oneWayCut",
   draw: (random, { nodes, longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, listOf, type WeatherSite } from "../fault.ts";
 
-/** The network falls into parts of any shape: 2 to 4 groups, which do not hear each other. */
+/** Partitions the network into 2 to 4 arbitrary groups. */
 export const partition: Fault<WeatherSite> = {
   name: "partition",
   weight: 3,

@@ -10,7 +10,8 @@ export const pause: Fault = {
     details: {
       node: between(random, 0, nodes - 1),
       pauseMs: between(random, 2000, oneOf(random, [5000, 30_000])),
-      // As in one that swaps or collects garbage: some wake up just long enough to believe what they missed.
+      // As with swapping or garbage collection, some resume just long enough to process stale
+      // updates.
       awakeMs: between(random, 10, oneOf(random, [50, 300, 10_000])),
       times: between(random, 1, oneOf(random, [3, 12])),
     },

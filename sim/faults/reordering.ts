@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** Packets overtake each other: each waits a while of its own. */
+/** Reorders packets by delaying each independently. */
 export const reordering: Fault<WeatherSite> = {
   name: "reordering",
   draw: (random, { longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** All nodes restart, one after the other, politely or not, as in a deployment. */
+/** Restarts all nodes in turn, gracefully or by crashing them. */
 export const rollingRestart: Fault = {
   name: "rollingRestart",
   draw: (random) => ({

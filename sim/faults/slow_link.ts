@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** What one node sends and receives has to pass a narrow line, and queues. */
+/** Limits one node's bandwidth in both directions, so its traffic queues. */
 export const slowLink: Fault<WeatherSite> = {
   name: "slowLink",
   draw: (random, { nodes, longestMs }) => ({

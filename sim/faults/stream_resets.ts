@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** A share of streams is reset in mid-stream, requests and answers alike. */
+/** Resets a fraction of streams during the request or the response. */
 export const streamResets: Fault = {
   name: "streamResets",
   draw: (random, { longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** A node declares that it is about to go, and stays. */
+/** A node announces the `terminating` state but keeps running. */
 export const terminating: Fault = {
   name: "terminating",
   draw: (random, { nodes }) => ({

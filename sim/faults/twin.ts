@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** A second node with the name of a first one runs for a while. */
+/** Temporarily runs a second node with a duplicate name. */
 export const twin: Fault = {
   name: "twin",
   draw: (random, { nodes, longestMs }) => ({

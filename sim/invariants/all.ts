@@ -6,7 +6,9 @@ import { observerLatest } from "./observer_latest.ts";
 import { shardersAgree } from "./sharders_agree.ts";
 import { viewWellFormed } from "./view_well_formed.ts";
 
-/** The invariants of any protocol that hold at every step. Those of the end are in `play.ts`. */
+/**
+ * Protocol-independent invariants checked at every step. Final checks are in `campaign/play.ts`.
+ */
 export const invariants: readonly Invariant[] = Object.freeze([
   viewWellFormed,
   observerLatest,

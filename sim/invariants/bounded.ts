@@ -4,7 +4,7 @@ import { ViolationError } from "../violation.ts";
 /** Bytes of one node in a push/pull: its record and its state, with a name of a few letters. */
 const RECORD_BYTES = 300;
 
-/** What a node holds and sends grows with the names there were, not with what was said about them. */
+/** A node's state and message sizes grow with the number of node names, not of updates. */
 export function bounded(): Watcher {
   const names = new Map<string, Set<string>>();
   const fail = (detail: string): never => {
@@ -19,7 +19,7 @@ export function bounded(): Watcher {
       const { alive, suspect, dead, left, queuedBroadcasts } = life.stats;
       const records = alive + suspect + dead + left;
       if (records > count) fail(`${life.name} holds ${records} records of ${count} names`);
-      // News of a member, its own refutations, and its state.
+      // Allows for a membership update, a refutation and a state change.
       if (queuedBroadcasts > 2 * count + 1) {
         fail(`${life.name} holds ${queuedBroadcasts} broadcasts about ${count} names`);
       }

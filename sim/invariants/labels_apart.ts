@@ -2,7 +2,7 @@ import type { Watcher } from "../observation.ts";
 import { gained } from "../view_change.ts";
 import { ViolationError } from "../violation.ts";
 
-/** Nobody lists a node that never belonged to its own cluster. */
+/** No view contains a node from another cluster. */
 export function labelsApart(): Watcher {
   const clusters = new Map<string, Set<string>>();
   return {
@@ -12,7 +12,7 @@ export function labelsApart(): Watcher {
     },
     viewed(viewer, change) {
       const own = clusters.get(viewer.clusterName);
-      // What it listed before was looked at before.
+      // Existing peers have already been checked.
       for (const { name } of gained(change)) {
         if (own?.has(name)) continue;
         throw new ViolationError(

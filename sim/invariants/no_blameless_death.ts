@@ -3,7 +3,7 @@ import type { Life, Watcher } from "../observation.ts";
 import { lost } from "../view_change.ts";
 import { ViolationError } from "../violation.ts";
 
-/** The longest sleep that faults inflict: so long, at each end, old news may wait in one who sleeps. */
+/** The longest injected pause. A stale update can wait this long at both sender and receiver. */
 const LONGEST_SLEEP_MS = 30_000;
 
 interface Sleep {
@@ -12,8 +12,9 @@ interface Sleep {
 }
 
 /**
- * A node that is alive, awake, reachable and alone of its name is lost from nobody's view: what others slept through is held against
- * nobody. Whatever else could explain it must be longer ago than any news of it can live. Those who sleep later have no old news.
+ * A running, reachable node with a unique name stays in every view, even if other nodes pause. A
+ * removal is a violation only once every possible cause is older than the lifetime of an update.
+ * Pauses that begin after that cannot preserve stale updates.
  */
 export function noBlamelessDeath({ facts, bounds }: InvariantContext): Watcher {
   const sleeps: Sleep[] = [];
@@ -27,7 +28,7 @@ export function noBlamelessDeath({ facts, bounds }: InvariantContext): Watcher {
     sleeps.some((sleep) => sleep.from < to && sleep.to > from);
   const explained = (life: Life, nodes: number): boolean => {
     const since = Math.max(life.startedAt, facts.excusedAt(life.slot));
-    // Somebody may be wrong about a node only if there ever was a reason.
+    // A stale update can exist only if the node was ever affected by a fault.
     const wrongMs = since > life.startedAt ? bounds.wrongMs(nodes) : 0;
     const newsUs = (bounds.blameMs(nodes) + wrongMs) * 1000;
     if (since > facts.now - newsUs) return true;

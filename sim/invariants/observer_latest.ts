@@ -1,7 +1,7 @@
 import type { Watcher } from "../observation.ts";
 import { ViolationError } from "../violation.ts";
 
-/** When a change is over, an observer was told of the list as it is now, last. */
+/** After each change, the last notification to an observer contains the current view. */
 export function observerLatest(): Watcher {
   return {
     viewed(life, { peers }) {

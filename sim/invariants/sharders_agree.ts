@@ -3,15 +3,15 @@ import type { Life, Watcher } from "../observation.ts";
 import { ViolationError } from "../violation.ts";
 
 const KEYS: readonly string[] = ["a", "user:42", "zürich", "key/7", ""];
-/** Views of at most so many peers are compared at every change. */
+/** Views up to this size are compared on every change. */
 const SMALL_VIEW = 64;
-/** Of larger ones every so many changes one is: a sharder made anew takes time in proportion to the view. */
+/** Sampling interval for larger views, since building a sharder is linear in the view. */
 const EVERY = 16;
 
-/** Views whose owners are remembered: while news spreads, many nodes come to the same few. All of a world have one algorithm. */
+/** Size of the owner cache. Many nodes pass through the same views, and all use one algorithm. */
 const REMEMBERED = 64;
 
-/** Equal views give equal owners, by whatever way a sharder came to its view. */
+/** Sharders with equal views choose the same owners, whatever views they had before. */
 export function shardersAgree(): Watcher {
   let changes = 0;
   const known = new Map<string, readonly string[]>();
@@ -34,7 +34,7 @@ export function shardersAgree(): Watcher {
 }
 
 /**
- * Compares the owners of some keys with those of a sharder made anew.
+ * Compares the owners of sample keys with those from a newly built sharder.
  *
  * @throws {ViolationError} When they differ.
  */
@@ -55,7 +55,7 @@ function ownersAnew({ sharder: { algorithm }, peers }: Life): readonly string[] 
   return ownersOf(sharder(algorithm, peers));
 }
 
-/** For each key who would be asked to read it, then who to write it. */
+/** Returns the read owners and then the write owners of each key. */
 function ownersOf(of: Sharder): readonly string[] {
   const { peers } = of;
   const readers = Math.min(2, peers.length);

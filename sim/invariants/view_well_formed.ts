@@ -4,15 +4,15 @@ import type { Life, ViewChange, Watcher } from "../observation.ts";
 import { differing } from "../view_change.ts";
 import { ViolationError } from "../violation.ts";
 
-/** The last list of a life that was looked at, and what it says of the life itself. */
+/** The last checked view of a process, and its own entry in that view. */
 interface Seen {
   readonly peers: readonly Peer[];
   readonly self: Peer;
 }
 
 /**
- * A view is frozen, sorted by name without doubles, and has the node itself in it once, as it is. What it shares with the list before,
- * which was well formed, is not looked at again.
+ * A view is frozen, sorted by name, free of duplicates, and has one accurate entry for the local
+ * node. Only the range that changed is checked.
  */
 export function viewWellFormed(): Watcher {
   const seen = new WeakMap<Life, Seen>();
@@ -26,7 +26,7 @@ export function viewWellFormed(): Watcher {
       const last = seen.get(life);
       const known = last?.peers === change.before ? last : undefined;
       const { start, shared } = known === undefined ? { start: 0, shared: 0 } : differing(change);
-      // The first peer that is shared again stands behind one that is not.
+      // Include the first peer of the common suffix, since its predecessor changed.
       const end = Math.min(peers.length, peers.length - shared + 1);
       for (let i = Math.max(1, start); i < end; i++) {
         if (compareNames(peers[i - 1]!.name, peers[i]!.name) < 0) continue;
@@ -41,7 +41,7 @@ export function viewWellFormed(): Watcher {
   };
 }
 
-/** The one peer that says it is the node itself; `undefined`: there is none, or several. */
+/** Returns the peer marked as the local node, or `undefined` unless there is exactly one. */
 function selfOf(
   { before, peers }: ViewChange,
   { known, start, shared }: {
@@ -53,7 +53,7 @@ function selfOf(
   const within = (list: readonly Peer[]): Peer[] =>
     list.slice(start, list.length - shared).filter(({ self }) => self);
   const found = within(peers);
-  // Where it did not stand among those that changed, it still stands.
+  // An entry outside the changed range is still present.
   if (known !== undefined && within(before).length === 0) found.push(known.self);
   return found.length === 1 ? found[0] : undefined;
 }

@@ -1,36 +1,36 @@
 import type { Prng } from "../../kit/pure/prng.ts";
 
-/** One disturbance of the network, as long as it lasts. What several do to one packet adds up. */
+/** An active network fault. The effects of several faults on one packet accumulate. */
 export interface Weather {
-  /** The slots whose silence it explains; `undefined`: all. */
+  /** The slots that this fault may make unreachable; `undefined` means all. */
   readonly touches?: ReadonlySet<number>;
   /** Which direction between two slots it affects; default: all. */
   readonly covers?: (from: number, to: number) => boolean;
-  /** Nothing passes. */
+  /** Whether all traffic is dropped. */
   readonly cut?: boolean;
   /** Share of packets lost; streams are held up by as many retransmissions. */
   readonly loss?: number;
   /** Share of packets that arrive twice. */
   readonly duplicates?: number;
-  /** Added to the way of each packet and of each piece of a stream, microseconds. */
+  /** Extra latency of each packet and stream chunk, in microseconds. */
   readonly delayUs?: (random: Prng) => number;
   /** Share of packets of which a copy arrives again, much later. */
   readonly echoes?: number;
-  /** How much later, microseconds. */
+  /** Delay of that copy, in microseconds. */
   readonly echoUs?: (random: Prng) => number;
   /** Share of packets that arrive changed or cut short. */
   readonly corrupts?: number;
   /** Share of streams that are reset in mid-stream. */
   readonly resets?: number;
-  /** The instant before which nothing arrives that is sent now, microseconds; then all does at once, in order. */
+  /** Holds traffic until this time, in microseconds, then delivers it at once and in order. */
   readonly heldUntilUs?: (now: number) => number;
-  /** Bytes that pass in a second from one slot to another; what is behind waits. */
+  /** Bandwidth between two slots. Excess traffic queues. */
   readonly bytesPerSecond?: number;
 }
 
-/** What all weather together does to one packet or stream. */
+/** The combined effect of all active faults on one packet or stream. */
 export interface Fate {
-  /** Nothing passes. */
+  /** Whether all traffic is dropped. */
   readonly cut: boolean;
   /** Share lost. */
   readonly loss: number;
@@ -38,9 +38,9 @@ export interface Fate {
   readonly duplicates: number;
   /** Microseconds added. */
   readonly delayUs: number;
-  /** Microseconds within which it does not arrive. */
+  /** Minimum time until delivery, in microseconds. */
   readonly heldUs: number;
-  /** Microseconds after which it is heard once more; 0: never. */
+  /** Microseconds until a late duplicate arrives, or 0 for none. */
   readonly echoUs: number;
   /** Whether it is corrupted. */
   readonly corrupted: boolean;
@@ -48,7 +48,7 @@ export interface Fate {
   readonly resets: number;
 }
 
-/** What fair weather does: nothing. */
+/** The effect of a healthy network. */
 export const FAIR: Fate = Object.freeze({
   cut: false,
   loss: 0,
@@ -60,10 +60,10 @@ export const FAIR: Fate = Object.freeze({
   resets: 0,
 });
 
-/** So many packets that were held back for one receiver are a burst. */
+/** Number of held packets for one receiver that counts as a burst. */
 const BURST = 3;
 
-/** The weather now, and whose silence the weather so far explains. */
+/** Tracks the active network faults, and when each slot was last affected by one. */
 export class Skies {
   readonly #random: Prng;
   readonly #now: () => number;
@@ -73,24 +73,22 @@ export class Skies {
   readonly #held = new Map<number, { readonly until: number; packets: number }>();
   #allTouchedAt = -Infinity;
 
-  /** Begins fair. */
   constructor(random: Prng, now: () => number) {
     this.#random = random;
     this.#now = now;
   }
 
-  /** Whether there is any weather. */
   get fair(): boolean {
     return this.#active.size === 0;
   }
 
-  /** Whether some directions are cut. */
+  /** Whether any link is partitioned. */
   get parted(): boolean {
     for (const { cut } of this.#active) if (cut) return true;
     return false;
   }
 
-  /** Begins a disturbance; what it returns ends it. */
+  /** Starts a fault and returns a function that ends it. */
   begin(weather: Weather): () => void {
     this.#active.add(weather);
     return () => {
@@ -100,7 +98,7 @@ export class Skies {
     };
   }
 
-  /** Ends all. */
+  /** Ends all faults. */
   clear(): void {
     for (const weather of [...this.#active]) {
       this.#active.delete(weather);
@@ -109,7 +107,7 @@ export class Skies {
     this.#busyUntil.clear();
   }
 
-  /** Explains the silence of slots up to an instant, which may lie ahead. */
+  /** Records that slots may be unreachable until a given time, possibly in the future. */
   touch(slots: ReadonlySet<number> | undefined, at: number): void {
     if (slots === undefined) this.#allTouchedAt = Math.max(this.#allTouchedAt, at);
     else {
@@ -119,7 +117,7 @@ export class Skies {
     }
   }
 
-  /** The last instant at which the weather explains the silence of a slot. */
+  /** Returns the last time at which a network fault may have made a slot unreachable. */
   touchedAt(slot: number): number {
     for (const { touches } of this.#active) {
       if (touches === undefined || touches.has(slot)) return this.#now();
@@ -128,7 +126,7 @@ export class Skies {
     return Math.min(at, this.#now());
   }
 
-  /** Whether a direction is cut now. */
+  /** Whether traffic in one direction is currently blocked. */
   cut(from: number, to: number): boolean {
     for (const { cut, covers } of this.#active) {
       if (cut && (covers === undefined || covers(from, to))) return true;
@@ -136,7 +134,7 @@ export class Skies {
     return false;
   }
 
-  /** What happens to one packet, or one piece of a stream, of some bytes. */
+  /** Computes the effect on one packet or stream chunk of the given size. */
   fate(from: number, to: number, bytes: number): Fate {
     if (this.#active.size === 0) return FAIR;
     const random = this.#random;
@@ -186,7 +184,7 @@ export class Skies {
     const held = this.#held.get(to);
     if (held?.until === until) held.packets++;
     else this.#held.set(to, { until, packets: 1 });
-    // It may last longer than the weather.
+    // The delay may outlast the fault.
     this.touch(touches, until);
     return until - now;
   }

@@ -1,10 +1,11 @@
 /**
- * `deno task sim:ci`: plays, of each protocol, what was found before and fresh seeds that follow from the commit, looks for each planted
- * bug, sends many names through a small cluster, plays whole clusters as shipped, and compares the traces of some seeds between the
- * runtimes. All cores share the work. The last line is what CI sums.
+ * `deno task sim:ci` runs each protocol's regression cases, new seeds derived from the commit, and
+ * planted bugs. It also runs a churn test and whole-cluster simulations, and compares traces across
+ * runtimes. It uses all cores, and CI parses its last line.
  *
- * Only fresh seeds differ from commit to commit. Each planted bug is looked for from a seed on that is known to show it: no commit fails
- * by bad luck, and the time goes to fresh seeds. How many seeds it takes from anywhere is measured by `deno task sim --planted`.
+ * Only the new seeds vary between commits. The search for each planted bug starts at a seed known
+ * to expose it, which keeps it fast and reliable. `deno task sim --planted` measures how many seeds
+ * a search needs from any starting point.
  *
  * @module
  */
@@ -22,16 +23,18 @@ import { help } from "../usage.ts";
 
 /** Fresh seeds of a protocol; all others have {@link SITUATION_SEEDS}. */
 const FRESH: ReadonlyMap<string, number> = new Map([["scuttlebutt", 500]]);
-/** The rarest situations occur in one run of fifty: so many times as many seeds are played again until all did. */
+/**
+ * Limit on extra batches of seeds run to reach every situation. The rarest occur in 1 run of 50.
+ */
 const MORE = 5;
-/** The few worlds of hundreds of nodes that are drawn take up to minutes each: here they are of so many. */
+/** Caps the cluster size, because a run with hundreds of nodes can take minutes. */
 const MOST_NODES = 60;
-/** Names that come and go. */
+/** Number of node names in the churn test. */
 const NAMES = 10_000;
-/** Seeds of whole clusters: always the same, as few have been played yet. `deno task sim:cluster` plays others. */
+/** Whole-cluster seeds are fixed. `deno task sim:cluster` runs others. */
 const CLUSTERS = 35;
 
-/** Another commit plays other seeds; the same one plays them again. */
+/** Derives the first seed from the commit, so that a rerun uses the same seeds. */
 async function baseSeed(): Promise<number> {
   const { success, stdout } = await new Deno.Command("git", {
     args: ["rev-parse", "HEAD"],
@@ -48,13 +51,13 @@ async function baseSeed(): Promise<number> {
   return base;
 }
 
-/** What a job is about: the parts whose time is told. */
+/** Returns a job's category in the timing report. */
 function partOf(job: Job): string {
   if (job.kind === "clusters") return "whole clusters";
   return job.kind === "names" ? `${job.names} names` : `${job.protocol} ${job.kind}`;
 }
 
-/** Fresh seeds, from a base on; `more`: how often there were as many before. */
+/** Builds a batch of new seeds. `more` is the number of earlier batches. */
 function freshSeeds({ name }: AnyProtocol, base: number, more = 0): readonly Job[] {
   const count = FRESH.get(name) ?? SITUATION_SEEDS;
   const playing = { protocol: name, announced: false, mostNodes: MOST_NODES };
@@ -74,7 +77,7 @@ function jobsOf(protocol: AnyProtocol, base: number): readonly Job[] {
   return jobs;
 }
 
-/** The traces of some seeds, as each runtime has them. */
+/** Collects the trace hashes of sample seeds on each runtime. */
 async function traces(): Promise<ReadonlyMap<string, string>> {
   await packages();
   const found = new Map<string, string>();

@@ -1,9 +1,15 @@
 /**
- * Plays worlds with faults: `deno task sim --protocol swim --seeds N [--from S] [--nodes N | --most-nodes N] [--bug NAME] [--json FILE]
- * [--workers N] [--resume FILE] [--quiet]`, or one of them again: `deno task sim --protocol swim --seed S --replay [--nodes N] [--bug NAME]
- * [--only IDS] [--keep-nodes N] [--quiet-at MS]`, or what was found before: `deno task sim --protocol swim --regression`, of which one
- * entry: `--replay --entry I`. Exit codes: 0 fine, 1 safety, 2 usage, 3 liveness, 4 not deterministic, 5 a situation never occurred in
- * 300 seeds or more, 6 a crash of the simulator.
+ * Runs protocol simulations: `deno task sim --protocol swim`, followed by one of:
+ *
+ * - A campaign: `--seeds N [--from S] [--nodes N | --most-nodes N] [--bug NAME] [--json FILE]
+ *   [--workers N] [--resume FILE] [--quiet]`
+ * - One seed: `--seed S --replay [--nodes N] [--bug NAME] [--only IDS] [--keep-nodes N] [--quiet-at
+ *   MS]`
+ * - All stored regression cases: `--regression`
+ * - One regression case: `--replay --entry I`
+ *
+ * Exit codes: 0 success, 1 safety violation, 2 usage error, 3 liveness violation, 4 nondeterminism,
+ * 5 a required situation never occurred in 300 seeds or more, 6 simulator crash.
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
@@ -61,7 +67,7 @@ function whole(name: string, text: string, least = 0): number {
 }
 
 const REPLAYED = ["seed", "nodes", "most-nodes", "bug", "only", "keep-nodes", "quiet-at"];
-/** What can be asked for, and the flags that go with it besides `--protocol`. */
+/** The modes, and the flags that each accepts besides `--protocol`. */
 const FLAGS: Readonly<Record<string, readonly string[]>> = {
   "--report": [],
   "--planted": ["bug", "from", "rounds", "record", "workers", "resume"],
@@ -111,7 +117,7 @@ try {
   process.exit(EXIT.crash);
 }
 
-/** What the command line names exists, or it is a matter of usage. */
+/** Reports an unknown name on the command line as a usage error. */
 function known<T>(find: () => T): T {
   try {
     return find();
@@ -177,7 +183,7 @@ async function replay(): Promise<void> {
   process.exit(violation.kind === "safety" ? EXIT.safety : EXIT.liveness);
 }
 
-/** The plan of a seed, or one that was found before. */
+/** Returns the plan of a seed or of a stored regression case. */
 async function planAsked(protocol: AnyProtocol): Promise<Plan> {
   if (!values.regression) {
     return draw(protocol, { ...sizes, seed: whole("seed", values.seed ?? "1") });
@@ -212,7 +218,7 @@ function jobs(): readonly Job[] {
     usage(`Cannot simulate as seeds must be safe integers: the last would be ${from} + ${count}`);
   }
   const seeds = { ...playing, ...sizes, kind: "seeds", from, count } as const;
-  // The first failure ends it: that is one job.
+  // Stopping at the first failure requires a single job.
   return bug === undefined ? seedJobs(seeds, workers) : [{ ...seeds, bug: bug.name }];
 }
 

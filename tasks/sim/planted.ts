@@ -1,6 +1,7 @@
 /**
- * `deno task sim --planted [--protocol P] [--from S] [--rounds N] [--bug NAMES] [--record]`: plants each bug into a copy of the
- * protocol and counts the seeds until an invariant tells. `--record` notes which seed does so soonest: where CI begins to look.
+ * `deno task sim --planted [--protocol P] [--from S] [--rounds N] [--bug NAMES] [--record]` plants
+ * each bug in a copy of the protocol and counts the seeds until an invariant fails. `--record`
+ * saves the seed that exposes it soonest, where CI starts its search.
  *
  * @module
  */
@@ -16,17 +17,17 @@ import { doRest } from "./kept.ts";
 export interface HuntAllOptions {
   /** The first seed. */
   readonly from: number;
-  /** How often each bug is looked for. */
+  /** Number of searches for each bug. */
   readonly rounds: number;
-  /** Bugs looked for at a time. @default {one a core} */
+  /** Number of concurrent searches. @default {one per core} */
   readonly workers?: number;
   /** See `DoRestOptions`. */
   readonly file?: string | undefined;
-  /** Told of each bug. */
+  /** Called with the result for each bug. */
   readonly say: (line: string) => void;
 }
 
-/** Looks for bugs. */
+/** Searches for planted bugs. */
 export async function huntAll(
   protocol: AnyProtocol,
   bugs: readonly PlantedBug[],
@@ -51,12 +52,12 @@ const RECORDED = new URL("../../sim/planted/seeds.json", import.meta.url);
 /** Seeds known to show a planted bug, by protocol and bug. */
 type Recorded = { readonly [protocol: string]: { readonly [bug: string]: number } };
 
-/** The seeds that `--record` noted. Where the protocol changed since, a bug may show some seeds later. */
+/** Reads the seeds saved by `--record`. After a protocol change, a bug may need a few more. */
 export async function recordedSeeds(): Promise<Recorded> {
   return JSON.parse(await readFile(RECORDED, "utf8")) as Recorded;
 }
 
-/** Notes the seeds that showed bugs soonest. Those of other bugs stay. */
+/** Saves the seeds that exposed bugs soonest, keeping the entries of other bugs. */
 export async function record({ name }: AnyProtocol, found: readonly Caught[]): Promise<void> {
   const all = await recordedSeeds();
   const seeds = { ...all[name] };
@@ -64,7 +65,7 @@ export async function record({ name }: AnyProtocol, found: readonly Caught[]): P
   await writeFile(RECORDED, `${JSON.stringify({ ...all, [name]: seeds }, null, 2)}\n`);
 }
 
-/** The lines that close a hunt; the last one is what CI sums. */
+/** Formats the summary. CI parses its last line. */
 export function summaryOf(found: readonly Caught[]): readonly string[] {
   const caught = found.filter((each) => each.caught).length;
   return [
@@ -73,7 +74,7 @@ export function summaryOf(found: readonly Caught[]): readonly string[] {
   ];
 }
 
-/** A hunt as a Markdown table. */
+/** Formats the results as a Markdown table. */
 export function markdownOf(bugs: readonly PlantedBug[], found: readonly Caught[]): string {
   const lines = [
     "| planted bug | what is wrong | median seeds | rounds | told by |",
