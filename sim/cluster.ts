@@ -21,31 +21,31 @@ export interface ClusterOptions {
   readonly maxJoinPeers?: number;
   /** @default {1} */
   readonly minClusterSize?: number;
-  /** Packets that a process which sleeps lets wait. @default {1024} */
+  /** Maximum packets queued for a paused process. @default {1024} */
   readonly maxWaitingPackets?: number;
   /** See {@link NetworkOptions.checksummed}. */
   readonly checksummed?: NetworkOptions["checksummed"];
 }
 
-/** A machine: processes come and go on it. */
+/** A machine, which runs at most one process at a time. */
 export interface Slot {
   readonly index: number;
   name: string;
   clusterName: string;
-  /** Of the process, or of the last one. */
+  /** The address of the current or most recent process. */
   address: Address;
   process: MemberProcess | undefined;
-  /** How far its wall clock is off. */
+  /** Offset of the wall clock. */
   wallOffsetMs: number;
-  /** Local milliseconds a real one. */
+  /** Local milliseconds per simulated millisecond. */
   clockRate: number;
-  /** Whom its discovery finds: slots of the same group; 0 finds all. */
+  /** Discovery returns the slots in the same group. Group 0 discovers all slots. */
   discoveryGroup: number;
   /** Whether the discovery lists addresses of processes that are gone. */
   staleDiscovery: boolean;
 }
 
-/** How a process starts. */
+/** Options for starting a process. */
 export interface StartOptions {
   /** `same`: the slot's last one. `new`: never used. Else this one. @default {"same"} */
   readonly address?: string;
@@ -61,7 +61,7 @@ export class Cluster implements Facts {
   readonly #livesOf = new Map<string, MemberProcess[]>();
   readonly #options: ClusterOptions;
   readonly #excusedAt = new Map<number, number>();
-  // What all should see, by cluster; forgotten when it changes.
+  // The expected view of each cluster, cached until membership changes.
   readonly #truth = new Map<string, readonly Peer[]>();
   readonly #states = new Map<number, PeerState>();
   #addresses = 0;
@@ -117,7 +117,6 @@ export class Cluster implements Facts {
     return this.slots[slot]?.process;
   }
 
-  /** Lets a watcher watch. */
   watch(watcher: Watcher): void {
     this.hub.add(watcher);
   }
@@ -138,7 +137,7 @@ export class Cluster implements Facts {
     return slot;
   }
 
-  /** Begins a process on a machine without one. It joins nobody yet. */
+  /** Starts a process on a free machine without joining it to the cluster. */
   start(index: number, options: StartOptions = {}): MemberProcess {
     const slot = this.slots[index]!;
     if (slot.process !== undefined) {
@@ -188,7 +187,7 @@ export class Cluster implements Facts {
     return process;
   }
 
-  /** What the discovery of a slot finds. */
+  /** Returns the addresses that a slot discovers. */
   discover(index: number): readonly Address[] {
     const { clusterName, discoveryGroup, staleDiscovery } = this.slots[index]!;
     const found: Address[] = [];
@@ -201,7 +200,7 @@ export class Cluster implements Facts {
     return found;
   }
 
-  /** Explains why a slot was not heard until now. */
+  /** Records that a fault may have made a slot unreachable until now. */
   excuse(slot: number): void {
     this.#excusedAt.set(slot, this.now);
   }
@@ -219,8 +218,8 @@ export class Cluster implements Facts {
   }
 
   /**
-   * Whether every process that runs, and does not leave, lists exactly those of its cluster that do, with address and state.
-   * Cheap where nothing changed since it was asked last.
+   * Whether every running process sees exactly the running members of its cluster, with correct
+   * addresses and states. Leaving processes are excluded. Cheap if nothing has changed.
    */
   converged(): boolean {
     if (!this.#dirty) return this.#disagreeing === undefined;
@@ -237,7 +236,7 @@ export class Cluster implements Facts {
     return true;
   }
 
-  /** One line about the first process that sees it differently. */
+  /** Describes the first process with an incorrect view. */
   disagreement(): string {
     for (const life of this.alive()) {
       if (life.phase !== "running" || this.#agrees(life)) continue;

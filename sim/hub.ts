@@ -3,7 +3,7 @@ import type { Ending, Life, Message, Packet, ViewChange, Watcher } from "./obser
 
 type Hooks = { [Hook in keyof Watcher]-?: NonNullable<Watcher[Hook]>[] };
 
-/** Tells all watchers; a hook that nobody has costs nothing. */
+/** Dispatches each event to the watchers that implement its hook. */
 export class Hub implements Required<Watcher> {
   readonly #hooks: Hooks = {
     started: [],
@@ -21,7 +21,7 @@ export class Hub implements Required<Watcher> {
     stepped: [],
   };
 
-  /** Adds a watcher: it hears of what happens from now on. */
+  /** Subscribes a watcher to future events. */
   add(watcher: Watcher): void {
     for (const hook of Object.keys(this.#hooks) as (keyof Watcher)[]) {
       const call = watcher[hook];

@@ -1,5 +1,5 @@
 /**
- * What a world tells those who watch it: invariants, counters of situations, recorders.
+ * The events and state that a simulation exposes to invariants, coverage counters and recorders.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { Address, GossipEffect, GossipStats } from "../gossip/strategy.ts";
 import type { Peer, PeerState } from "../shard/peer.ts";
 import type { Sharder } from "../shard/sharder.ts";
 
-/** One life of one process: what the world knows of it, not what others believe. */
+/** The actual state of one process, from its start to its exit. */
 export interface Life {
   /** Which machine it runs on, 0 and up. Faults of the network belong to slots. */
   readonly slot: number;
@@ -21,40 +21,37 @@ export interface Life {
   readonly clusterName: string;
   /** The generation that it started with. It may raise it. */
   readonly generation: number;
-  /** `leaving`: says goodbye; `ended`: the process is gone. */
+  /** `leaving` during a graceful leave, and `ended` after the process exits. */
   readonly phase: "running" | "leaving" | "ended";
-  /** Whether it sleeps: no timer fires, nothing is read. */
+  /** Whether the process is paused, so that it fires no timers and reads no input. */
   readonly paused: boolean;
-  /** What its monotonic clock reads. */
+  /** The reading of its monotonic clock. */
   readonly localMs: number;
   /** The instant of its start, microseconds. */
   readonly startedAt: number;
   /** The instant of its end; `Infinity` while it lives. */
   readonly endedAt: number;
-  /** What it believes. */
+  /** Its local view. */
   readonly peers: readonly Peer[];
   /** Its own state. */
   readonly state: PeerState;
-  /** Who owns what, as it sees it. */
+  /** Key ownership according to its view. */
   readonly sharder: Sharder;
-  /** Its core's numbers. */
+  /** Its core's statistics. */
   readonly stats: GossipStats;
-  /** What its recording observer was told last. */
+  /** The last view delivered to its recording observer. */
   readonly observed: readonly Peer[] | undefined;
   /** Operations begun that have not ended. */
   readonly pendingOperations: number;
 }
 
-/** How a life ended. */
+/** The reason that a process exited. */
 export type Ending = "crash" | "leave";
 
-/** A packet on its way. */
+/** A packet in flight. */
 export interface Packet {
-  /** Who sent it. */
   readonly from: Life;
-  /** Where to. */
   readonly to: Address;
-  /** What. */
   readonly bytes: Uint8Array;
   /** Whether the network changed or repeated it. */
   readonly tampered: boolean;
@@ -62,15 +59,12 @@ export interface Packet {
 
 /** A whole message on a stream. */
 export interface Message {
-  /** Who wrote it. */
   readonly from: Life;
-  /** Whether it opens the exchange or answers it. */
   readonly kind: "request" | "response";
-  /** What. */
   readonly bytes: Uint8Array;
 }
 
-/** What a life's view lost and gained. */
+/** A change in a process's view. */
 export interface ViewChange {
   /** The view before. */
   readonly before: readonly Peer[];
@@ -78,19 +72,19 @@ export interface ViewChange {
   readonly peers: readonly Peer[];
 }
 
-/** Watches a world. Whatever it throws ends the run. */
+/** Receives simulation events. An exception from any hook ends the run. */
 export interface Watcher {
   /** A process began. */
   started?(life: Life): void;
   /** A process ended. */
   ended?(life: Life, how: Ending): void;
-  /** A process fell asleep. */
+  /** A process was paused. */
   slept?(life: Life): void;
-  /** A process woke up. */
+  /** A process resumed. */
   woke?(life: Life): void;
   /** A process begins to leave. */
   leaving?(life: Life): void;
-  /** A view changed; observers were told. */
+  /** A view changed, and its observers have been notified. */
   viewed?(life: Life, change: ViewChange): void;
   /** A packet was sent. */
   sent?(packet: Packet): void;
@@ -98,29 +92,30 @@ export interface Watcher {
   delivered?(life: Life, packet: Packet): void;
   /** A stream message was handed to the network. */
   written?(message: Message): void;
-  /** An exchange ended for the one who opened it. */
+  /** An exchange ended for its initiator. */
   exchanged?(life: Life, outcome: "response" | "failed"): void;
   /** An effect that is none of the above. */
   effect?(life: Life, effect: GossipEffect): void;
-  /** A packet was dropped as the process that slept had too many waiting. */
+  /** A packet was dropped because a paused process's inbox was full. */
   overflowed?(life: Life): void;
   /** A step ended, its effects performed. */
   stepped?(life: Life): void;
 }
 
-/** The instant and the facts that watchers may ask for. */
+/** The actual state of the simulation, available to watchers. */
 export interface Facts {
   /** Microseconds since the beginning. */
   readonly now: number;
-  /** All lives so far, in order of start. */
+  /** All processes so far, in start order. */
   readonly lives: readonly Life[];
   /** Those of one name, in any cluster, in order of start. */
   livesOf(name: string): readonly Life[];
   /**
-   * The last instant, microseconds, at which something other than the stall of another process could explain that a slot was
-   * not heard: its own crash, sleep or clock, or the network. `-Infinity`: never; now: still.
+   * Returns the last time, in microseconds, that a slot was affected by a network fault or its own
+   * crash, pause or clock fault. It is the current time during a fault, and `-Infinity` if there
+   * was none.
    */
   excusedAt(slot: number): number;
-  /** The last instant, microseconds, at which a slot crashed, started, slept, or its clock went wrong; `-Infinity`: never; now: still. */
+  /** Like `excusedAt`, but counts only the slot's own crashes, starts, pauses and clock faults. */
   upsetAt(slot: number): number;
 }

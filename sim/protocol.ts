@@ -1,6 +1,5 @@
 /**
- * What the simulator has to know of a protocol: everything else in `sim/` is common to all. A protocol with a bug planted into it is
- * another value of the same shape.
+ * The interface between the simulator and a protocol, with or without a planted bug.
  *
  * @module
  */
@@ -13,47 +12,50 @@ import type { Plan } from "./campaign/plan.ts";
 import type { Outcome } from "./campaign/play.ts";
 import type { SituationCounter } from "./campaign/situations.ts";
 
-/** Settings of a protocol, as plain data: what a plan holds, prints and replays. */
+/** Protocol settings as plain data, so that plans can be printed and replayed. */
 export type Settings = { readonly [name: string]: string | number | boolean };
 
-/** How long things may take, by the settings of a run. */
+/** Time bounds derived from a run's settings. */
 export interface Bounds {
   /** From the end of all faults until every view is right, milliseconds. */
   recoveryMs(
     world: { readonly names: number; readonly rejoinIntervalMs: number },
   ): number;
-  /** From then on until nothing is left to be told, milliseconds. */
+  /** Time from convergence until the broadcast queues are empty. */
   drainMs(names: number): number;
-  /** How long something may have an effect on whether a node is believed alive, milliseconds, while nobody sleeps. */
+  /** Maximum time for which an event can affect failure detection, if no process pauses. */
   blameMs(nodes: number): number;
-  /** How long one who was wrong about a node, or missed that it objected, may keep that to itself, milliseconds. */
+  /** Maximum time before a node gossips a false suspicion, or one whose refutation it missed. */
   wrongMs(nodes: number): number;
 }
 
-/** What a protocol's watchers may know. */
+/** The inputs of a protocol's watchers. */
 export interface Scene {
-  /** Machines, processes, the network, and the truth about them. */
   readonly cluster: Cluster;
-  /** As drawn. */
+  /** The settings generated for this run. */
   readonly settings: Settings;
   /** Where situations are counted. */
   readonly situations: SituationCounter;
 }
 
-/** Watches a protocol, and may know of something that has to come to an end once all views are right. */
+/** A watcher that can also report work that must finish after convergence. */
 export interface ProtocolWatcher extends Watcher {
-  /** What is still under way, under the name of the invariant that it breaks if it never ends; `undefined`: nothing. */
+  /** Returns any unfinished work, with the invariant that it violates if it never finishes. */
   unsettled?(): { readonly invariant: string; readonly detail: string } | undefined;
 }
 
-/** What the charts of a protocol vary. */
+/** The parameters that a protocol's charts vary. */
 export interface ChartSettings {
-  /** The settings where others vary. */
+  /** The baseline settings. */
   readonly base: Settings;
-  /** How patient the failure detector is: what costs time when somebody dies, and spares the living. */
+  /** The failure detector setting that trades detection time against false positives. */
   readonly sensitivity: {
     readonly xLabel: string;
-    /** Why lines lie on each other where all notice a death. @default {nothing is said} */
+    /**
+     * An optional note on why the lines of the detection chart overlap.
+     *
+     * @default {nothing is said}
+     */
     readonly coincide?: string;
     readonly points: readonly {
       readonly line: string;
@@ -63,46 +65,50 @@ export interface ChartSettings {
   };
 }
 
-/** What plans are drawn from, and campaigns are judged by. */
+/** The inputs for generating plans and evaluating campaigns. */
 export interface Drawable {
   /** As on the command line and in plans. */
   readonly name: string;
-  /** What may go wrong. A new fault goes to the end: plans are drawn by position. */
+  /** The available faults. Append new ones, because seeds select them by position. */
   readonly faults: readonly Pick<Fault, "name" | "weight" | "draw">[];
-  /** What must occur in a campaign, or it has not tried much: names that the counter and the watchers count. */
+  /** The situations that a campaign must reach to have adequate coverage. */
   readonly situations: readonly string[];
-  /** Draws the settings of a run of so many machines, and how long its faults last, virtual milliseconds. */
+  /** Generates the settings for a cluster size, and the fault duration in virtual milliseconds. */
   draw(random: Prng, nodes: number): { readonly settings: Settings; readonly runMs: number };
 }
 
-/** A protocol with a world of its own: it plays its plans itself. */
+/** A protocol that runs plans in its own simulated environment. */
 export interface WorldProtocol extends Drawable {
   /** Draws how many machines there are. */
   nodes(random: Prng): number;
   /** No fault begins earlier, virtual milliseconds. */
   readonly startMs: number;
-  /** Plays a plan from beginning to end. Equal plans have equal outcomes. */
+  /** Runs a plan to completion, deterministically. */
   play(plan: Plan): Outcome;
 }
 
-/** Whatever the simulator plays. */
+/** Any protocol that the simulator can run. */
 export type AnyProtocol = Protocol | WorldProtocol;
 
-/** A gossip protocol, as the simulator plays it. */
+/** The simulator's adapter for a gossip protocol. */
 export interface Protocol extends Drawable {
-  /** What may go wrong, each where it strikes. */
+  /** The faults that apply to this protocol. */
   readonly faults: readonly Fault[];
   /** Draws how many machines there are. @default {3 to 1,000, most often few} */
   nodes?(random: Prng): number;
   /** The protocol with these settings. */
   strategy(settings: Settings): GossipStrategy;
-  /** The same, of another making of the protocol. @default {the other making itself} */
+  /**
+   * Adapts another build of the protocol. By default that build is used unchanged.
+   *
+   * @default {the other making itself}
+   */
   made?(make: (settings: Settings) => GossipStrategy): (settings: Settings) => GossipStrategy;
-  /** Whether a packet has a checksum, so that changed bytes are refused; what has none may only be cut short. */
+  /** Whether a packet has a checksum. Packets without one are truncated but never altered. */
   checksummed(packet: Uint8Array): boolean;
   /** Bounds for these settings. */
   bounds(settings: Settings): Bounds;
-  /** What `--report` measures. */
+  /** The measurements for `--report`. */
   readonly charts: ChartSettings;
   /** Counters of its own situations, then invariants, which throw a `ViolationError`. */
   watch(scene: Scene): readonly ProtocolWatcher[];

@@ -129,7 +129,9 @@ export class World {
       for (const node of group) {
         const { index, name } = this.#member(node);
         if ((groupOf.get(index) ?? i) !== i) {
-          throw new RangeError(`Cannot part the network as ${name} must be in one group, not two`);
+          throw new RangeError(
+            `Cannot partition the network as ${name} must be in one group, not two`,
+          );
         }
         groupOf.set(index, i);
       }
@@ -209,7 +211,7 @@ export class World {
   /** Advances time by up to `ms`. Returns whether `done` stopped it. @returns Whether it did. */
   #pass(ms: number, done?: () => boolean): boolean {
     if (this.#isPassing) {
-      throw new RangeError("Cannot let time pass as it must stand still: time passes already");
+      throw new RangeError("Cannot advance time from an observer: time is already advancing");
     }
     const { simulation } = this.#cluster;
     this.#isPassing = true;

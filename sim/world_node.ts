@@ -143,6 +143,6 @@ export class Member implements WorldNode {
 
   #running(action: string): MemberProcess {
     if (this.process !== undefined) return this.process;
-    throw new RangeError(`Cannot ${action} as a process must run: ${this.name} has none`);
+    throw new RangeError(`Cannot ${action} as ${this.name} is not running: restart it first`);
   }
 }

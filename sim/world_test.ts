@@ -22,13 +22,13 @@ function story(seed: number): World {
 }
 
 describe("world()", () => {
-  it("is a function of its seed and of what is done to it", () => {
+  it("is deterministic for the same seed and calls", () => {
     const [first, second, other] = [story(1), story(1), story(2)];
     assertEquals([first.traceHash, first.events], [second.traceHash, second.events]);
     assertNotEquals(first.traceHash, other.traceHash);
   });
 
-  it("forms, parts and heals, and an observer is told of each", () => {
+  it("notifies observers when the cluster forms, partitions and heals", () => {
     const w = world({ seed: 3, nodes: 5 });
     const seen: number[] = [];
     const end = w.nodes[0]!.observe((peers) => void seen.push(peers.length));
@@ -45,14 +45,14 @@ describe("world()", () => {
     assertEquals(seen.at(-1), 5);
   });
 
-  it("one part may be named alone; the rest are the other", () => {
+  it("puts unlisted nodes on the other side of a partition", () => {
     const w = world({ seed: 4, nodes: 4 });
     w.partition([3]);
     w.advance(40_000);
     assertEquals([names(w, 3), names(w, 0)], ["n3", "n0,n1,n2"]);
   });
 
-  it("owners of keys are the same everywhere once it converged, and none is a viewer", () => {
+  it("agrees on key owners after converging, and excludes viewers", () => {
     const w = world({ seed: 5, nodes: 4, participate: false });
     assertThrows(() => w.nodes[0]!.lookup("k", 1));
     for (const node of w.nodes.slice(1)) node.changeState("participant");
@@ -62,7 +62,7 @@ describe("world()", () => {
     assert(!owners[0]!.includes("n0"));
   });
 
-  it("crash(), restart(), leave() and pause() do what they say", () => {
+  it("crashes, restarts, removes and pauses nodes", () => {
     const w = world({ seed: 6, nodes: 4 });
     w.leave(1);
     w.advance(3000);
@@ -92,7 +92,7 @@ describe("world()", () => {
     assertEquals(told.at(-1), 3);
   });
 
-  it("expectConverged() says who sees it differently, with the seed", () => {
+  it("expectConverged() reports the disagreeing node and the seed", () => {
     const w = world({ seed: 8, nodes: 3, gossip: swim("ckit") });
     w.crash(2);
     const error = assertThrows(() => w.expectConverged({ withinMs: 1000 }), ViolationError);
@@ -100,7 +100,7 @@ describe("world()", () => {
     assert(/seed 8.*n0 sees 3 of 2.*has \[n2@/.test(error.message), error.message);
   });
 
-  it("an observer ends once, when it says so or is told so, whatever restarts", () => {
+  it("keeps an observer unsubscribed across restarts", () => {
     const w = world({ seed: 9, nodes: 3 });
     const calls = [0, 0];
     const twice = () => void calls[0]!++;
@@ -119,14 +119,14 @@ describe("world()", () => {
     assertEquals(calls, [2, 1]);
   });
 
-  it("refuses what is outside its ranges", () => {
+  it("rejects out-of-range arguments", () => {
     const refused: readonly WorldOptions[] = [
       ...[0, 1.5, 10_001].map((nodes) => ({ nodes })),
       ...[-1, 0.5].map((seed) => ({ seed })),
       ...[[5, 1], [-1, 1], [NaN, 1], [1, Infinity]].map(([least, most]) => ({
         latencyMs: [least!, most!] as const,
       })),
-      // A round that begins with the end of the last one would let no time pass.
+      // With a zero rejoin interval, virtual time would never advance.
       ...[-1, 0, NaN].map((rejoinIntervalMs) => ({ rejoinIntervalMs })),
     ];
     for (const options of refused) {
@@ -146,13 +146,13 @@ describe("world()", () => {
     for (const misuse of misuses) assertThrows(misuse, RangeError, "Cannot", String(misuse));
   });
 
-  it("refuses to let time pass while it passes, and to change the state of who does not run", () => {
+  it("rejects a reentrant advance() and a state change on a stopped node", () => {
     const w = world({ nodes: 3 });
     w.nodes[0]!.observe(() => {
-      assertThrows(() => w.advance(1), RangeError, "time passes already");
+      assertThrows(() => w.advance(1), RangeError, "time is already advancing");
     });
     w.crash(2);
     w.expectConverged();
-    assertThrows(() => w.nodes[2]!.changeState("viewer"), RangeError, "n2 has none");
+    assertThrows(() => w.nodes[2]!.changeState("viewer"), RangeError, "n2 is not running");
   });
 });

@@ -12,7 +12,7 @@ import { help } from "./usage.ts";
 
 const root = pathToFileURL(rootFolder);
 
-/** What `deno.json` says, as far as the tasks read it. */
+/** The fields of `deno.json` that the tasks use. */
 export interface Manifest {
   readonly version: string;
   readonly exports: Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export async function manifest(): Promise<Manifest> {
   return JSON.parse(await Deno.readTextFile(`${rootFolder}deno.json`));
 }
 
-/** Publishes, or tries to; `true` when it went well. */
+/** Publishes or performs a dry run, and returns whether it succeeded. */
 export function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boolean> {
   return inPublishedCopy(["publish", ...dryRun ? ["--dry-run"] : []], { dryRun });
 }

@@ -1,7 +1,11 @@
 /**
- * The lint rules that keep the cores pure and the library quiet. `purity/core`: in `shard/`, `gossip/`, `placement/`, `kit/pure/` and every folder
- * named `core` no clock, no randomness, no timers, no `await`, no logging, no `node:*`, and no import of an edge. Tests and harnesses beside
- * them are exempt. `purity/quiet`: no published file writes to the console; what is worth saying goes through the logger.
+ * Custom lint rules.
+ *
+ * `purity/core` forbids clocks, randomness, timers, `await`, logging, `node:*` and imports of I/O
+ * modules in `shard/`, `gossip/`, `placement/`, `kit/pure/` and every folder named `core`. Tests
+ * and harnesses are exempt.
+ *
+ * `purity/quiet` requires published files to use the logger instead of the console.
  */
 
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
@@ -24,7 +28,7 @@ const GLOBALS = new Set([
   "process",
   "Deno",
   "Bun",
-  // The way around all of the above.
+  // Would give access to all of the above.
   "globalThis",
   "global",
   "window",
@@ -32,7 +36,7 @@ const GLOBALS = new Set([
 
 const NOT_SHIPPED = /\/(links|tasks|interop|bench|testdata)\//;
 
-/** Of this project: what the folders above it are called says nothing. */
+/** Paths are matched relative to the project, so that its parent folders' names do not matter. */
 const root = decodeURIComponent(new URL("..", import.meta.url).pathname);
 
 function pathOf({ filename }: Deno.lint.RuleContext): string {

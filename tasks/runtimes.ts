@@ -6,7 +6,7 @@
  */
 import { fileURLToPath } from "node:url";
 
-/** The runtimes that the project promises. */
+/** The supported runtimes. */
 export type RuntimeName = "deno" | "bun" | "node";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -18,7 +18,7 @@ interface Wanted {
   readonly binary: (packageName: string) => string;
 }
 
-/** What to look for on this machine. A function, as tests import this module on runtimes without `Deno`. */
+/** Runtime requirements for this machine. A function, since tests import this without `Deno`. */
 function wanted(name: "bun" | "node"): Wanted {
   const cpu = Deno.build.arch === "aarch64" ? "arm64" : "x64";
   const system = Deno.build.os === "darwin" ? "darwin" : "linux";
@@ -118,7 +118,9 @@ export async function runtime(name: RuntimeName): Promise<string> {
   );
 }
 
-/** Node for programs that import the library by its name: they run its sources, where else they would run what was built last. */
+/**
+ * Returns a Node command that resolves the package name to the source instead of the last build.
+ */
 export async function fromSource(): Promise<readonly string[]> {
   return [await runtime("node"), "--conditions=source"];
 }

@@ -34,15 +34,15 @@ interface Cluster {
 
 /** A file of vectors. */
 export interface Vectors {
-  /** Texts and their keys. */
+  /** Strings and their hashes. */
   readonly keys?: readonly { readonly text: string; readonly hash: string }[];
-  /** Texts written one after the other and the key of them all. */
+  /** Sequences of strings and the hash of each sequence. */
   readonly builders?: readonly { readonly chunks: readonly string[]; readonly hash: string }[];
-  /** Peers and what was looked up among them. */
+  /** Peer lists and their expected lookup results. */
   readonly clusters?: readonly Cluster[];
 }
 
-/** How many vectors of each kind agree. */
+/** The number of matching vectors of each kind. */
 export type Counts = Readonly<Record<string, number>>;
 
 function algorithmOf({ algorithm, tokens }: Cluster): Algorithm {
@@ -73,7 +73,7 @@ const shapes: { readonly [Kind in keyof Required<Vectors>]: readonly string[] } 
   clusters: ["peers", "lookups"],
 };
 
-/** A file that checks nothing proves nothing, so it is no success. */
+/** Rejects a malformed or empty file, which would otherwise pass without checking anything. */
 function assertVectors(vectors: Vectors): void {
   const fields = fieldsOf(vectors);
   for (const [kind, lists] of Object.entries(shapes)) {
@@ -110,10 +110,10 @@ function refuse(rule: string, value: unknown): never {
 /**
  * Checks vectors.
  *
- * @param vectors What the file holds.
- * @returns How many agree, by kind.
- * @throws {Error} On the first that does not agree, saying which.
- * @throws {TypeError} If there are no vectors at all, or what should be a list is none.
+ * @param vectors The parsed file.
+ * @returns The number of matching vectors of each kind.
+ * @throws {Error} On the first mismatch.
+ * @throws {TypeError} If there are no vectors or a required list is missing.
  */
 export function checkVectors(vectors: Vectors): Counts {
   assertVectors(vectors);

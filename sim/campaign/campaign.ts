@@ -4,13 +4,13 @@ import { type Outcome, playAny } from "./play.ts";
 import { describeReduction, type Reduction, shrink } from "./shrink.ts";
 import { draw, type SwarmOptions } from "./swarm.ts";
 
-/** Seeds from which on a campaign has to have met every situation. */
+/** A campaign with at least this many seeds must reach every situation. */
 export const SITUATION_SEEDS = 300;
 
 /** Above so many machines a run takes seconds to minutes. */
 const LARGE = 100;
 
-/** Exit codes: what went wrong, the worst first. */
+/** Exit codes, the most severe failure first. */
 export const EXIT = Object.freeze({
   fine: 0,
   safety: 1,
@@ -27,19 +27,19 @@ export interface CampaignOptions {
   readonly plans: Iterable<Plan>;
   /** The protocol, as it ships or with a bug in it. */
   readonly protocol: AnyProtocol;
-  /** Runs that may be spent on making one failure small; 0: none. @default {150}, 15 where one takes long */
+  /** Maximum runs for shrinking a failure. @default {150}, or 15 for large clusters */
   readonly maxShrinkRuns?: number;
-  /** Seeds that are multiples of it are played twice and compared; 0: none. @default {50} */
+  /** Multiples of this seed run twice to check determinism; 0 disables it. @default {50} */
   readonly twiceEvery?: number;
   /** Ends at the first failure. @default {false} */
   readonly stopAtFailure?: boolean;
-  /** Said before a run. */
+  /** Called before each run. */
   readonly began?: (plan: Plan) => void;
-  /** Said after a run. */
+  /** Called after each run. */
   readonly ended?: (plan: Plan, outcome: Outcome) => void;
-  /** One line of a failure. @default {nothing is said} */
+  /** Receives each line of a failure report. @default {nothing is said} */
   readonly say?: (line: string) => void;
-  /** What the command that replays a failure has to be given besides its seed, as ` --bug NAME`. @default {nothing} */
+  /** Extra flags for the printed replay command, such as ` --bug NAME`. @default {nothing} */
   readonly replayFlags?: string;
 }
 
@@ -54,7 +54,7 @@ export interface Failure {
   readonly reduction: Reduction | undefined;
 }
 
-/** What came of a campaign. */
+/** The result of a campaign. */
 export interface CampaignResult {
   /** Runs. */
   readonly seeds: number;
@@ -73,7 +73,6 @@ export interface CampaignResult {
   >;
   /** Situations that never occurred. */
   readonly missing: readonly string[];
-  /** What failed. */
   readonly failures: readonly Failure[];
   /** See {@link EXIT}. */
   readonly exitCode: number;
@@ -88,7 +87,7 @@ export function* drawn(
   for (let seed = from; seed < from + count; seed++) yield draw(protocol, { ...options, seed });
 }
 
-/** Plays many plans. */
+/** Runs plans and aggregates their outcomes. */
 export function campaign(options: CampaignOptions): CampaignResult {
   const { protocol, twiceEvery = 50, say = () => {}, replayFlags = "" } = options;
   const situations = new Map<string, { runs: number; hits: number; firstSeed: number }>();
@@ -157,7 +156,7 @@ export function campaign(options: CampaignOptions): CampaignResult {
   });
 }
 
-/** Several campaigns of one protocol, in the order of their seeds, as one. */
+/** Merges campaigns of one protocol, given in seed order. */
 export function joined(protocol: AnyProtocol, results: readonly CampaignResult[]): CampaignResult {
   const situations = new Map<string, { runs: number; hits: number; firstSeed: number }>();
   for (const result of results) {
@@ -202,7 +201,7 @@ function judged(
   return { ...played, missing, exitCode };
 }
 
-/** The command that plays a plan again. */
+/** Returns the command that replays a plan. */
 export function replayCommand(
   plan: Pick<Plan, "protocol" | "seed" | "asked" | "mostNodes">,
   reduction: Reduction = {},

@@ -8,7 +8,7 @@ export interface ChurnOptions {
   readonly seed: number;
   /** The protocol. */
   readonly strategy: GossipStrategy;
-  /** Nodes at a time, at least 4. One half stays from beginning to end, and remembers. */
+  /** Concurrent nodes, at least 4. Half of them run throughout and accumulate state. */
   readonly nodes: number;
   /** Distinct names in all. */
   readonly names: number;
@@ -16,23 +16,23 @@ export interface ChurnOptions {
   readonly everyMs: number;
 }
 
-/** What {@link churn} saw, at a tenth of the way and at its end. */
+/** Peak values during the first tenth of a {@link churn} run, and during the rest. */
 export interface ChurnResult {
-  /** Most records that one node held, up to a tenth of the way and after it. */
+  /** Maximum records on one node. */
   readonly records: readonly [number, number];
-  /** Most bytes of one push/pull. */
+  /** Maximum size of a push/pull. */
   readonly bytes: readonly [number, number];
-  /** Most broadcasts that one node held. */
+  /** Maximum queued broadcasts on one node. */
   readonly broadcasts: readonly [number, number];
   /** Events in all. */
   readonly events: number;
 }
 
 /**
- * Sends many names through a small cluster. What a node holds and sends has to depend on how many come and go at a time, not on how many
- * there ever were.
+ * Cycles many node names through a small cluster. State and message sizes must depend on the churn
+ * rate, not on the total number of names.
  *
- * @throws {ViolationError} When the end is more than a half, and 8, above the first tenth.
+ * @throws {ViolationError} When a peak exceeds that of the first tenth by over 50 % and 8.
  */
 export function churn(options: ChurnOptions): ChurnResult {
   const { seed, strategy, nodes, names, everyMs } = options;

@@ -1,56 +1,55 @@
 /**
- * A run as data: what is drawn from a seed, printed, replayed and shrunk.
+ * A plan describes a run as data. It is generated from a seed, and can be replayed and shrunk.
  *
  * @module
  */
 import type { Settings } from "../protocol.ts";
 
-/** One fault: from an instant on, for a while. */
+/** A scheduled fault. */
 export interface Action {
-  /** Position in the plan as it was drawn; stays when others are taken out. */
+  /** Position in the original plan, which shrinking preserves. */
   readonly id: number;
   /** Which fault, by its name in `faults/`. */
   readonly fault: string;
   /** When it begins, virtual milliseconds. */
   readonly atMs: number;
-  /** How long it lasts; 0 for what happens at once. */
+  /** Duration, or 0 for an instantaneous fault. */
   readonly forMs: number;
-  /** What the fault drew for itself. */
   readonly details: Details;
 }
 
-/** Details of an action: numbers, and lists of numbers, with a meaning that the fault knows. */
+/** Fault-specific parameters. */
 export type Details = { readonly [name: string]: number | readonly number[] };
 
-/** One run, entirely. */
+/** The complete description of a run. */
 export interface Plan {
-  /** What randomness within the run follows from. */
+  /** Seeds all randomness within the run. */
   readonly seed: number;
   /** Which protocol. */
   readonly protocol: string;
-  /** Machines, where the number was given and not drawn. */
+  /** The node count, if it was specified explicitly. */
   readonly asked?: number;
-  /** Machines that there were to be at most, where more were drawn. */
+  /** The cap on the node count, if the generated count exceeded it. */
   readonly mostNodes?: number;
   /** Machines of the main cluster. */
   readonly nodes: number;
   /** Settings of the protocol. */
   readonly settings: Settings;
-  /** Least and greatest time of a packet on its way, milliseconds. */
+  /** Minimum and maximum one-way latency. */
   readonly latencyMs: readonly [number, number];
   /** Time between two rejoin rounds. */
   readonly rejoinIntervalMs: number;
-  /** Packets that a process which sleeps lets wait; more are dropped. */
+  /** Maximum packets queued for a paused process. Further packets are dropped. */
   readonly maxWaitingPackets: number;
   /** Whether two halves start with seeds of their own half only, and find the other by discovery later. */
   readonly splitStart: boolean;
-  /** What goes wrong, by instant. */
+  /** The faults, ordered by start time. */
   readonly actions: readonly Action[];
   /** When the last fault is over and the cluster has to recover. */
   readonly quietAtMs: number;
 }
 
-/** One line about a plan: what a run prints first. */
+/** Summarizes a plan in one line. */
 export function describePlan(plan: Plan): string {
   const {
     seed,

@@ -11,13 +11,13 @@ import { ViolationError, type ViolationKind } from "../violation.ts";
 export interface PlayOptions {
   /** Called with the world before anything happens, to watch it. */
   readonly prepare?: (cluster: Cluster) => void;
-  /** Checks invariants and counts situations. Off: only what an end needs, for measurements. @default {true} */
+  /** Checks invariants and counts situations. Measurements turn it off. @default {true} */
   readonly checked?: boolean;
 }
 
-/** What became of a run. */
+/** The result of a run. */
 export interface Outcome {
-  /** What did not hold; `undefined`: all held. */
+  /** The violated invariant, if any. */
   readonly violation: {
     readonly invariant: string;
     readonly kind: ViolationKind;
@@ -27,23 +27,22 @@ export interface Outcome {
   readonly step: number;
   /** Virtual instant of the end, milliseconds. */
   readonly atMs: number;
-  /** From the end of the faults until all agreed, milliseconds; `undefined`: they did not. */
+  /** Time from the end of the faults to convergence, or `undefined` if the run did not converge. */
   readonly recoveredMs: number | undefined;
-  /** Digest of all that happened. */
   readonly traceHash: string;
-  /** How often what occurred. */
+  /** The number of occurrences of each situation. */
   readonly situations: ReadonlyMap<string, number>;
 }
 
-/** How long the views have to stay as they should be. */
+/** The period for which views must remain converged. */
 const SETTLED_MS = 20_000;
 
-/** Plays a plan of any protocol. */
+/** Runs a plan of any protocol. */
 export function playAny(protocol: AnyProtocol, plan: Plan): Outcome {
   return "play" in protocol ? protocol.play(plan) : play(protocol, plan);
 }
 
-/** Plays a plan from beginning to end. Equal plans have equal outcomes. */
+/** Runs a gossip plan to completion, deterministically. */
 export function play(protocol: Protocol, plan: Plan, options: PlayOptions = {}): Outcome {
   const cluster = clusterOf({
     seed: plan.seed,
@@ -57,7 +56,7 @@ export function play(protocol: Protocol, plan: Plan, options: PlayOptions = {}):
   const situations = new SituationCounter(cluster);
   const watchers: ProtocolWatcher[] = [];
   if (options.checked ?? true) {
-    // What occurred is counted before it is judged.
+    // Count situations before an invariant can throw.
     cluster.watch(situations);
     const { settings } = plan;
     watchers.push(...protocol.watch({ cluster, settings, situations }));
@@ -93,7 +92,7 @@ function runFaults(
   const random = simulation.random("faults");
   const wanted = new Set<number>();
   let over = false;
-  // All have begun before the first fault.
+  // All nodes start before the first fault.
   const bootEveryMs = Math.min(50, 5000 / plan.nodes);
   const width = String(plan.nodes - 1).length;
   for (let i = 0; i < plan.nodes; i++) {
@@ -113,7 +112,7 @@ function runFaults(
     const running = cluster.running(index);
     if (running?.phase === "running") return;
     running?.crash();
-    // Somebody else may live there by now.
+    // Another process may have taken its place.
     const { address = "same" } = start;
     const place = address === "same" ? cluster.slots[index]!.address : address;
     const taken = address !== "new" && cluster.network.at(place) !== undefined;

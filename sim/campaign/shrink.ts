@@ -1,7 +1,7 @@
 import type { Action, Plan } from "./plan.ts";
 import type { Outcome } from "./play.ts";
 
-/** What is left out of a plan, so that a seed and this replay a shrunk run. */
+/** A reduction of a plan. Together with the seed, it reproduces a shrunk run. */
 export interface Reduction {
   /** Ids of the actions that are kept; `undefined`: all. */
   readonly only?: readonly number[];
@@ -23,19 +23,19 @@ export function reduced(plan: Plan, reduction: Reduction): Plan {
 
 /** Options of {@link shrink}. */
 export interface ShrinkOptions {
-  /** Plays a plan. */
+  /** Runs a plan. */
   readonly play: (plan: Plan) => Outcome;
-  /** How many runs it may take. */
+  /** Maximum number of runs. */
   readonly maxRuns: number;
 }
 
-/** What {@link shrink} found. */
+/** The result of {@link shrink}. */
 export interface Shrunk {
   /** The smallest failing plan found, as a reduction of the first one. */
   readonly reduction: Reduction;
   /** That plan. */
   readonly plan: Plan;
-  /** How it fails. */
+  /** The failing outcome of that plan. */
   readonly outcome: Outcome;
   /** Runs it took. */
   readonly runs: number;

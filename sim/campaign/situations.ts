@@ -3,7 +3,7 @@ import type { Cluster } from "../cluster.ts";
 import type { Life, Message, ViewChange, Watcher } from "../observation.ts";
 import { gained, lost } from "../view_change.ts";
 
-/** What must happen in a campaign of any protocol, or it has not tried much. */
+/** The situations that a gossip campaign must reach to have adequate coverage. */
 export const SITUATIONS: readonly string[] = Object.freeze([
   "two nodes with one name",
   "leave during a partition",
@@ -22,9 +22,9 @@ export const SITUATIONS: readonly string[] = Object.freeze([
   "burst released",
 ]);
 
-/** Counts the situations of one run: {@link SITUATIONS} by itself, those of the protocol when it is told. */
+/** Detects the common {@link SITUATIONS} in a run, and counts those that the protocol reports. */
 export class SituationCounter implements Watcher {
-  /** How often each occurred. */
+  /** The number of occurrences of each situation. */
   readonly hits: Map<string, number> = new Map<string, number>();
   readonly #cluster: Cluster;
   readonly #lastOf = new Map<string, Life>();
@@ -42,12 +42,12 @@ export class SituationCounter implements Watcher {
     this.hits.set(situation, (this.hits.get(situation) ?? 0) + 1);
   }
 
-  /** Names that there were. */
+  /** The node names seen so far. */
   get names(): number {
     return this.#lastOf.size;
   }
 
-  /** The life of a name that began last. */
+  /** Returns the most recently started process with a name. */
   lastOf(name: string): Life | undefined {
     return this.#lastOf.get(name);
   }

@@ -6,25 +6,25 @@ import type { AnyProtocol, Drawable } from "../protocol.ts";
 
 /** Options of {@link draw}. */
 export interface SwarmOptions {
-  /** What everything follows from. */
   readonly seed: number;
   /** Machines; drawn when not given. */
   readonly nodes?: number;
-  /** Machines at most, where they are drawn: a run takes time in the square of them. @default {1000} */
+  /** Caps the generated node count. Run time is quadratic in it. @default {1000} */
   readonly mostNodes?: number;
 }
 
 /** Share of the worlds that have {@link HUGE} machines and more. */
 const HUGE_SHARE = 0.035;
-/** Of so many seeds in a row one has all but as many machines as there may be. */
+/** One in this many consecutive seeds has nearly the maximum node count. */
 const MOST_EVERY = 250;
 /** Above so many machines a run is short. */
 const HUGE = 100;
 const HUGE_RUN_MS = 40_000;
 
 /**
- * Draws a plan (swarm testing, Groce et al. 2012): first which faults there are at all, most runs with a few of them, some with
- * stalls alone, some with none; then how many, when and how bad. A run with everything at once hides what one fault does.
+ * Generates a plan by swarm testing (Groce et al. 2012). It first enables a subset of faults
+ * (usually a few, sometimes only pauses or none), then chooses their number, timing and severity.
+ * Enabling all faults at once would let one mask another.
  */
 export function draw(protocol: AnyProtocol, options: SwarmOptions): Plan {
   const { seed } = options;
@@ -66,8 +66,8 @@ export function draw(protocol: AnyProtocol, options: SwarmOptions): Plan {
 }
 
 /**
- * 3 to 1,000 machines. Most bugs need few, and a run takes time in the square of them: a few in a hundred seeds have more than a hundred,
- * three quarters of them no more than 160, and of any 250 in a row one has 900 or more.
+ * Chooses 3 to 1,000 nodes. Most bugs need few, and run time is quadratic, so only a few percent of
+ * seeds exceed 100, and three quarters of those stay within 160. One in every 250 has at least 900.
  */
 function sizeOf(seed: number, random: Prng): number {
   if (seed % MOST_EVERY === MOST_EVERY - 1) return between(random, 900, 1000);

@@ -15,19 +15,19 @@ export interface Endpoint extends Life {
 /** Options of {@link Network}. */
 export interface NetworkOptions {
   readonly simulation: Simulation;
-  /** Least and greatest time of a packet on its way, microseconds. */
+  /** Minimum and maximum one-way latency. */
   readonly latencyUs: readonly [number, number];
   /**
-   * Whether a packet has a checksum: what is changed under one is refused, without one anything may follow. @default {never}
+   * Whether a packet has a checksum, and so may have its bytes altered. @default {never}
    */
   readonly checksummed?: (packet: Uint8Array) => boolean;
-  /** Hears of packets as they are sent, in place of whom it may concern. */
+  /** Called for each packet sent. */
   readonly sent?: (packet: Packet) => void;
 }
 
 interface Port {
   readonly address: Address;
-  /** Who listens. */
+  /** The current listener. */
   endpoint: Endpoint | undefined;
   /** The slot that listened last. */
   slot: number;
@@ -43,14 +43,14 @@ class Delivery implements Task {
   }
 
   run(): void {
-    // Whoever listens there by then gets it: addresses are used again.
+    // Addresses are reused, so look up the listener at delivery time.
     this.#port.endpoint?.packet(this.#packet);
   }
 }
 
-/** Packets between addresses, in all weathers: any of them may be late, doubled, out of order, changed or lost. */
+/** A packet network that can delay, duplicate, reorder, corrupt and drop packets. */
 export class Network {
-  /** The weather. */
+  /** The active network faults. */
   readonly skies: Skies;
   readonly #simulation: Simulation;
   readonly #random: Prng;
@@ -59,7 +59,6 @@ export class Network {
   readonly #sent: ((packet: Packet) => void) | undefined;
   readonly #ports = new Map<Address, Port>();
 
-  /** Creates a network without anybody. */
   constructor(options: NetworkOptions) {
     this.#simulation = options.simulation;
     this.#random = options.simulation.random("network");
@@ -69,20 +68,20 @@ export class Network {
     this.skies = new Skies(options.simulation.random("weather"), () => options.simulation.now);
   }
 
-  /** Listens at the endpoint's address; whoever listened there does not any more. */
+  /** Binds an endpoint to its address, replacing any previous listener. */
   listen(endpoint: Endpoint): void {
     const port = this.#port(endpoint.address);
     port.endpoint = endpoint;
     port.slot = endpoint.slot;
   }
 
-  /** Listens no more. */
+  /** Unbinds an endpoint. */
   close(endpoint: Endpoint): void {
     const port = this.#ports.get(endpoint.address);
     if (port?.endpoint === endpoint) port.endpoint = undefined;
   }
 
-  /** Who listens at an address. */
+  /** Returns the listener at an address. */
   at(address: Address): Endpoint | undefined {
     return this.#ports.get(address)?.endpoint;
   }
@@ -92,7 +91,7 @@ export class Network {
     return this.#ports.get(address)?.slot ?? -1;
   }
 
-  /** Time of one way, fair weather. */
+  /** Samples the one-way latency without faults. */
   latencyUs(): number {
     const [least, most] = this.#latencyUs;
     return between(this.#random, least, most);
@@ -128,7 +127,8 @@ export class Network {
     this.#simulation.schedule(this.#simulation.now + afterUs, new Delivery(port, packet));
   }
 
-  // Cuts a packet short or, where a checksum will tell, changes a byte: what has none relies on the stream that carries it.
+  // Truncates a packet, or alters a byte if it has a checksum. Packets without one rely on their
+  // transport for integrity.
   #corrupted(packet: Packet): Packet {
     const { bytes } = packet;
     const random = this.#random;

@@ -7,14 +7,14 @@ import type { Simulation } from "../simulation.ts";
 
 /** Retransmission timeout of the streams' transport, microseconds; doubles with each loss. */
 const RETRANSMIT_US = 200_000;
-/** Losses after which a piece is given up. */
+/** Number of losses after which a chunk is abandoned. */
 const MAX_RETRANSMITS = 6;
 
 /** A process that opens and accepts exchanges. */
 export interface StreamEndpoint {
   /** See `Life.slot`. */
   readonly slot: number;
-  /** Whether the process is there. */
+  /** Whether the process is running. */
   readonly phase: "running" | "leaving" | "ended";
   /** A peer opens an exchange; its request follows. `undefined`: refused. */
   accept(exchange: SimulatedExchange): MessageReader | undefined;
@@ -29,23 +29,23 @@ export interface SimulatedExchangeOptions {
   readonly simulation: Simulation;
   readonly network: Network;
   readonly random: Prng;
-  /** Who opens it. */
+  /** The initiator. */
   readonly from: StreamEndpoint & Message["from"];
   readonly to: Address;
   readonly bytes: Uint8Array;
-  /** Reads the answer. */
+  /** Reads the response. */
   readonly reader: MessageReader;
-  /** Finds who accepts. */
+  /** Looks up the listener. */
   readonly listener: (address: Address) => StreamEndpoint | undefined;
-  /** The whole answer was read. */
+  /** Called with the complete response. */
   readonly responded: (bytes: Uint8Array) => void;
-  /** No whole answer will come. Not called for time running out, which is the opener's business. */
+  /** Called when the exchange fails. The initiator handles timeouts itself. */
   readonly failed: (reason: string) => void;
 }
 
 /**
- * One stream: dialled, a request one way, an answer the other. Bytes come in pieces, in order, and either they all come or the
- * stream breaks: refused, reset in the middle, or silent, so that only a timeout ends it.
+ * A stream that carries one request and one response in ordered chunks. It can be refused, be reset
+ * midway, or hang until the initiator times out.
  */
 export class SimulatedExchange {
   readonly #options: SimulatedExchangeOptions;
@@ -67,17 +67,17 @@ export class SimulatedExchange {
     });
   }
 
-  /** The opener gave up: its end is reset. */
+  /** Resets the initiator's end. */
   abandon(): void {
     this.#openerGone = true;
   }
 
-  /** Whether an answer written now would go nowhere, as the writer already knows. */
+  /** Whether the acceptor already knows that a response cannot be delivered. */
   get abandoned(): boolean {
     return this.#openerGone;
   }
 
-  /** The acceptor answers. Returns whether the network took it. */
+  /** Sends the response, and returns whether the network accepted it. */
   answer(bytes: Uint8Array): boolean {
     const { from } = this.#options;
     if (this.#openerGone || this.#acceptorGone || this.#acceptor === undefined) return false;
@@ -92,7 +92,7 @@ export class SimulatedExchange {
     return true;
   }
 
-  /** The acceptor closes, without an answer or in the middle of anything. */
+  /** Closes the acceptor's end, even if the response is missing or incomplete. */
   hangUp(): void {
     if (this.#acceptorGone || this.#acceptor === undefined) return;
     this.#acceptorGone = true;
@@ -123,7 +123,7 @@ export class SimulatedExchange {
     });
   }
 
-  // Cuts bytes into pieces, which arrive one after the other.
+  // Splits bytes into chunks that arrive in order.
   #carry(
     from: number,
     to: number,
@@ -147,7 +147,7 @@ export class SimulatedExchange {
         } catch (error) {
           return end.broken(error instanceof Error ? error.message : String(error));
         }
-        // Outside of what is caught: who takes the message may find that an invariant does not hold.
+        // Deliver outside the try block, so that an invariant violation propagates.
         if (whole) return end.whole(end.reader.bytes);
         if (until < stop) end.broken("reset in mid-stream");
         else if (stop < bytes.length) piece(stop, bytes.length);
@@ -161,7 +161,7 @@ export class SimulatedExchange {
     if (!this.#openerGone) this.#options.failed(reason);
   }
 
-  // One way of a piece: losses hold it up, a cut swallows it.
+  // Packet loss delays a chunk, and a network partition drops it.
   #travel(from: number, to: number, bytes: number, arrive: () => void): void {
     const { simulation, network, random } = this.#options;
     const fate = network.skies.fate(from, to, bytes);

@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task demo:cluster`: ten members as processes on Deno, Bun and Node share 16 partitions. Two are killed with SIGKILL at once, one is asked
- * to end, all three come back. Exits 0 only if every step was seen by every member.
+ * `deno task demo:cluster` runs ten members that share 16 partitions, as processes on Deno, Bun and
+ * Node. Two are killed with SIGKILL, one shuts down gracefully, and all three restart. Exits with 0
+ * only if every member observed every step.
  *
  * @module
  */
@@ -30,7 +31,7 @@ const seeds = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`).join();
 const start = (i: number) => new MemberProcess(ports[i]!, [seeds], commands[i % 3]!);
 const members = ports.map((_, i) => start(i));
 
-/** Waits until all that run see something. */
+/** Waits until a condition holds on every running member. */
 async function all(what: string, holds: (seen: Seen) => boolean): Promise<void> {
   await Promise.all(members.filter(({ running }) => running).map((one) => one.until(what, holds)));
   pass(what);

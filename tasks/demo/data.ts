@@ -1,9 +1,10 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task demo:data [NAME] [--once] [--small]`: the examples in `examples/cluster/`, or the one of that name, each as ten processes on Deno, Bun and
- * Node. 1,000 keys are written, another member joins, one is killed with SIGKILL and comes back. After each step it says what moved and how many
- * keys are missing, and exits with 1 if one is that must not be. With a name and without `--once` the members run on until Ctrl-C.
- * `--small` begins with three processes and 100 keys.
+ * `deno task demo:data [NAME] [--once] [--small]` runs the named example in `examples/cluster/`, or
+ * all of them, as ten processes on Deno, Bun and Node. It writes 1,000 keys, adds a member, then
+ * kills one with SIGKILL and restarts it. After each step it reports the data moved and the keys
+ * missing, and exits with 1 on an unexpected loss. With a name and without `--once`, the members
+ * run until Ctrl-C. `--small` starts with three processes and 100 keys.
  *
  * @module
  */

@@ -1,7 +1,8 @@
 /**
- * `deno task demo [--once]`: `examples/node.ts` as three processes, one on Deno, one on Bun, one on Node 24. They form a cluster
- * over HTTP/2, agree on the owner of every key, lose a member, and heal. `--once` runs the story to its end and exits 0 only if every step was
- * observed; without it the cluster runs on until Ctrl-C.
+ * `deno task demo [--once]` runs `examples/node.ts` as three processes, on Deno, Bun and Node 24.
+ * They form a cluster over HTTP/2, agree on the owner of every key, lose a member and recover. With
+ * `--once` the demo then exits, with status 0 only if every step succeeded. Otherwise it runs until
+ * Ctrl-C.
  *
  * @module
  */

@@ -38,7 +38,7 @@ const kinds = [
 
 const interrupted = new AbortController();
 Deno.addSignalListener("SIGINT", () => interrupted.abort());
-/** Ctrl-C ends the killing of leaders; what comes after is waited for. */
+/** Ctrl-C stops the leader kills. The final checks still run. */
 let checking = false;
 const began = performance.now();
 let passed = 0;
@@ -47,7 +47,7 @@ function pass(what: string): void {
   console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${what}`);
 }
 
-/** Asks until the answer is one; the story fails when it takes too long. */
+/** Polls until there is a result, and throws on timeout. */
 async function until<T>(
   what: string,
   ask: () => Promise<T | undefined>,
@@ -60,7 +60,7 @@ async function until<T>(
     if (answer !== undefined) return answer;
     await delay(15);
   }
-  throw new Error(`Nobody saw within ${timeoutMs} ms: ${what}`);
+  throw new Error(`Timed out after ${timeoutMs} ms waiting for ${what}`);
 }
 
 const directory = await Deno.makeTempDir({ prefix: "raft-kv-" });
@@ -174,7 +174,7 @@ try {
     await play();
   } catch (error) {
     if (!interrupted.signal.aborted) throw error;
-    // A terminal's Ctrl-C reaches the members as well: each begins anew, from its disk.
+    // A terminal's Ctrl-C also stops the members, so restart each from its disk.
     await Promise.all(members.map((member) => member.stop()));
     for (const member of members) member.start();
   }

@@ -1,9 +1,12 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task soak:data [--rounds N] [--members N] [--seed S] [--memory] [--splits]`: members as processes on Deno, Bun and Node, under steady
- * reads and writes. In each round one joins, one is killed, one stands still, one closes, one leaves; then all are killed, and all close, unless
- * `--memory` takes their directories away. Exits with 1 unless what the clients were told is linearizable.
- * With `--splits` each member has a network namespace, and each round cuts some off: that needs Linux, root and `ip`.
+ * `deno task soak:data [--rounds N] [--members N] [--seed S] [--memory] [--splits]` runs members as
+ * processes on Deno, Bun and Node under steady reads and writes. In each round one joins, one is
+ * killed, one pauses, one closes and one leaves. Then all are killed and all are closed, unless
+ * `--memory` disables persistence. Exits with 1 unless the clients' history is linearizable.
+ *
+ * `--splits` gives each member a network namespace and adds a network partition to each round. It
+ * needs Linux, root and `ip`.
  *
  * @module
  */

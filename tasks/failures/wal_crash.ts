@@ -1,5 +1,6 @@
 /**
- * `deno task wal:crash [--seeds N] [--from N]`: lives of the log on a simulated disk, each ended by a crash. A failure prints its seed.
+ * `deno task wal:crash [--seeds N] [--from N]` repeatedly crashes and recovers the log on a
+ * simulated disk. A failure prints its seed.
  *
  * @module
  */

@@ -1,9 +1,10 @@
 /**
- * `deno task wal:kill [--times N]`: kills a process that writes the log, again and again, and checks each time that all that it
- * acknowledged is there. Also runs on Bun and Node: `bun tasks/failures/wal_kill.ts`, `node tasks/failures/wal_kill.ts`.
+ * `deno task wal:kill [--times N]` repeatedly kills a process that writes the log, and checks that
+ * every acknowledged write survives. It also runs on Bun and Node: `bun
+ * tasks/failures/wal_kill.ts`, `node tasks/failures/wal_kill.ts`.
  *
- * A killed process does not lose what is in the page cache: this tests the order of writes and answers. What a machine loses is tested on a
- * simulated disk (`deno task wal:crash`).
+ * The page cache survives a kill, so this tests only the order of writes and acknowledgements.
+ * `deno task wal:crash` tests power loss on a simulated disk.
  *
  * @module
  */

@@ -1,8 +1,13 @@
 /**
- * Plays whole clusters, as shipped, with faults: `deno task sim:cluster --seeds N [--from S] [--workers N] [--resume FILE]`, or one of them
- * again with all that happened: `deno task sim:cluster --seed S [--bug NAME]`, or plants bugs, each by itself, and counts the seeds until it is
- * found: `deno task sim:cluster --planted [--bug NAMES] [--seeds N] [--from S]`. Exit codes: 0 fine, 1 something was broken, or a planted bug
- * was not found, 2 usage. `--scenario NAME` chooses what runs on the members: a file in `sim/cluster/scenarios/`.
+ * Simulates whole clusters under faults: `deno task sim:cluster`, followed by one of:
+ *
+ * - A campaign: `--seeds N [--from S] [--workers N] [--resume FILE]`
+ * - One seed with its full trace: `--seed S [--bug NAME]`
+ * - A search for each planted bug: `--planted [--bug NAMES] [--seeds N] [--from S]`
+ *
+ * `--scenario NAME` selects the workload, a file in `sim/cluster/scenarios/`.
+ *
+ * Exit codes: 0 success, 1 a violation or an undetected planted bug, 2 usage error.
  */
 import { parseArgs } from "node:util";
 import process from "node:process";
@@ -89,7 +94,7 @@ async function campaign(): Promise<number> {
   return broken.length === 0 ? 0 : 1;
 }
 
-/** Looks for each bug until a seed shows it, then tells all as a table. */
+/** Runs seeds until each bug is detected, then prints a table. */
 async function hunt(): Promise<number> {
   const jobs = bugs.map(({ name }): Job => ({
     kind: "clusters",

@@ -1,5 +1,5 @@
 /**
- * What the simulator's tasks do, in pieces that do not depend on each other: `sim_pool.ts` shares them out among threads.
+ * Independent units of simulation work, which `pool.ts` distributes among threads.
  *
  * @module
  */
@@ -24,11 +24,11 @@ import type { AnyProtocol } from "../../sim/protocol.ts";
 import { protocols } from "../../sim/protocols/all.ts";
 import { ViolationError } from "../../sim/violation.ts";
 
-/** Plays plans, and says which. */
+/** The options common to jobs that run plans. */
 interface Playing {
   /** As on the command line. */
   readonly protocol: string;
-  /** Whether plans are said before they are played. */
+  /** Whether to print each plan before running it. */
   readonly announced: boolean;
 }
 
@@ -40,11 +40,11 @@ export type Job =
     readonly count: number;
     readonly nodes?: number;
     readonly mostNodes?: number;
-    /** Planted, and the first failure ends it. */
+    /** A bug to plant. The job then stops at the first failure. */
     readonly bug?: string;
   }
   | Playing & {
-    /** What was found before. */
+    /** Runs the stored regression cases. */
     readonly kind: "regression";
   }
   | {
@@ -55,7 +55,7 @@ export type Job =
     readonly rounds: number;
   }
   | {
-    /** So many names, one after the other, through a small cluster of SWIM. */
+    /** Cycles node names through a small SWIM cluster. */
     readonly kind: "names";
     readonly names: number;
   }
@@ -66,14 +66,14 @@ export type Job =
     readonly scenario?: string | undefined;
     readonly from: number;
     readonly count: number;
-    /** Planted, and the first failure ends it. */
+    /** A bug to plant. The job then stops at the first failure. */
     readonly bug?: string;
   };
 
-/** Seeds that one thread plays at a time at most: few, as one seed in some tens takes as long as all others. */
+/** Maximum seeds per job. It is small because an occasional seed costs as much as dozens. */
 const MOST_AT_A_TIME = 10;
 
-/** Shares successive seeds out into jobs. */
+/** Splits a seed range into jobs. */
 export function seedJobs(
   seeds: Extract<Job, { readonly kind: "seeds" }>,
   workers: number,
@@ -87,7 +87,7 @@ export function seedJobs(
   return jobs;
 }
 
-/** Shares successive seeds of whole clusters out into jobs. */
+/** Splits a seed range of a whole-cluster scenario into jobs. */
 export function clusterJobs(from: number, count: number, scenario?: string): readonly Job[] {
   return Array.from({ length: Math.ceil(count / MOST_AT_A_TIME) }, (_, i) => ({
     kind: "clusters",
@@ -97,36 +97,36 @@ export function clusterJobs(from: number, count: number, scenario?: string): rea
   }));
 }
 
-/** What a hunt takes beside {@link weightOf} of seeds. */
+/** Relative cost of searching for a planted bug; see {@link weightOf}. */
 const HUNT_WEIGHT = 5000;
-/** What one seed of whole clusters takes. */
+/** Relative cost of one whole-cluster seed. */
 const CLUSTER_WEIGHT = 500;
 
-/** About what a job takes, in no unit: what takes longest begins first, so that no thread goes on long after the others. */
+/** Estimates a job's relative cost. Expensive jobs start first, so that threads finish together. */
 export function weightOf(job: Job): number {
   if (job.kind === "names") return Infinity;
   if (job.kind === "hunt") return HUNT_WEIGHT;
   if (job.kind === "clusters") return CLUSTER_WEIGHT * job.count;
   if (job.kind === "regression") return 0;
   let weight = 0;
-  // A run takes time in the square of its nodes.
+  // Run time is quadratic in the node count.
   for (const { nodes } of drawn(protocolOf(job.protocol), job)) weight += nodes ** 2;
   return weight;
 }
 
-/** What came of a {@link Job}. */
+/** The result of a {@link Job}. */
 export interface JobResult {
-  /** Of seeds, and of what was found before. */
+  /** Set by seed and regression jobs. */
   readonly campaign?: CampaignResult;
-  /** Of a hunt. */
+  /** Set by planted-bug searches. */
   readonly caught?: Caught;
-  /** Of names. */
+  /** Set by churn jobs. */
   readonly churned?: ChurnResult;
-  /** Of whole clusters. */
+  /** Set by whole-cluster jobs. */
   readonly clusters?: ClusterCampaign;
 }
 
-/** Does a job; `say` hears of failures, and of plans where they are announced. */
+/** Runs a job, passing failures and announced plans to `say`. */
 export async function perform(job: Job, say: (line: string) => void): Promise<JobResult> {
   switch (job.kind) {
     case "seeds": {
@@ -185,7 +185,7 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
   }
 }
 
-/** What plays a scenario of whole clusters, with a bug if one is named. */
+/** Loads the runner of a whole-cluster scenario, optionally with a planted bug. */
 export async function clusterPlayer(
   { scenario: name, bug }: {
     readonly scenario?: string | undefined;
@@ -205,7 +205,7 @@ export async function clusterPlayer(
   return { play, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
 }
 
-/** @throws {RangeError} When there is none of the name. */
+/** @throws {RangeError} When the name is unknown. */
 export function clusterBugOf({ bugs = [] }: Scenario, name: string): ClusterBug {
   const bug = bugs.find((one) => one.name === name);
   if (bug !== undefined) return bug;
@@ -223,7 +223,7 @@ export async function regression(protocol: string): Promise<readonly Plan[]> {
   return found.map(({ plan }) => plan);
 }
 
-/** @throws {RangeError} When there is none of the name. */
+/** @throws {RangeError} When the name is unknown. */
 export function protocolOf(name: string): AnyProtocol {
   const protocol = protocols.get(name);
   if (protocol !== undefined) return protocol;
@@ -234,7 +234,7 @@ export function protocolOf(name: string): AnyProtocol {
   );
 }
 
-/** @throws {RangeError} When there is none of the name. */
+/** @throws {RangeError} When the name is unknown. */
 export function bugOf(protocol: AnyProtocol, name: string): PlantedBug {
   const bugs = plantedBugs.get(protocol.name) ?? [];
   const bug = bugs.find((planted) => planted.name === name);

@@ -1,6 +1,6 @@
 /**
- * Keeps what a long campaign has played in a file, so that one that was broken off goes on where it was. A file is of one state of the
- * sources: what another one played is played again.
+ * Saves campaign results to a file so that an interrupted campaign can resume. Results from a
+ * different version of the source are ignored.
  *
  * @module
  */
@@ -18,7 +18,7 @@ export interface DoRestOptions extends DoAllOptions {
   readonly file?: string | undefined;
 }
 
-/** Does all jobs but those whose results are in a file, and adds those of the rest to it, each as soon as it is there. */
+/** Runs the jobs that have no saved result, appending each result as it arrives. */
 export async function doRest(
   jobs: readonly Job[],
   { file, ...options }: DoRestOptions,
@@ -29,7 +29,7 @@ export async function doRest(
   const kept = new Map<string, Timed>();
   for (const line of (await readFile(file, "utf8").catch(() => "")).split("\n")) {
     const end = line.lastIndexOf(" ");
-    // Of a line only a part may have been written.
+    // An interrupted write may have left a partial line.
     if (!line.endsWith(".")) continue;
     kept.set(line.slice(0, end), deserialize(Buffer.from(line.slice(end + 1, -1), "base64")));
   }
@@ -42,7 +42,7 @@ export async function doRest(
     ...options,
     done: (job, result) => {
       kept.set(keyOf(job), result);
-      // The line break comes first: behind what may be left of a line that was broken off.
+      // The leading newline terminates any partial line.
       const line = `\n${keyOf(job)} ${serialize(result).toString("base64")}.`;
       written = written.then(() => appendFile(file, line));
     },

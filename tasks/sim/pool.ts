@@ -1,6 +1,6 @@
 /**
- * Shares the simulator's jobs out among threads. A run is a function of its plan, so who plays it changes nothing but the time it takes;
- * and what is said comes in the order of the jobs.
+ * Distributes simulation jobs among threads. Runs are deterministic and output follows job order,
+ * so the number of threads affects only speed.
  *
  * @module
  */
@@ -12,24 +12,28 @@ import type { Told } from "./worker.ts";
 
 /** Options of {@link doAll}. */
 export interface DoAllOptions {
-  /** Threads. @default {one a core} */
+  /** Number of threads. @default {one per core} */
   readonly workers?: number;
-  /** Hears what jobs say, in their order. @default {nobody} */
+  /** Receives the jobs' output, in job order. @default {nobody} */
   readonly say?: (line: string) => void;
-  /** Which jobs begin first: those of a greater weight. @default {in their order} */
+  /**
+   * Jobs with a greater weight start first. By default they start in order.
+   *
+   * @default {in their order}
+   */
   readonly weight?: (job: Job) => number;
-  /** Hears what came of a job as soon as it ended. @default {nobody} */
+  /** Called with each result as soon as its job ends. @default {nobody} */
   readonly done?: (job: Job, result: Timed) => void;
 }
 
-/** What came of a job, and the time it took. */
+/** A job's result and duration. */
 export type Timed = JobResult & {
   readonly elapsedMs: number;
   /** CPU time of the thread; of the process where the runtime does not tell them apart. */
   readonly cpuMs: number;
 };
 
-/** Does a job, and takes the time. */
+/** Runs and times a job. */
 export async function performTimed(job: Job, say: (line: string) => void): Promise<Timed> {
   const [began, cpuBegan] = [performance.now(), threadCpuMs()];
   const result = await perform(job, say);
@@ -43,7 +47,7 @@ function threadCpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** Does all jobs. The results are in their order. */
+/** Runs all jobs and returns the results in job order. */
 export async function doAll(
   jobs: readonly Job[],
   options: DoAllOptions = {},
@@ -85,7 +89,7 @@ interface Share {
   readonly ended: (i: number, result: Timed) => void;
 }
 
-/** One thread, until no job is left. */
+/** Runs jobs on one thread until none remain. */
 function thread(jobs: readonly Job[], { take, said, ended }: Share): Promise<void> {
   const worker = new Worker(new URL("./worker.ts", import.meta.url));
   return new Promise<void>((resolve, reject) => {

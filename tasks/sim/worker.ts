@@ -1,5 +1,5 @@
 /**
- * A thread of `sim_pool.ts`: does one job after the other.
+ * A worker thread of `pool.ts`, which runs one job at a time.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { parentPort } from "node:worker_threads";
 import type { Job } from "./jobs.ts";
 import { performTimed, type Timed } from "./pool.ts";
 
-/** What a thread says: a line of its job, how that ended, or why it did not. */
+/** A message from a worker: a line of output, a result or an error. */
 export type Told =
   | { readonly line: string }
   | { readonly result: Timed }

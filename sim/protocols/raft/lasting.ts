@@ -5,31 +5,31 @@ import { isQuorum } from "./overlap.ts";
 import { numberIn } from "./settings.ts";
 
 /**
- * A benign fault that stays when all others end: one slow disk, one member that is down, or one link that carries nothing in one direction. The
- * rest of the group has to live with it, as long as it is a quorum; else it is healed.
+ * A fault that remains after the others end: a slow disk, a crashed member or a one-way link
+ * failure. The unaffected nodes must make progress. If they are not a quorum, the fault is healed.
  */
 export class LastingFault {
-  /** Of whom nothing is asked. */
+  /** Nodes exempt from the recovery checks. */
   readonly excused = new Set<NodeId>();
   readonly #group: Group;
   readonly #kind: string;
   readonly #slot: number;
   #heal: (() => void) | undefined;
 
-  /** Begins it, on a founder that follows from the seed. */
+  /** Injects the fault on an initial voter chosen by the seed. */
   constructor(plan: Plan, group: Group) {
     this.#group = group;
     this.#slot = plan.seed % plan.nodes;
     const { settings } = plan;
     const isPatient = settings["preVote"] === true && settings["checkQuorum"] === true;
     const kind = String(settings["lasting"] ?? "");
-    // Without pre-votes and quorum checks one who hears nothing deposes every leader (E10).
+    // Without PreVote and CheckQuorum, a node that receives nothing disrupts every leader.
     this.#kind = kind === "oneWay" && !isPatient ? "" : kind;
     const machine = group.machines[this.#slot]!;
     if (this.#kind === "slowDisk") {
       machine.diskUs.sync = 3000 * numberIn(settings, "electionTimeoutMs");
       this.#excuse(() => machine.diskUs.sync = machine.diskUs.usualSync);
-      // Or one that leads already would not have to be elected.
+      // Restart it so that it cannot remain leader without an election.
       group.crash(this.#slot);
       group.start(this.#slot);
     } else if (this.#kind === "crashed") {
@@ -43,23 +43,23 @@ export class LastingFault {
         covers: (a, b) => a === from && b === to,
       });
       this.#excuse(end);
-      // Whichever of them leads, the other may be deaf to it.
+      // If either node leads, the other may be unable to follow it.
       this.excused.add(group.machines[other]!.id);
     }
   }
 
-  /** Heals it when the others are no quorum of the configuration that is in force anywhere. */
+  /** Heals the fault unless the other nodes are a quorum in every active configuration. */
   settle(): void {
     if (this.#heal === undefined) return;
     const { id } = this.#group.machines[this.#slot]!;
     const others = (node: NodeId): boolean =>
       node !== id && !this.excused.has(node) && !this.#group.isLost(node);
     const { ledger, running } = this.#group;
-    // One that is down may know of a later one than those who run: what is committed counts as well.
+    // Include the committed configuration, which only a crashed node may know.
     const configs = [ledger.config!, ...running.map(({ status }) => status.config)]
       .filter(({ voters }) => voters.length > 0);
     if (configs.every((config) => isQuorum(config, others))) return;
-    // Alone with its slow disk a voter still has to lead.
+    // A sole voter must become leader despite its slow disk.
     const isAlone = configs.every(({ voters, votersOutgoing }) =>
       voters.length === 1 && voters[0] === id && votersOutgoing.length === 0
     );
@@ -67,7 +67,7 @@ export class LastingFault {
     this.heal();
   }
 
-  /** Ends it. @returns Whether it was there. */
+  /** Ends the fault and returns whether it was active. @returns Whether it was there. */
   heal(): boolean {
     if (this.#heal === undefined) return false;
     this.#heal();
@@ -76,7 +76,7 @@ export class LastingFault {
     return true;
   }
 
-  /** Counts that the group lived with it. */
+  /** Records that the group recovered while the fault was active. */
   endured(): void {
     if (this.#heal !== undefined) this.#group.count(`recovered beside: ${this.#kind}`);
   }

@@ -12,7 +12,7 @@ import { ViolationError } from "../../violation.ts";
 import { KeyValue } from "./key_value.ts";
 import { overlapFault } from "./overlap.ts";
 
-/** A position of the group's log, once committed anywhere. */
+/** An entry that at least one node has committed. */
 interface Committed {
   readonly entry: Entry;
   /** The term in which it was found to be committed. */
@@ -28,8 +28,8 @@ interface Written {
 }
 
 /**
- * What is true of a whole run, whatever the nodes believe: every term's leader, every entry that was ever written, what is committed. All are
- * write-once.
+ * The global, write-once record of a run: each term's leader, every written entry and the committed
+ * log.
  */
 export class Ledger {
   /** The commands that took effect, in the order of the log. */
@@ -47,10 +47,10 @@ export class Ledger {
     return this.#committed.length;
   }
 
-  /** The last term that anybody led. */
+  /** The highest term that had a leader. */
   lastLedTerm = 0;
 
-  /** I1: a life leads a term; nobody else ever does, nor the same node in another life. */
+  /** Election Safety: at most one incarnation of one node leads a term. */
   leads(term: Term, life: string): void {
     const known = this.#leaders.get(term);
     if (known !== undefined) {
@@ -60,7 +60,7 @@ export class Ledger {
     this.lastLedTerm = Math.max(this.lastLedTerm, term);
   }
 
-  /** I8: a node gives its vote of a term to one candidate, whatever crashes between. */
+  /** A node votes for at most one candidate per term, even across crashes. */
   votes(node: NodeId, term: Term, candidate: NodeId): void {
     let votes = this.#votes.get(node);
     if (votes === undefined) this.#votes.set(node, votes = new Map());
@@ -79,7 +79,7 @@ export class Ledger {
     return this.#votes.get(node)?.get(term) === candidate;
   }
 
-  /** I3: equal index and term mean equal entries and, by induction, equal logs before them. */
+  /** Log Matching: the same index and term imply the same entry and the same preceding log. */
   writes(node: NodeId, entry: Entry, prevTerm: Term): void {
     let terms = this.#written.get(entry.index);
     if (terms === undefined) this.#written.set(entry.index, terms = new Map());
@@ -95,7 +95,11 @@ export class Ledger {
     }
   }
 
-  /** I5: an index is committed once, with one entry. @returns Whether nobody knew. */
+  /**
+   * State Machine Safety: all nodes commit the same entry at an index. Returns whether it is new.
+   *
+   * @returns Whether nobody knew.
+   */
   commits(node: NodeId, entry: Entry, inTerm: Term): boolean {
     const { index, term } = entry;
     const known = this.#committed[index - 1];
@@ -138,7 +142,7 @@ export class Ledger {
     return this.#committed[index - 1]?.entry.term ?? 0;
   }
 
-  /** S1: a snapshot names the configuration as of its index. */
+  /** A snapshot must refer to the configuration in effect at its index. */
   snapshots(node: NodeId, { index, configIndex }: SnapshotMeta): void {
     let at = index;
     while (at > 0 && this.#committed[at - 1]?.entry.kind !== "config") at--;
@@ -150,7 +154,7 @@ export class Ledger {
     }
   }
 
-  /** I5, I13: whoever holds all up to an index holds the same, by entries or by a snapshot. */
+  /** State machines at the same index must be equal, whether built from entries or a snapshot. */
   holds(node: NodeId, index: Index, digest: number): void {
     const known = this.#committed[index - 1];
     if (known === undefined) {

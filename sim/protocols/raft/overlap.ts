@@ -1,14 +1,17 @@
 import { membersOf } from "../../../raft/core/group/config.ts";
 import type { ClusterConfig, NodeId } from "../../../raft/core/entry.ts";
 
-/** Whether some members decide, in both halves while joint. */
+/** Whether the given nodes are a majority, of both voter sets in a joint configuration. */
 export function isQuorum(config: ClusterConfig, has: (id: NodeId) => boolean): boolean {
   const majority = (ids: readonly NodeId[]): boolean =>
     ids.length === 0 || ids.filter(has).length * 2 > ids.length;
   return majority(config.voters) && majority(config.votersOutgoing);
 }
 
-/** I10: what is wrong with one configuration after another: two quorums without a common member, or somebody who is two things. */
+/**
+ * Describes why a configuration change is unsafe, if it is: the old and new quorums can be
+ * disjoint, no voter remains, or a node is both voter and learner.
+ */
 export function overlapFault(before: ClusterConfig, after: ClusterConfig): string | undefined {
   const twice = after.learners.find((id) =>
     after.voters.includes(id) || after.votersOutgoing.includes(id)

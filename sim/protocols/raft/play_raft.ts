@@ -13,13 +13,13 @@ import type { GroupSite } from "./group_site.ts";
 import { LastingFault } from "./lasting.ts";
 import { leaseDriftOf, numberIn } from "./settings.ts";
 
-/** Of so many seeds one is also searched for an order, as if the log were not known. */
+/** One in this many seeds also gets a linearizability search that ignores the commit order. */
 const SEARCH_EVERY = 4;
 /** Steps of that search, for each key. */
 const SEARCH_STEPS = 300_000;
 
 /**
- * Plays a plan of Raft from beginning to end.
+ * Runs a Raft plan to completion.
  *
  * @param prepare Called with the machines before anything happens, to watch them.
  */
@@ -89,7 +89,7 @@ function runFaults(plan: Plan, group: Group): void {
   group.network.skies.clear();
 }
 
-/** Faults are over: all run, one leads, all members hold the same, and clients are answered. */
+/** Restarts all nodes after the faults, and requires them to converge and serve clients. */
 function recover(plan: Plan, group: Group, clients: Clients): number {
   const { simulation } = group;
   for (const { slot, disk } of group.machines) {
@@ -104,9 +104,9 @@ function recover(plan: Plan, group: Group, clients: Clients): number {
   const lasting = new LastingFault(plan, group);
   const recoveredMs = settle(plan, group, { clients, lasting });
   lasting.endured();
-  // Who comes back catches up as well, or was taken out meanwhile.
+  // The healed node must catch up too, unless it has been removed.
   if (lasting.heal()) settle(plan, group, { clients, lasting });
-  // The group serves: some more operations are answered.
+  // The group must still serve new requests.
   const { answered } = clients;
   clients.askOnceMore();
   const electionMs = numberIn(plan.settings, "electionTimeoutMs");
@@ -118,7 +118,11 @@ function recover(plan: Plan, group: Group, clients: Clients): number {
   return recoveredMs;
 }
 
-/** Waits until all agree, and stay so for ten election timeouts. @returns Milliseconds that it took them to agree. */
+/**
+ * Waits for convergence that lasts ten election timeouts. Returns the milliseconds to converge.
+ *
+ * @returns Milliseconds that it took them to agree.
+ */
 function settle(
   plan: Plan,
   group: Group,
@@ -129,7 +133,7 @@ function settle(
   const electionMs = numberIn(plan.settings, "electionTimeoutMs");
   const boundUs = (60 * electionMs + 30_000) * 1000;
   const everyUs = electionMs * 250;
-  // Without both, whoever was removed without learning of it may go on to depose leaders (E10).
+  // Without both options, a node unaware of its removal can keep disrupting leaders.
   const isPatient = plan.settings["preVote"] === true && plan.settings["checkQuorum"] === true;
   const late = (invariant: string, what: string): never => {
     throw new ViolationError(
@@ -176,15 +180,15 @@ function disagreement(
     }`;
   }
   const { config, term, commitIndex, lastIndex, isConfigCommitted } = leader.status;
-  // Deposed, and does not know it: those who belong, and lead next, it would call strangers.
+  // A deposed leader's stale configuration may exclude current members.
   if (commitIndex < group.ledger.commit) {
     return `${leader.id} committed ${commitIndex} of ${group.ledger.commit}`;
   }
-  // Whom an entry excludes that is not committed, the group may still need.
+  // The group may need a removed node until its removal is committed.
   if (!isPatient && isConfigCommitted && config.votersOutgoing.length === 0) {
     const strangers = group.running.filter(({ id }) => !isMember(config, id));
     for (const { slot } of strangers) group.crash(slot, true);
-    // What they have said may still be on its way.
+    // Their messages may still be in flight.
     if (strangers.length > 0) return `${strangers.length} strangers ran`;
   }
   if (config.votersOutgoing.length > 0) {

@@ -10,25 +10,25 @@ import type { Ledger } from "./ledger.ts";
 import type { LogModel } from "./log_model.ts";
 import { isQuorum } from "./overlap.ts";
 
-/** Bytes of the largest entry of a run: one always goes. */
+/** Size of the largest entry in a run, in bytes. An append may always carry one entry. */
 const ONE_ENTRY = 1000;
 
-/** One life of a node, as the rules look at it. */
+/** One incarnation of a node, as seen by the invariants. */
 export interface WatchedLife {
   readonly id: NodeId;
-  /** Name and number of the life. */
+  /** The node's name and incarnation number. */
   readonly life: string;
-  /** What it has written. */
+  /** The log including all issued writes. */
   readonly issued: LogModel;
-  /** What of it is on its disk. */
+  /** The durable part of the log. */
   readonly durable: LogModel;
   readonly settings: RaftSettings;
   readonly status: RaftStatus;
-  /** What it was seen to be at its step before. */
+  /** The state after the previous step. */
   seen: Seen;
 }
 
-/** What a life was seen to be. */
+/** The state that is compared between consecutive steps. */
 export interface Seen {
   readonly role: Role;
   readonly term: Term;
@@ -36,19 +36,21 @@ export interface Seen {
   readonly applied: Index;
 }
 
-/** Invariants of Raft. Each looks at the life that has just done something. */
+/** Raft's safety invariants (Raft paper, Figure 3), checked on the node that just took a step. */
 export class Rules {
   readonly #ledger: Ledger;
-  /** What is on the disk of a node, whether it runs or not. */
+  /** Returns a node's durable log, even if the node is down. */
   readonly #durableOf: (id: NodeId) => LogModel | undefined;
 
-  /** Rules of one run. */
   constructor(ledger: Ledger, durableOf: (id: NodeId) => LogModel | undefined) {
     this.#ledger = ledger;
     this.#durableOf = durableOf;
   }
 
-  /** A life writes: I2, I3, I10. Called before the write is issued. */
+  /**
+   * Checks a write before it is issued: Leader Append-Only, Log Matching, no truncation of
+   * committed entries, and at most one uncommitted configuration change.
+   */
   writing(life: WatchedLife, effect: Persist): void {
     const { issued, seen, status, id } = life;
     const reigns = seen.role === "leader" && status.role === "leader" && seen.term === status.term;
@@ -89,7 +91,10 @@ export class Rules {
     }
   }
 
-  /** A message leaves: I7, I8. `claimed`: of an acknowledgement, the term of the entry that it acknowledges, when still held. */
+  /**
+   * Checks that a node votes once per term, and sends votes and acknowledgements only when they are
+   * durable. `claimed` is the term of the acknowledged entry, if it is still in the log.
+   */
   leaving({ id, durable }: WatchedLife, m: Message, claimed: Term | undefined): void {
     const { term, votedFor } = durable.hard;
     const unsafe = (claim: string): never => {
@@ -113,7 +118,7 @@ export class Rules {
     }
   }
 
-  /** A write is on the disk: I8. Called before it is put there. */
+  /** Checks, before a write becomes durable, that it neither lowers the term nor changes a vote. */
   durable({ id, durable }: WatchedLife, { hardState }: Persist): void {
     if (hardState === undefined) return;
     const { term, votedFor } = durable.hard;
@@ -128,7 +133,7 @@ export class Rules {
     }
   }
 
-  /** A life said something of itself: I1, I4. */
+  /** Checks that no node halts, and Election Safety and Leader Completeness for a new leader. */
   told({ id, life, issued, status }: WatchedLife, effect: RaftEffect): void {
     if (effect.type === "halt") throw new ViolationError("no-halt", `${id}: ${effect.detail}`);
     if (effect.type === "refused" && effect.reason === "twoLeaders") {
@@ -144,7 +149,7 @@ export class Rules {
         `${id} leads term ${effect.term} without the votes of a quorum`,
       );
     }
-    // What later terms have committed a leader that comes late need not hold.
+    // A leader whose election completes late need not have entries committed in later terms.
     const commit = this.#ledger.committedBefore(effect.term);
     if (commit > 0 && !issued.holds(commit, this.#ledger.committedTerm(commit))) {
       throw new ViolationError(
@@ -154,7 +159,9 @@ export class Rules {
     }
   }
 
-  /** A step is over: L4, I5, I6, I9, I12, I14. */
+  /**
+   * Checks index ordering, the commit rules, follower progress and resource bounds after a step.
+   */
   stepped(life: WatchedLife, input: RaftInput): void {
     const { status, seen, issued } = life;
     const { id, term, commitIndex, appliedIndex, lastIndex, durableIndex } = status;
@@ -197,7 +204,7 @@ export class Rules {
       if (entry === undefined) continue;
       isNew = this.#ledger.commits(id, entry, status.term);
     }
-    // I9: of the last one; those before it are beneath it.
+    // A committed entry must be durable on a quorum. By Log Matching, checking the last is enough.
     if (!isNew) return;
     const { commitIndex, config } = status;
     if (status.role === "leader" && issued.term(commitIndex) !== status.term) {
@@ -217,7 +224,7 @@ export class Rules {
     }
   }
 
-  /** I14. */
+  /** Checks that each follower durably stores the entry at its match index. */
   #leader({ id, status, issued }: WatchedLife): void {
     for (const { id: peer, match, next } of status.progress) {
       if (match >= next) {
@@ -228,7 +235,7 @@ export class Rules {
       }
       if (match <= issued.base) continue;
       const durable = this.#durableOf(peer);
-      // In a later term it may have lost what it held for this leader.
+      // The leader of a later term may have overwritten the entry.
       if (
         durable !== undefined && durable.hard.term <= status.term &&
         !durable.holds(match, issued.term(match)!)
@@ -238,7 +245,7 @@ export class Rules {
     }
   }
 
-  /** I12. */
+  /** Checks the limits on pending reads and in-flight appends. */
   #bounded({ status, settings }: WatchedLife): void {
     const { id, pendingReads, progress } = status;
     const over = (what: string): never => {
@@ -256,7 +263,7 @@ export class Rules {
   }
 }
 
-/** Whether a node votes in the configuration that it believes in. */
+/** Whether a node is a voter in its own current configuration. */
 export function votes(status: RaftStatus): boolean {
   return isVoter(status.config, status.id);
 }
