@@ -9,7 +9,7 @@ import type {
   MessageReader,
 } from "../strategy.ts";
 import { checkContext } from "./context.ts";
-import { Declaring } from "./liveness/declaring.ts";
+import { StateAnnouncer } from "./liveness/state_announcer.ts";
 import { DigestPager } from "./exchange/digest.ts";
 import { Joins } from "./liveness/joins.ts";
 import { Leaving } from "./liveness/leaving.ts";
@@ -45,7 +45,7 @@ export class ScuttlebuttCore implements GossipCore {
   readonly #streams: Streams;
   readonly #joins: Joins;
   readonly #leaving: Leaving;
-  readonly #declaring: Declaring;
+  readonly #announcer: StateAnnouncer;
   readonly #rotation: Rotation;
   readonly #warnings: Warnings;
   #begun = false;
@@ -103,7 +103,7 @@ export class ScuttlebuttCore implements GossipCore {
       syn: (to) => packets.syn(to),
     });
     this.#leaving = new Leaving({ turn, streams, streamTimeoutMs });
-    this.#declaring = new Declaring({ turn, self, table });
+    this.#announcer = new StateAnnouncer({ turn, self, table });
     this.#warnings = new Warnings(parts);
   }
 
@@ -246,7 +246,7 @@ export class ScuttlebuttCore implements GossipCore {
     } else if (input.type === "timeout" && now < this.#nextRound) return NOTHING;
     else this.#advance(now);
     this.#take(input);
-    this.#declaring.confirm();
+    this.#announcer.confirm();
     const { record } = this.#self;
     if (this.#shownGeneration !== record.generation) {
       this.#shownGeneration = record.generation;
@@ -286,7 +286,7 @@ export class ScuttlebuttCore implements GossipCore {
         this.#join(input.operation, input.addresses);
         break;
       case "changeState":
-        this.#declaring.declare(input.operation, input.state);
+        this.#announcer.declare(input.operation, input.state);
         break;
       case "leave":
         this.#leave(input.operation);

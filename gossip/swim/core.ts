@@ -9,13 +9,13 @@ import type {
 } from "../strategy.ts";
 import { Acks } from "./detection/acks.ts";
 import { parseAddress } from "./members/address.ts";
-import { Answers } from "./detection/probe_responses.ts";
+import { ProbeResponder } from "./detection/probe_responses.ts";
 import { Awareness } from "./detection/awareness.ts";
-import { CollectedNames } from "./members/tombstones.ts";
+import { Tombstones } from "./members/tombstones.ts";
 import { ConflictReports } from "./members/conflicts.ts";
 import { Dissemination } from "./dissemination/dissemination.ts";
 import { Exchanges } from "./dissemination/exchanges.ts";
-import { Lives } from "./members/member_events.ts";
+import { MemberEventTracker } from "./members/member_events.ts";
 import { ALIVE, DEAD, LEFT, MAX_NAME_LENGTH, SUSPECT } from "./members/member.ts";
 import { MemberTable } from "./members/member_table.ts";
 import type { Alive, PacketMessage, User } from "./messages.ts";
@@ -25,7 +25,10 @@ import { Prober } from "./detection/probe.ts";
 import { Self } from "./members/self.ts";
 import type { Timer } from "./timers.ts";
 import { Turn } from "./turn.ts";
-import { Verdicts } from "./members/transitions.ts";
+import { Admission } from "./members/admission.ts";
+import { AliveTransitions } from "./members/alive_transitions.ts";
+import { FailureTransitions } from "./members/failure_transitions.ts";
+import { Refuter } from "./members/refuter.ts";
 import { decodeStateMessage } from "./wire/ckit.ts";
 import { DecodeError } from "./wire/decode_error.ts";
 import { PacketCodec } from "./wire/packet.ts";
@@ -42,10 +45,11 @@ export class SwimCore implements GossipCore {
   readonly #streams: StreamCodec;
   readonly #dissemination: Dissemination;
   readonly #states: PeerStates;
-  readonly #lives: Lives;
-  readonly #verdicts: Verdicts;
+  readonly #lives: MemberEventTracker;
+  readonly #alive: AliveTransitions;
+  readonly #failures: FailureTransitions;
   readonly #acks = new Acks();
-  readonly #answers: Answers;
+  readonly #responder: ProbeResponder;
   readonly #prober: Prober;
   readonly #exchanges: Exchanges;
   /** State changes whose news is under way. */
@@ -95,43 +99,50 @@ export class SwimCore implements GossipCore {
     this.#streams = new StreamCodec(coding);
     const table = this.#table = new MemberTable(context.random);
     const awareness = this.#awareness = new Awareness(settings.awarenessMaxMultiplier);
-    const collected = new CollectedNames(settings.collectedMemoryMs, settings.maxCollectedNames);
+    const collected = new Tombstones(settings.collectedMemoryMs, settings.maxCollectedNames);
     const acks = this.#acks;
     const shared = { turn, settings, self, table };
     const dissemination = this.#dissemination = new Dissemination({
       ...shared,
       codec: this.#packets,
     });
-    const lives = this.#lives = new Lives(self.name);
+    const lives = this.#lives = new MemberEventTracker(self.name);
     const states = this.#states = new PeerStates({ turn, self, dissemination, lives });
-    const answers = this.#answers = new Answers({ ...shared, dissemination, collected, acks });
-    const believe = (news: Alive): void => verdicts.alive(news);
-    const verdicts: Verdicts = this.#verdicts = new Verdicts({
+    const responder = this.#responder = new ProbeResponder({
       ...shared,
       dissemination,
-      awareness,
       collected,
-      conflicts: new ConflictReports(turn),
-      events: states,
-      ask: (news) => answers.ask(news, believe),
+      acks,
     });
+    const accept = (update: Alive): void => this.#alive.apply(update);
+    const conflicts = new ConflictReports(turn);
+    const refuter = new Refuter({ ...shared, dissemination, awareness, conflicts });
+    const admission = new Admission({
+      ...shared,
+      collected,
+      conflicts,
+      ask: (update) => responder.ask(update, accept),
+    });
+    const parts = { ...shared, dissemination, refuter, events: states };
+    const alive = this.#alive = new AliveTransitions({ ...parts, admission });
+    const failures = this.#failures = new FailureTransitions(parts);
     this.#prober = new Prober({
       ...shared,
       dissemination,
       awareness,
       collected,
-      verdicts,
+      failures,
       acks,
       lives,
     });
     this.#exchanges = new Exchanges({
       ...shared,
-      verdicts,
+      transitions: { admission, alive, failures, refuter },
       states,
       codec: this.#streams,
       user: (message) => this.#user(message),
     });
-    verdicts.bootstrap();
+    alive.bootstrap();
     this.#emitView();
   }
 
@@ -236,19 +247,19 @@ export class SwimCore implements GossipCore {
   #message(message: PacketMessage): void {
     switch (message.type) {
       case "ping":
-        return this.#answers.ping(message);
+        return this.#responder.ping(message);
       case "indirectPing":
-        return this.#answers.relay(message);
+        return this.#responder.relay(message);
       case "ack":
         return this.#acks.acked(message.seqNo);
       case "nack":
         return this.#prober.nacked(message);
       case "alive":
-        return this.#verdicts.alive(message);
+        return this.#alive.apply(message);
       case "suspect":
-        return this.#verdicts.suspect(message);
+        return this.#failures.suspect(message);
       case "dead":
-        return this.#verdicts.dead(message);
+        return this.#failures.dead(message);
       case "user":
         return this.#user(message);
       default:
@@ -300,7 +311,7 @@ export class SwimCore implements GossipCore {
     this.#leaveTimer = turn.timers.set(turn.now + this.#settings.leaveTimeoutMs, () => {
       this.#endLeave("timeout");
     });
-    this.#verdicts.dead({ type: "dead", node, incarnation, from: node }, () => {
+    this.#failures.dead({ type: "dead", node, incarnation, from: node }, () => {
       this.#endLeave("done");
     });
   }
@@ -328,7 +339,7 @@ export class SwimCore implements GossipCore {
     this.#awareness.apply(1);
     const graceMs = Math.min(lateMs, this.#settings.probeIntervalMs);
     this.#prober.postpone(graceMs);
-    this.#verdicts.postpone(lateMs, graceMs);
+    this.#failures.postpone(lateMs, graceMs);
     if (lateMs >= this.#settings.probeIntervalMs) this.#exchanges.hurry();
   }
 

@@ -7,7 +7,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node that hears that it is suspected or dead does not object.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
-      file: "swim/members/transitions.ts",
+      file: "swim/members/refuter.ts",
       search: "    own.incarnation = self.raiseIncarnation(accused);",
       replace:
         "    if (accused >= 0) return;\n    own.incarnation = self.raiseIncarnation(accused);",
@@ -63,10 +63,10 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A node that hears of its own death believes it.",
     caughtBy: ["view-well-formed"],
     patches: [{
-      file: "swim/members/transitions.ts",
+      file: "swim/members/failure_transitions.ts",
       search:
-        "    if (known.name === self.name && !self.leaving) return this.refute(news.incarnation);\n    dissemination.broadcast(known.name, news, finished);",
-      replace: "    dissemination.broadcast(known.name, news, finished);",
+        "    if (known.name === self.name && !self.leaving) return refuter.refute(update.incarnation);\n    dissemination.broadcast(known.name, update, finished);",
+      replace: "    dissemination.broadcast(known.name, update, finished);",
     }],
   },
   {
@@ -94,14 +94,14 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "News that a node is alive is believed at an older incarnation as well.",
     caughtBy: ["views-grow", "no-return"],
     patches: [{
-      file: "swim/members/transitions.ts",
-      search: "} else if (news.incarnation <= known.incarnation && !evicts) return;",
+      file: "swim/members/admission.ts",
+      search: "} else if (update.incarnation <= known.incarnation && !evicts) return;",
       replace: "}",
     }, {
-      file: "swim/members/transitions.ts",
-      search: "return news.incarnation <= known.incarnation && known.port",
+      file: "swim/members/admission.ts",
+      search: "return update.incarnation <= known.incarnation && known.port",
       replace:
-        "return news.incarnation === known.incarnation && known.state === ALIVE && known.port",
+        "return update.incarnation === known.incarnation && known.state === ALIVE && known.port",
     }],
   },
   {
@@ -109,14 +109,14 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "News that a node is alive revives a dead one at the incarnation at which it died.",
     caughtBy: ["no-return", "converges"],
     patches: [{
-      file: "swim/members/transitions.ts",
-      search: "} else if (news.incarnation <= known.incarnation && !evicts) return;",
-      replace: "} else if (news.incarnation < known.incarnation && !evicts) return;",
+      file: "swim/members/admission.ts",
+      search: "} else if (update.incarnation <= known.incarnation && !evicts) return;",
+      replace: "} else if (update.incarnation < known.incarnation && !evicts) return;",
     }, {
-      file: "swim/members/transitions.ts",
-      search: "return news.incarnation <= known.incarnation && known.port",
+      file: "swim/members/admission.ts",
+      search: "return update.incarnation <= known.incarnation && known.port",
       replace:
-        "return (news.incarnation < known.incarnation || known.state === ALIVE) && news.incarnation <= known.incarnation && known.port",
+        "return (update.incarnation < known.incarnation || known.state === ALIVE) && update.incarnation <= known.incarnation && known.port",
     }],
   },
   {
@@ -124,9 +124,9 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A former life of a name is taken for news of the present one.",
     caughtBy: ["views-grow", "no-return", "converges"],
     patches: [{
-      file: "swim/members/transitions.ts",
-      search: "if (comparable && generation < lived) {",
-      replace: "if (comparable && generation < lived && lived < 0) {",
+      file: "swim/members/admission.ts",
+      search: "if (comparable && generation < current) {",
+      replace: "if (comparable && generation < current && current < 0) {",
     }],
   },
   {
@@ -144,10 +144,9 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A suspicion never becomes a death.",
     caughtBy: ["converges"],
     patches: [{
-      file: "swim/members/transitions.ts",
-      search:
-        'this.dead({ type: "dead", node, incarnation, from: self.name });\n    });\n  }\n\n  #clear',
-      replace: "void [node, incarnation, self];\n    });\n  }\n\n  #clear",
+      file: "swim/members/failure_transitions.ts",
+      search: 'this.dead({ type: "dead", node, incarnation, from: self.name });\n    });\n  }',
+      replace: "void [node, incarnation, self];\n    });\n  }",
     }],
   },
   {
@@ -155,9 +154,9 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A suspicion that was refuted runs on to its end.",
     caughtBy: ["suspected-first"],
     patches: [{
-      file: "swim/members/transitions.ts",
-      search: "    this.#clearSuspicion(member);\n    const port = portOf(news);",
-      replace: "    const port = portOf(news);",
+      file: "swim/members/alive_transitions.ts",
+      search: "    clearSuspicion(member, turn);\n    const port = portOf(update);",
+      replace: "    const port = portOf(update);",
     }],
   },
   {
@@ -235,7 +234,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "A newer life of a name is kept at the address of the older one.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
-      file: "swim/members/transitions.ts",
+      file: "swim/members/alive_transitions.ts",
       search: "    member.address = address;\n    const updated",
       replace: "    if (member.address === '') member.address = address;\n    const updated",
     }],

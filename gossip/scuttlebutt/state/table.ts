@@ -1,10 +1,10 @@
 import { PhiEstimator } from "../../phi.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import { PeerView } from "../../swim/members/peer_view.ts";
-import { Graveyard } from "./tombstones.ts";
+import { Tombstones } from "./tombstones.ts";
 import type { Block, DigestEntry } from "../messages.ts";
 import { COMPACT_KEY, type Entry, INTERNAL_PREFIX, LEFT_KEY } from "./model.ts";
-import { COMMON_WEIGHT, commonMeanMs, Hearing } from "../liveness/hearing.ts";
+import { COMMON_WEIGHT, commonMeanMs, DigestCoverage } from "../liveness/digest_coverage.ts";
 import { maxTombstones, type ScuttlebuttSettings } from "../options.ts";
 import { byId, NodeRecord } from "./record.ts";
 import type { Self } from "./self.ts";
@@ -45,12 +45,12 @@ export class NodeTable {
   /** The peers: those that are up. */
   readonly view: PeerView = new PeerView();
   /** How much of the cluster the peers' pages tell of. */
-  readonly hearing: Hearing;
+  readonly hearing: DigestCoverage;
   readonly #settings: ScuttlebuttSettings;
   readonly #turn: Turn;
   readonly #self: Self;
   readonly #appeared: (record: NodeRecord) => void;
-  readonly #graveyard: Graveyard;
+  readonly #graveyard: Tombstones;
   readonly #records = new Map<string, NodeRecord>();
   readonly #down = new Set<NodeRecord>();
 
@@ -60,8 +60,8 @@ export class NodeTable {
     this.#turn = options.turn;
     this.#self = options.self;
     this.#appeared = options.appeared;
-    this.#graveyard = new Graveyard(options.settings.maxGraves);
-    this.hearing = new Hearing(options.settings.gossipIntervalMs);
+    this.#graveyard = new Tombstones(options.settings.maxGraves);
+    this.hearing = new DigestCoverage(options.settings.gossipIntervalMs);
     this.#records.set(options.self.record.id, options.self.record);
     this.list(options.self.record);
   }

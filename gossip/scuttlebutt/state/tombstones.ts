@@ -17,7 +17,7 @@ export interface Sign {
  * Lives that were removed, so that old news of them teaches nobody again. A life returns with a greater generation, or with a greater
  * heartbeat unless it left. As a dead node's heartbeat is bounded, so is its number of returns.
  */
-export class Graveyard {
+export class Tombstones {
   readonly #graves = new Map<string, Grave>();
   readonly #maxGraves: number;
 

@@ -1,8 +1,8 @@
 import type { Acks } from "./acks.ts";
 import type { Awareness } from "./awareness.ts";
-import type { CollectedNames } from "../members/tombstones.ts";
+import type { Tombstones } from "../members/tombstones.ts";
 import type { Dissemination } from "../dissemination/dissemination.ts";
-import type { Lives } from "../members/member_events.ts";
+import type { MemberEventTracker } from "../members/member_events.ts";
 import { ALIVE, DEAD, isPeer, LEFT, type Member, SUSPECT } from "../members/member.ts";
 import type { MemberTable } from "../members/member_table.ts";
 import type { Nack, Ping } from "../messages.ts";
@@ -11,7 +11,7 @@ import type { Self } from "../members/self.ts";
 import { MAX_POSTPONED } from "./suspicion.ts";
 import type { Timer } from "../timers.ts";
 import type { Turn } from "../turn.ts";
-import type { Verdicts } from "../members/transitions.ts";
+import type { FailureTransitions } from "../members/failure_transitions.ts";
 
 /** The first protocol version whose speakers send nacks. */
 const NACK_PROTOCOL = 4;
@@ -24,10 +24,10 @@ export interface ProberOptions {
   readonly table: MemberTable;
   readonly dissemination: Dissemination;
   readonly awareness: Awareness;
-  readonly collected: CollectedNames;
-  readonly verdicts: Verdicts;
+  readonly collected: Tombstones;
+  readonly failures: FailureTransitions;
   readonly acks: Acks;
-  readonly lives: Lives;
+  readonly lives: MemberEventTracker;
 }
 
 interface Probe {
@@ -166,14 +166,14 @@ export class Prober {
   }
 
   #fail(): void {
-    const { turn, self, awareness, verdicts, acks } = this.#parts;
+    const { turn, self, awareness, failures, acks } = this.#parts;
     const { seqNo, target, incarnation, generation, nacksWanted, nacks } = this.#probe!;
     acks.forget(seqNo);
     turn.count("probeFailed");
     awareness.apply(nacksWanted > 0 ? nacksWanted - nacks : 1);
     // A newer life that evicted the silent one meanwhile was not asked.
     if (target.generation === generation) {
-      verdicts.suspect({ type: "suspect", incarnation, node: target.name, from: self.name }, true);
+      failures.suspect({ type: "suspect", incarnation, node: target.name, from: self.name }, true);
     }
     this.#end();
   }

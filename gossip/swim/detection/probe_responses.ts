@@ -1,7 +1,7 @@
 import type { Address } from "../../strategy.ts";
 import type { Acks } from "./acks.ts";
 import { DEFAULT_PORT, formatAddress, sameBytes } from "../members/address.ts";
-import type { CollectedNames } from "../members/tombstones.ts";
+import type { Tombstones } from "../members/tombstones.ts";
 import type { Dissemination } from "../dissemination/dissemination.ts";
 import type { MemberTable } from "../members/member_table.ts";
 import type { Alive, IndirectPing, Ping } from "../messages.ts";
@@ -10,23 +10,23 @@ import { pingFrom } from "./probe.ts";
 import type { Self } from "../members/self.ts";
 import type { Turn } from "../turn.ts";
 
-/** What {@link Answers} work on. */
-export interface AnswersOptions {
+/** Dependencies of {@link ProbeResponder}. */
+export interface ProbeResponderOptions {
   readonly turn: Turn;
   readonly settings: SwimSettings;
   readonly self: Self;
   readonly table: MemberTable;
   readonly dissemination: Dissemination;
-  readonly collected: CollectedNames;
+  readonly collected: Tombstones;
   readonly acks: Acks;
 }
 
 /** What a node does for the probes of others: acks, relayed probes with acks or nacks, and questions to collected names. */
-export class Answers {
-  readonly #parts: AnswersOptions;
+export class ProbeResponder {
+  readonly #parts: ProbeResponderOptions;
 
   /** Works on the parts of one core. */
-  constructor(options: AnswersOptions) {
+  constructor(options: ProbeResponderOptions) {
     this.#parts = options;
   }
 

@@ -11,7 +11,7 @@ import type { PeerStates } from "../members/peer_states.ts";
 import type { Self } from "../members/self.ts";
 import type { Timer } from "../timers.ts";
 import type { Turn } from "../turn.ts";
-import type { Verdicts } from "../members/transitions.ts";
+import type { Transitions } from "../members/transitions.ts";
 import { protocolMismatch } from "../members/versions.ts";
 import { decodeLocalState, encodeLocalState } from "../wire/ckit.ts";
 import { DecodeError } from "../wire/decode_error.ts";
@@ -37,7 +37,7 @@ export interface ExchangesOptions {
   readonly settings: SwimSettings;
   readonly self: Self;
   readonly table: MemberTable;
-  readonly verdicts: Verdicts;
+  readonly transitions: Transitions;
   readonly states: PeerStates;
   readonly codec: StreamCodec;
   /** Takes a user message that came over a stream. */
@@ -282,10 +282,10 @@ export class Exchanges {
   }
 
   #merge(message: PushPull): string | undefined {
-    const { turn, settings, self, verdicts, states } = this.#parts;
+    const { turn, settings, self, transitions, states } = this.#parts;
     const mismatch = protocolMismatch(message.nodes);
     if (mismatch !== undefined) return mismatch;
-    mergeNodes(message.nodes, { verdicts, self: self.name });
+    mergeNodes(message.nodes, { transitions, self: self.name });
     if (message.userState.length === 0) return undefined;
     try {
       states.merge(decodeLocalState(message.userState, settings.limits));

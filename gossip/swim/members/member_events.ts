@@ -5,7 +5,7 @@ import { LEFT, type Member } from "./member.ts";
  * Tells of other nodes in the words that all protocols share. For each life of a name `join` comes first and `expired` last; `down` and
  * `up` alternate; `leave` comes once.
  */
-export class Lives {
+export class MemberEventTracker {
   readonly #self: string;
   /** Records that are no peers, until they are collected. */
   readonly #absent = new Map<string, "down" | "left">();
@@ -56,4 +56,16 @@ interface LifeEvent extends StrategyEvent {
   readonly id: string;
   /** 0: the node tells none, as ckit's do not. */
   readonly generation: number;
+}
+
+/** Listener for membership changes. */
+export interface MemberEvents {
+  /** A dead, departed or unknown node became alive. */
+  joined(member: Member): void;
+  /** The metadata changed. */
+  updated(member: Member): void;
+  /** A peer died or left. */
+  left(member: Member): void;
+  /** A newer generation replaces the known one; `joined` follows. */
+  evicted(member: Member): void;
 }

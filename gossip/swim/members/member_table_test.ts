@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { CollectedNames } from "./tombstones.ts";
+import { Tombstones } from "./tombstones.ts";
 import { ALIVE, DEAD, type Member } from "./member.ts";
 import { MemberTable } from "./member_table.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
@@ -68,9 +68,9 @@ describe("MemberTable", () => {
   });
 });
 
-describe("CollectedNames", () => {
+describe("Tombstones", () => {
   const judge = (
-    names: CollectedNames,
+    names: Tombstones,
     news: readonly [number | undefined, number],
     now: number,
   ) =>
@@ -80,7 +80,7 @@ describe("CollectedNames", () => {
     });
 
   it("admits unknown names, newer generations and higher incarnations", () => {
-    const names = new CollectedNames(1000, 10);
+    const names = new Tombstones(1000, 10);
     assertEquals(judge(names, [1, 1], 0), "admit");
     names.remember(member("x"), 0);
     assertEquals(judge(names, [2, 1], 1), "admit");
@@ -90,7 +90,7 @@ describe("CollectedNames", () => {
   });
 
   it("asks once in a while about the collected incarnation and about older generations", () => {
-    const names = new CollectedNames(1000, 10);
+    const names = new Tombstones(1000, 10);
     names.remember(member("x"), 0);
     assertEquals(
       [judge(names, [1, 3], 1), judge(names, [1, 3], 2), judge(names, [0, 9], 2)],
@@ -104,7 +104,7 @@ describe("CollectedNames", () => {
   });
 
   it("forgets after its time, and the oldest beyond its bound", () => {
-    const names = new CollectedNames(1000, 3);
+    const names = new Tombstones(1000, 3);
     names.remember(member("x"), 0);
     assertEquals(judge(names, [1, 1], 1000), "admit");
     for (let i = 0; i < 5; i++) names.remember(member(i === 0 ? "x" : `y${i}`), 0);
@@ -112,7 +112,7 @@ describe("CollectedNames", () => {
   });
 
   it("does not remember lives without a generation", () => {
-    const names = new CollectedNames(1000, 3);
+    const names = new Tombstones(1000, 3);
     names.remember(member("x", { generation: undefined }), 0);
     assertEquals(names.size, 0);
   });

@@ -1,24 +1,23 @@
 import type { Peer, PeerState } from "../../../shard/peer.ts";
 import type { Dissemination } from "../dissemination/dissemination.ts";
-import type { Lives } from "./member_events.ts";
+import type { MemberEvents, MemberEventTracker } from "./member_events.ts";
 import { LamportClock } from "./lamport.ts";
 import { isName, type Member, tellLength } from "./member.ts";
 import type { LocalState, StateMessage } from "../messages.ts";
 import { PeerView } from "./peer_view.ts";
 import type { Self } from "./self.ts";
 import type { Turn } from "../turn.ts";
-import type { MemberEvents } from "./transitions.ts";
 
 const NAMES: readonly PeerState[] = Object.freeze(["viewer", "participant", "terminating"]);
 /** States kept of names that are no peers (yet, or any more). */
 const MAX_STRANGERS = 4096;
 
-/** What {@link PeerStates} work on. */
+/** Dependencies of {@link PeerStates}. */
 export interface PeerStatesOptions {
   readonly turn: Turn;
   readonly self: Self;
   readonly dissemination: Dissemination;
-  readonly lives: Lives;
+  readonly lives: MemberEventTracker;
 }
 
 /** ckit's layer: what each node declared last, in Lamport order, and the view of the peers. */

@@ -1,7 +1,7 @@
 import type { Member } from "./member.ts";
 
 /** What to do with news of a name: believe it, ignore it, or ask the node itself whether it lives. */
-export type CollectedVerdict = "admit" | "stale" | "ask";
+export type TombstoneDecision = "admit" | "stale" | "ask";
 
 interface Tombstone {
   readonly generation: number;
@@ -14,7 +14,7 @@ interface Tombstone {
  * Names whose records were collected, so that a peer which has not heard of the death cannot teach them anew. Only lives with a
  * generation are remembered; of others memberlist's rules hold.
  */
-export class CollectedNames {
+export class Tombstones {
   readonly #names = new Map<string, Tombstone>();
   readonly #memoryMs: number;
   readonly #maxNames: number;
@@ -63,7 +63,7 @@ export class CollectedNames {
       readonly incarnation: number;
     },
     options: { readonly now: number; readonly askEveryMs: number },
-  ): CollectedVerdict {
+  ): TombstoneDecision {
     const tombstone = this.#names.get(news.name);
     if (tombstone === undefined || news.generation === undefined) return "admit";
     if (

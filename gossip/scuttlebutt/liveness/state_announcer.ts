@@ -5,20 +5,20 @@ import type { Turn } from "../turn.ts";
 
 const STATES: readonly PeerState[] = Object.freeze(["viewer", "participant", "terminating"]);
 
-/** What {@link Declaring} works on. */
-export interface DeclaringOptions {
+/** What {@link StateAnnouncer} works on. */
+export interface StateAnnouncerOptions {
   readonly turn: Turn;
   readonly self: Self;
   readonly table: NodeTable;
 }
 
 /** Declares states, each an internal entry, and waits for a peer to know of it. */
-export class Declaring {
-  readonly #parts: DeclaringOptions;
+export class StateAnnouncer {
+  readonly #parts: StateAnnouncerOptions;
   #declared: { readonly operation: number; readonly version: number }[] = [];
 
   /** Works on the parts of one core. */
-  constructor(options: DeclaringOptions) {
+  constructor(options: StateAnnouncerOptions) {
     this.#parts = options;
   }
 

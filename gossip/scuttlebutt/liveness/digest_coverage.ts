@@ -41,7 +41,7 @@ export function commonMeanMs(peers: readonly PhiEstimator[]): number | undefined
  * 1.5 rounds; with pages that list a part `c` of the nodes, every `1/c` rounds to twice that, as half a page is for those that changed
  * lately. A node in that half is heard each round and for `1/c` rounds and more after it left it: its own past gaps are no measure then.
  */
-export class Hearing {
+export class DigestCoverage {
   /** How long it took until the next heartbeat of the same node was heard. */
   readonly gaps: Durations = new Durations(GAP_BOUNDS_MS);
   readonly #intervalMs: number;

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { block, entry, listed, Solo, words } from "../tests/_harness.ts";
-import { Hearing } from "./hearing.ts";
+import { DigestCoverage } from "./digest_coverage.ts";
 import type { DigestEntry } from "../messages.ts";
 import type { GossipEffect } from "../../strategy.ts";
 import type { ScuttlebuttEvent } from "../mod.ts";
@@ -32,23 +32,23 @@ function among(count: number): { readonly solo: Solo; readonly beat: (ids: strin
   return { solo, beat };
 }
 
-describe("Hearing", () => {
+describe("DigestCoverage", () => {
   it("whole pages need half an interval, the least that was ever needed", () => {
-    const hearing = new Hearing(500);
+    const hearing = new DigestCoverage(500);
     assertEquals([hearing.part, hearing.leastMeanMs], [1, 250]);
     for (let i = 0; i < 100; i++) hearing.page(page(20), 20, 19);
     assertEquals([hearing.part, hearing.leastMeanMs], [1, 250]);
   });
 
   it("pages of a tenth need ten intervals less a half", () => {
-    const hearing = new Hearing(500);
+    const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) hearing.page(page(20), 200, 200);
     assert(Math.abs(hearing.part - 0.1) < 1e-6, `${hearing.part}`);
     assert(Math.abs(hearing.leastMeanMs - 4750) < 0.1, `${hearing.leastMeanMs}`);
   });
 
   it("what is asked for is no news, and a newcomer's short page is whole", () => {
-    const hearing = new Hearing(500);
+    const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) {
       const wants = page(30).map((one) => ({ ...one, id: `${one.id}x`, want: true }));
       hearing.page([...page(50), ...wants], 100, 100);
@@ -59,7 +59,7 @@ describe("Hearing", () => {
   });
 
   it("who claims to know a million nodes counts as one who knows all that are known here", () => {
-    const hearing = new Hearing(500);
+    const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) hearing.page(page(5), 2 ** 53 - 1, 10);
     assert(Math.abs(hearing.part - 0.5) < 1e-6, `${hearing.part}`);
     for (let i = 0; i < 20_000; i++) hearing.page([], 2 ** 53 - 1, 10);
