@@ -1,5 +1,5 @@
 /**
- * What a gossip core offers beyond its protocol when its nodes own keys.
+ * The key-value interface of gossip cores whose nodes own keys.
  *
  * @module
  */
@@ -8,15 +8,15 @@ import type { GossipCore } from "./strategy.ts";
 
 /** A core whose nodes own keys. A `Node` finds these members by their names, and serves `node.keys` from them. */
 export interface KeyOwningCore extends GossipCore {
-  /** The own node with its entries. Frozen. */
+  /** The local node with its entries. Frozen. */
   readonly localNode: NodeState;
-  /** What is held of a node, the own one included; `undefined` when it is unknown. Frozen. */
+  /** Returns the known state of any node, or `undefined` if the node is unknown. Frozen. */
   node(id: string): NodeState | undefined;
   /** All nodes, sorted by name, without their entries. Frozen. */
   nodes(): readonly NodeMetadata[];
-  /** Sets an own key at the instant `now`. @throws {RangeError} When that is too much; nothing changed. */
+  /** Sets a local key at time `now`. @throws {RangeError} If the write exceeds a limit; nothing changes. */
   upsertLocal(key: string, value: string, now: number): LocalWrite;
-  /** Deletes an own key at the instant `now`. */
+  /** Deletes a local key at time `now`. */
   deleteLocal(key: string, now: number): LocalWrite;
 }
 

@@ -4,7 +4,7 @@
  * With a mean gap of `μ` the chance that a heartbeat comes later than `t` is `e^(−t/μ)`, so that
  * `φ(t) = −log₁₀ e^(−t/μ) = t / (μ · ln 10)`: at φ = 1 one in ten suspicions is wrong, at φ = 8 one in a hundred million.
  *
- * What is compared with a threshold is the **score** `t/μ`: how many mean gaps the silence has lasted. Kite and chitchat do the same, and
+ * The threshold applies to the **score** `t/μ`, the time since the last heartbeat in mean gaps. Kite and chitchat do the same, and
  * call it phi, without the ln 10:
  *
  * | | compared | default | as true φ |
@@ -23,9 +23,9 @@
 export interface PhiOptions {
   /** The gap that is expected before any was seen, in milliseconds. Above 0. */
   readonly priorMs: number;
-  /** How many gaps the prior counts for. Above 0. @default {5} */
+  /** Weight of the prior, in samples. Above 0. @default {5} */
   readonly priorWeight?: number;
-  /** How many gaps are remembered. 1 or more. @default {100} */
+  /** Number of samples kept. 1 or more. @default {100} */
   readonly windowSize?: number;
   /** Longer gaps count as this long: one long pause must not blind the detector. @default {Infinity} */
   readonly maxGapMs?: number;
@@ -34,9 +34,11 @@ export interface PhiOptions {
 }
 
 /**
- * How suspicious the silence of one peer is. `now` is any clock in milliseconds that the owner keeps; one that went back stands still.
+ * Estimates the suspicion level of one peer. `now` is any clock in milliseconds; a clock that goes
+ * back is treated as stopped.
  *
- * Gaps are whole microseconds with an exact running sum, so nothing drifts however long it runs, and no score is ever NaN or infinite.
+ * Intervals are integer microseconds with an exact running sum, so the mean never drifts and no
+ * score is NaN or infinite.
  *
  * @example Usage
  * ```ts
@@ -54,7 +56,7 @@ export interface PhiOptions {
 export class PhiEstimator {
   readonly #priorSumMicros: number;
   readonly #priorWeight: number;
-  // What is expected beside the gaps that were seen: the prior, and what was assumed.
+  // The prior plus the assumed samples.
   #expectedMicros: number;
   #expectedWeight: number;
   readonly #windowSize: number;
@@ -67,7 +69,7 @@ export class PhiEstimator {
   #fresh = true;
 
   /**
-   * Begins at `now`: a peer that is never heard is judged by the prior from then on.
+   * Starts at `now`. The prior applies until the first heartbeat.
    *
    * @throws {RangeError} When an option is outside its range.
    */
@@ -100,27 +102,31 @@ export class PhiEstimator {
     this.#last = now;
   }
 
-  /** Gaps remembered. */
+  /** Number of samples in the window. */
   get gaps(): number {
     return this.#gaps.length;
   }
 
   /**
-   * `μ = (Σ gaps + weight · prior) / (n + weight)`, in milliseconds, and at least `minMeanMs`. What was told to {@link assume} counts as
-   * the prior does.
+   * `μ = (Σ gaps + weight · prior) / (n + weight)`, in milliseconds, and at least `minMeanMs`.
+   * Samples from {@link assume} count like the prior.
    */
   get meanMs(): number {
     return this.#meanMicros() / 1000;
   }
 
-  /** The same by the prior and the gaps that were seen alone, without what was assumed, and without `minMeanMs`. */
+  /**
+   * The mean of the prior and the observed intervals only, ignoring assumed samples and
+   * `minMeanMs`.
+   */
   get ownMeanMs(): number {
     return (this.#sum + this.#priorSumMicros) / (this.#gaps.length + this.#priorWeight) / 1000;
   }
 
   /**
-   * Assumes `weight` more gaps of `meanMs`, in place of those assumed before. For what other peers tell of this one: a hundred gaps alone
-   * leave the mean uncertain by several percent, and fewer gaps by more. Both above 0.
+   * Replaces the assumed samples with `weight` intervals of `meanMs`, both above 0. Use it to pool
+   * measurements of other peers: a hundred samples alone leave the mean uncertain by several
+   * percent.
    */
   assume(meanMs: number, weight: number): void {
     checkPositive("meanMs", meanMs);
@@ -129,7 +135,10 @@ export class PhiEstimator {
     this.#expectedWeight = this.#priorWeight + weight;
   }
 
-  /** The least mean, for the time from now on: gaps may be known to become longer than any that was seen. Above 0. */
+  /**
+   * Lower bound on the mean. Raise it when intervals are expected to exceed those observed. Above
+   * 0.
+   */
   get minMeanMs(): number {
     return this.#minMeanMicros / 1000;
   }
@@ -138,7 +147,10 @@ export class PhiEstimator {
     this.#minMeanMicros = minMeanMs * 1000;
   }
 
-  /** A heartbeat came. Returns the gap that it ended, in milliseconds; the first one after a {@link restart} ends none. */
+  /**
+   * Records a heartbeat. Returns the interval in milliseconds, or `undefined` for the first
+   * heartbeat after a {@link restart}.
+   */
   heard(now: number): number | undefined {
     const gapMicros = Math.round(Math.max(0, now - this.#last) * 1000);
     this.#last = Math.max(this.#last, now);
@@ -157,7 +169,7 @@ export class PhiEstimator {
     return gapMicros / 1000;
   }
 
-  /** Forgets all gaps: the peer was silent for so long that the next gap would say nothing. */
+  /** Discards all samples and ignores the next interval. Use it after a long outage. */
   restart(): void {
     this.#gaps.length = 0;
     this.#oldest = 0;

@@ -5,7 +5,7 @@
  * {@link GossipInput} and an instant and answers with {@link GossipEffect}s. Effects are performed in array order. The driver keeps
  * one timer, set to {@link GossipCore.deadline}, and re-reads it after every step.
  *
- * A core never throws for what a peer sent: it answers with a `refused` effect and its state is unchanged.
+ * A core never throws on a peer's input: it returns a `refused` effect and leaves its state unchanged.
  *
  * @module
  */
@@ -15,7 +15,10 @@ import type { Prng } from "../kit/pure/prng.ts";
 /** An IP address with a port, as text: `10.0.0.1:8080`, `[2001:db8::1]:8080`. Host names never reach a core. */
 export type Address = string;
 
-/** What a core is told. Names the operation or exchange it belongs to by the number that one side chose when it began it. */
+/**
+ * An input to a core. Operations and exchanges are identified by a number that their initiator
+ * chose.
+ */
 export type GossipInput =
   /** The instant is at or after {@link GossipCore.deadline}. Before it, a no-op. */
   | { readonly type: "timeout" }
@@ -23,20 +26,29 @@ export type GossipInput =
   | { readonly type: "packet"; readonly bytes: Uint8Array }
   /** A peer opened exchange `exchange` (a number of the driver's) and its whole request was read. */
   | { readonly type: "request"; readonly exchange: number; readonly bytes: Uint8Array }
-  /** The reply to an accepted exchange was written and taken by the network, or was not. */
+  /** The reply to an inbound exchange was written, or the write failed. */
   | { readonly type: "replied"; readonly exchange: number; readonly ok: boolean }
-  /** The whole reply to the core's own exchange (a number of the core's) was read. */
+  /** The complete reply to an outbound exchange (numbered by the core) was read. */
   | { readonly type: "response"; readonly exchange: number; readonly bytes: Uint8Array }
-  /** The core's own exchange failed before a whole reply was read. */
+  /** An outbound exchange failed before its reply was complete. */
   | { readonly type: "exchangeFailed"; readonly exchange: number; readonly reason: string }
   /** Join through these addresses. Ends with `done` (how many answered) or `failed` (none did). */
   | { readonly type: "join"; readonly operation: number; readonly addresses: readonly Address[] }
-  /** Declare another state of the own node. Ends with `done` once the news left, or `failed` when the change is illegal. */
+  /**
+   * Change the local state. Ends with `done` once the update is sent, or `failed` if the transition
+   * is illegal.
+   */
   | { readonly type: "changeState"; readonly operation: number; readonly state: PeerState }
-  /** Tell the others that the node leaves on purpose. Ends with `done` when told, or `failed` when nobody could be told in time. */
+  /**
+   * Leave gracefully. Ends with `done` once peers are notified, or `failed` if none was reached in
+   * time.
+   */
   | { readonly type: "leave"; readonly operation: number };
 
-/** Why something that a peer sent, or the own driver could not do, had no effect. Counted; logged at most once a reason and minute. */
+/**
+ * The reason that a peer's message was rejected or a driver action failed. Counted, and logged at
+ * most once per reason per minute.
+ */
 export interface Refusal {
   /** A short stable word, used as a metric label: `label`, `crc`, `decode`, `limit`, `version`, `conflict`, … */
   readonly reason: string;
@@ -44,7 +56,7 @@ export interface Refusal {
   readonly detail: string;
 }
 
-/** What a core asks of the world, in this order. */
+/** An action for the driver to perform. Effects are performed in order. */
 export type GossipEffect =
   /** Send one best-effort packet. A queued, unsent packet to the same address with the same `replaces` gives way to this one. */
   | {
@@ -77,31 +89,37 @@ export type GossipEffect =
     readonly known: Address;
     readonly claimed: Address;
   }
-  /** An operation ended well. `count`: for a join, how many addresses answered; `names`: who, where the protocol tells. */
+  /**
+   * An operation succeeded. For a join, `count` is the number of addresses that responded, and
+   * `names` lists the nodes if the protocol reports them.
+   */
   | {
     readonly type: "done";
     readonly operation: number;
     readonly count: number;
     readonly names?: readonly string[];
   }
-  /** An operation ended badly; `error` is a line for the caller. `cause` tells an illegal state change apart. */
+  /** An operation failed. `error` is a message for the caller, and `cause` classifies it. */
   | {
     readonly type: "failed";
     readonly operation: number;
     readonly cause: "unreachable" | "illegalState" | "timeout";
     readonly error: string;
-    /** Of a join, what became of each address that was tried, where the protocol tells. */
+    /** For a join, the failure of each address, if the protocol reports it. */
     readonly failures?: readonly AddressFailure[];
-    /** Of a leave, how many peers were tried, where the protocol tells. */
+    /** For a leave, the number of peers tried, if the protocol reports it. */
     readonly attempted?: number;
   }
-  /** Something was refused; no state changed. */
+  /** An input was rejected; no state changed. */
   | { readonly type: "refused"; readonly refusal: Refusal }
-  /** All is well yet, and will not stay so if it goes on: a line for a human, logged at most once a `subject` and minute. */
+  /**
+   * A condition that will cause failures if it continues. Logged at most once per `subject` per
+   * minute.
+   */
   | { readonly type: "warning"; readonly subject: string; readonly detail: string }
-  /** Something happened that only this protocol knows of. */
+  /** A protocol-specific event. */
   | { readonly type: "event"; readonly event: StrategyEvent }
-  /** Something worth counting happened. */
+  /** A counter increment. */
   | { readonly type: "counted"; readonly counter: GossipCounter; readonly by: number };
 
 /** Why one address could not be joined. Frozen. */
@@ -109,10 +127,10 @@ export interface AddressFailure {
   /** The address, `ip:port`. */
   readonly address: Address;
   /**
-   * - `unreachable`: no whole answer in time;
+   * - `unreachable`: no complete response arrived in time;
    * - `cluster`: it belongs to another cluster;
-   * - `name`: it has the own name;
-   * - `overloaded`: it had no time, twice.
+   * - `name`: it has the local node's name;
+   * - `overloaded`: it rejected two attempts because of load.
    */
   readonly cause: "unreachable" | "cluster" | "name" | "overloaded";
   /** One line for a human. */
@@ -120,18 +138,19 @@ export interface AddressFailure {
 }
 
 /**
- * What a protocol tells beyond what all have: its own events, told apart by `type`. Frozen. A `Node` dispatches each to the listeners of
- * its type, with the event as `detail`.
+ * A protocol-specific event, discriminated by `type`. Frozen. A `Node` dispatches it to the
+ * listeners of that type as `detail`.
  */
 export interface StrategyEvent {
   /**
-   * The protocol's name for it. `join`, `leave`, `up`, `down` and `expired` mean what they mean with the protocols at hand, and have the
-   * `id` and the `generation` of the other node. `peers`, `conflict`, `refused`, `admitted` and `replaced` are the node's own, and refused.
+   * The event name. `join`, `leave`, `up`, `down` and `expired` have the same meaning as in the
+   * built-in protocols and carry the peer's `id` and `generation`. `peers`, `conflict`, `refused`,
+   * `admitted` and `replaced` are reserved for `Node` and are rejected.
    */
   readonly type: string;
 }
 
-/** What a core counts through `counted` effects. The driver turns them into metrics. */
+/** Counters incremented by `counted` effects. The driver exports them as metrics. */
 export type GossipCounter =
   /** ckit's `cluster_node_gossip_received_events_total{event}`. */
   | "eventNodeJoin"
@@ -140,7 +159,7 @@ export type GossipCounter =
   | "eventNodeConflict"
   /** A state message of a peer was received. */
   | "eventStateMessage"
-  /** A whole remote state was merged; the own whole state was sent. */
+  /** The full remote state was merged; the full local state was sent. */
   | "eventRemoteState"
   | "eventLocalState"
   /** A message that this version does not know. */
@@ -173,7 +192,7 @@ export interface GossipStats {
   readonly left: number;
 }
 
-/** Cuts the bytes of a stream into one whole request or reply. One object a stream. */
+/** Assembles one request or reply from a byte stream. Use one reader per stream. */
 export interface MessageReader {
   /**
    * Takes the next bytes.
@@ -192,29 +211,33 @@ export interface GossipCore {
   readonly deadline: number;
   /** The current view: the `peers` of the last `peers` effect. */
   readonly peers: readonly Peer[];
-  /** The own state. */
+  /** The local node's state. */
   readonly state: PeerState;
-  /** The own generation, where the protocol may raise it above that of the {@link GossipContext}. */
+  /** The local generation, if the protocol may raise it above that of the {@link GossipContext}. */
   readonly generation?: number;
   /** Numbers for metrics. */
   readonly stats: GossipStats;
   /** Takes one input at one instant. `now` never goes back. */
   step(input: GossipInput, now: number): readonly GossipEffect[];
-  /** A reader for requests that peers open (`request`) or for replies to own exchanges (`response`). */
+  /**
+   * Creates a reader for inbound requests (`request`) or for replies to outbound exchanges
+   * (`response`).
+   */
   reader(kind: "request" | "response"): MessageReader;
 }
 
-/** What a core needs to be created. */
+/** The parameters for creating a core. */
 export interface GossipContext {
   /** The node's unique name. */
   readonly name: string;
-  /** Where peers reach it. */
+  /** The advertised address. */
   readonly address: Address;
   /** The cluster's name; empty means none. Foreign traffic is refused before anything else. */
   readonly clusterName: string;
   /**
-   * Which life of this name this is: start time in milliseconds, or a persisted counter. A larger one evicts a smaller one at once;
-   * a core that hears of its own name with a generation at or above its own raises its own above it.
+   * Distinguishes restarts of this name: the start time in milliseconds, or a persisted counter. A
+   * higher generation evicts a lower one immediately. A core that sees its name with an equal or
+   * higher generation raises its generation above it.
    */
   readonly generation: number;
   /** Randomness. */
@@ -229,12 +252,16 @@ export interface GossipStrategy {
   readonly name: string;
   /** For metrics: the version of the protocol on the wire, where it has one. */
   readonly protocolVersion?: number;
-  /** How long a peer may take over its whole request, or over an exchange, unless the node's own limits say otherwise. */
+  /**
+   * Timeout in milliseconds for a peer's request or an exchange, unless the node's limits override
+   * it.
+   */
   readonly exchangeTimeoutMs?: number;
   /** Makes a unique name for a node that is given none. Absent: nodes have to be named. */
   newName?(random: Prng): string;
   /**
-   * Creates one node's core. Its own first effects (itself as a peer) come with the first step.
+   * Creates one node's core. The first step returns the initial effects, which list the node itself
+   * as a peer.
    *
    * @throws {RangeError} When a name or setting is outside its range; the message names it.
    */

@@ -28,9 +28,9 @@ import { Warnings } from "./warnings.ts";
 import { clusterTag } from "./wire/frame.ts";
 import { StreamReader } from "./wire/stream_reader.ts";
 
-/** Rounds are this part longer and shorter than others, so that nodes do not fall into step. */
+/** Relative jitter of the round interval, which keeps nodes from synchronizing. */
 const JITTER = 0.1;
-/** With live peers around, one round in so many looks after an address that was joined once. */
+/** Rounds between attempts to contact a seed while there are live peers. */
 const SEED_ROUNDS = 20;
 
 /** One node of a Scuttlebutt cluster. Made by `scuttlebutt()`. */
@@ -142,7 +142,7 @@ export class ScuttlebuttCore implements GossipCore {
     };
   }
 
-  /** What only this protocol counts. */
+  /** Statistics specific to Scuttlebutt. */
   get scuttlebuttStats(): ScuttlebuttStats {
     const { clock } = this.#turn;
     let stateBytes = 0;
@@ -206,7 +206,8 @@ export class ScuttlebuttCore implements GossipCore {
   }
 
   /**
-   * Sets an own key; the others hear of it with the next rounds. A key that has that value already stays as it is.
+   * Sets a local key, which propagates in the following rounds. Writing the current value is a
+   * no-op.
    *
    * @throws {RangeError} When the key has more than 255 bytes or begins with `_internal:`, the value has more than `maxValueBytes`, or the
    * node would have too many keys or bytes.
@@ -219,7 +220,7 @@ export class ScuttlebuttCore implements GossipCore {
   }
 
   /**
-   * Deletes an own key; a key that is absent stays absent.
+   * Deletes a local key. Deleting an absent key is a no-op.
    *
    * @throws As {@link upsertLocal} does for keys. Nothing changed then.
    */
@@ -254,7 +255,7 @@ export class ScuttlebuttCore implements GossipCore {
     }
     const peers = this.#table.view.take();
     const effects = turn.flush();
-    // First the view, then what happened: who hears of a node can find it among the peers.
+    // Emit the view before the events, so that a listener finds a new node among the peers.
     return peers === undefined ? effects : [{ type: "peers", peers }, ...effects];
   }
 
@@ -301,7 +302,7 @@ export class ScuttlebuttCore implements GossipCore {
     const { gossipIntervalMs, sweepEvery } = this.#settings;
     const late = turn.now - this.#nextRound;
     if (late > gossipIntervalMs) turn.count("lateTimer");
-    // After a sleep there is one round, and no burst of those that were missed.
+    // After a pause, run one round and skip the missed ones.
     const begin = late > gossipIntervalMs ? turn.now : this.#nextRound;
     this.#nextRound = Math.max(
       begin + gossipIntervalMs * (1 + JITTER * (turn.random() - 0.5)),
@@ -343,7 +344,7 @@ export class ScuttlebuttCore implements GossipCore {
     if (live.length > 0) this.#streams.sync(live[turn.below(live.length)]!.addr);
   }
 
-  /** A peer that is down, or an address that was joined once, by turns: what mends partitions. */
+  /** Alternately picks a down peer or a seed, so that network partitions heal. */
   #outsider(alone: boolean): string | undefined {
     const turn = this.#turn;
     const down = [...this.#table.records].filter((record) => record.down && !record.left)

@@ -12,7 +12,7 @@ export interface DigestEntry {
   readonly version: number;
   /** The node said goodbye. */
   readonly left: boolean;
-  /** The sender believes that the node is down: nothing new is to be learnt of it here. */
+  /** The sender considers the node down, so it has no fresh information about it. */
   readonly down: boolean;
   /** The sender knows nothing of the node and wants all. `heartbeat` and `version` are then 0. */
   readonly want: boolean;
@@ -32,7 +32,7 @@ export interface Block {
   readonly left: boolean;
   /** The sender believes that the node is down. */
   readonly down: boolean;
-  /** There is more, and packets are not the way to get it: open a stream. */
+  /** The remaining entries are too large for packets; the receiver should open a stream. */
   readonly more: boolean;
   /** Where the entries begin: all of them are above this version. */
   readonly from: number;
@@ -40,7 +40,7 @@ export interface Block {
   readonly entries: readonly Entry[];
 }
 
-/** Who sends a message. */
+/** The sender of a message. */
 export interface Source {
   /** Which node. */
   readonly id: string;
@@ -50,13 +50,13 @@ export interface Source {
   readonly addr: string;
 }
 
-/** What all messages but a refusal begin with. */
+/** The header of every message except a rejection. */
 export interface Prefix {
   /** The sender. */
   readonly source: Source;
-  /** How many nodes the sender would list if they all fitted. */
+  /** Number of nodes in the sender's full digest. */
   readonly known: number;
-  /** Chosen by the one who begins, echoed by the other. For tracing. */
+  /** Chosen by the initiator and echoed by the responder, for tracing. */
   readonly exchange: number;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Scuttlebutt: keys that each node owns and all others come to hold, failure detection by φ accrual, and watcher events.
+ * Scuttlebutt: per-node keys replicated to all nodes, φ accrual failure detection, and watcher
+ * events.
  *
  * @module
  */

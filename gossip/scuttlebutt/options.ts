@@ -5,7 +5,7 @@ import { assertKnown } from "../../kit/pure/options.ts";
  * packet size.
  */
 export interface ScuttlebuttOptions {
-  /** A round is begun each time, up to a twentieth sooner or later. 50 to 60000. @default {500} */
+  /** Interval between rounds, with ±5% jitter. 50 to 60000. @default {500} */
   readonly gossipIntervalMs?: number;
   /**
    * Bytes of the largest packet sent, header included; what is received may always have 65535. 512 to 65507. Over HTTP/2, where packets
@@ -14,53 +14,55 @@ export interface ScuttlebuttOptions {
    */
   readonly maxPacketBytes?: number;
   /**
-   * A peer is down once it was silent for more than so many mean gaps between its heartbeats: 20 are a true φ of 8.7 (see
+   * Number of mean heartbeat intervals without a heartbeat after which a peer is down. 20 corresponds to a φ of 8.7 (see
    * {@link PhiEstimator}). 4 or more. @default {20}
    */
   readonly suspicionThreshold?: number;
-  /** Tombstones are dropped, and all other own keys sent anew, once there are so many. 1 or more. @default {500} */
+  /** Number of tombstones that triggers compaction, which drops them and resends all other local keys. 1 or more. @default {500} */
   readonly compactThreshold?: number;
   /**
-   * … and once there are so many for each live key. 0 or more. More than `compactThreshold + max(1, compactRatio) · maxKeys` are dropped at
-   * once. The same on all nodes, as `maxKeys`. @default {0}
+   * Tombstones per live key that compaction also requires. 0 or more. Above `compactThreshold + max(1, compactRatio) · maxKeys`
+   * tombstones it runs immediately. Must match on all nodes, like `maxKeys`. @default {0}
    */
   readonly compactRatio?: number;
-  /** How long one exchange by stream may take. 1 or more. @default {10000} */
+  /** Timeout of one stream exchange. 1 or more. @default {10000} */
   readonly streamTimeoutMs?: number;
-  /** With how many live peers a round is begun. 1 or more. @default {1} */
+  /** Number of live peers contacted per round. 1 or more. @default {1} */
   readonly fanout?: number;
-  /** Gaps between heartbeats remembered for each peer. 1 or more. @default {100} */
+  /** Number of heartbeat intervals sampled per peer. 1 or more. @default {100} */
   readonly windowSize?: number;
   /**
-   * How long a node that is down is kept, keys and all. At least `16 · suspicionThreshold · gossipIntervalMs`.
+   * Retention of a down node and its keys. At least `16 · suspicionThreshold · gossipIntervalMs`.
+   *
    * @default {max(900000, 16 · suspicionThreshold · gossipIntervalMs)}
    */
   readonly downExpiryMs?: number;
-  /** How long a node that left is kept. 1 or more. @default {60000} */
+  /** Retention of a node that left. 1 or more. @default {60000} */
   readonly leftExpiryMs?: number;
   /**
-   * How long a removed life stays unwelcome unless it shows new signs of life. At least `downExpiryMs`.
+   * Lifetime of a removed node's tombstone, which rejects that generation unless it shows new
+   * activity. At least `downExpiryMs`.
    *
    * @default {max(1800000, 2 · downExpiryMs)}
    */
   readonly graveyardMs?: number;
-  /** How many removed lives are remembered. 1 or more. @default {4096} */
+  /** Maximum number of node tombstones. 1 or more. @default {4096} */
   readonly maxGraves?: number;
-  /** A whole exchange with one random peer each time, up to a twentieth sooner or later, as a safety net. 0: never. @default {60000} */
+  /** Interval between full anti-entropy exchanges with a random peer, with ±5% jitter. 0 disables them. @default {60000} */
   readonly syncIntervalMs?: number;
-  /** Nodes held; more are ignored. 2 or more. @default {10000} */
+  /** Maximum number of known nodes; more are ignored. 2 or more. @default {10000} */
   readonly maxNodes?: number;
-  /** Bytes of the largest own value. 1 to 1000000. @default {65536} */
+  /** Maximum size of a local value in bytes. 1 to 1000000. @default {65536} */
   readonly maxValueBytes?: number;
-  /** Larger own values are reported as large. 0 or more. @default {4096} */
+  /** Size in bytes above which a local value is reported as large. 0 or more. @default {4096} */
   readonly warnValueBytes?: number;
-  /** Own live keys. 1 or more. The same on all nodes: each refuses what by its own settings none may write. @default {10000} */
+  /** Maximum live keys per node. 1 or more. Must match on all nodes, because each enforces its limit on peers too. @default {10000} */
   readonly maxKeys?: number;
-  /** Bytes of all own live keys and values. 1 or more. The same on all nodes, for the same reason. @default {8388608} */
+  /** Maximum bytes of a node's live keys and values. 1 or more. Must match on all nodes, like `maxKeys`. @default {8388608} */
   readonly maxNodeBytes?: number;
-  /** Expiry and compaction are looked after once in so many rounds. 1 or more. @default {10} */
+  /** Number of rounds between expiry and compaction sweeps. 1 or more. @default {10} */
   readonly sweepEvery?: number;
-  /** Bytes of one request or reply by stream; what a peer may make this node hold. 1048576 or more. @default {67108864} */
+  /** Maximum bytes of a stream request or response, which bounds buffering. 1048576 or more. @default {67108864} */
   readonly maxStreamBytes?: number;
 }
 
@@ -68,8 +70,8 @@ export interface ScuttlebuttOptions {
 export type ScuttlebuttSettings = Required<ScuttlebuttOptions>;
 
 /**
- * Tombstones that an owner holds at most: beyond that it does not wait for the next sweep. So everybody else can tell what no owner would
- * send.
+ * Returns the maximum number of tombstones per owner. Above it the owner compacts immediately, so
+ * peers can reject larger states.
  */
 export function maxTombstones(
   { maxKeys, compactThreshold, compactRatio }: ScuttlebuttSettings,
@@ -106,7 +108,7 @@ const ranges: Readonly<Record<keyof ScuttlebuttSettings, Range>> = Object.freeze
  * Completes and checks options.
  *
  * @throws {RangeError} When one is outside its range; the message names it.
- * @throws {TypeError} When the options are no object, or there is none of a name that is given.
+ * @throws {TypeError} When the options are not an object, or an option is unknown.
  */
 export function scuttlebuttSettings(options: ScuttlebuttOptions = {}): ScuttlebuttSettings {
   if (typeof options !== "object" || options === null) {
@@ -115,7 +117,8 @@ export function scuttlebuttSettings(options: ScuttlebuttOptions = {}): Scuttlebu
     );
   }
   const { gossipIntervalMs = 500, suspicionThreshold = 20 } = options;
-  // Half of it must be four times what detection takes with the prior alone, or news of the dead could outrun their removal.
+  // Half the expiry must be four times the detection time under the prior alone, or updates about
+  // dead nodes could outlast their removal.
   const leastDownExpiryMs = 16 * suspicionThreshold * gossipIntervalMs;
   const downExpiryMs = options.downExpiryMs ?? Math.max(900_000, leastDownExpiryMs);
   const settings: ScuttlebuttSettings = {

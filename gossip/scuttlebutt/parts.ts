@@ -9,7 +9,7 @@ import type { NodeTable } from "./state/table.ts";
 import type { Turn } from "./turn.ts";
 import { encodeFrame } from "./wire/codec.ts";
 
-/** What the parts of one core share. */
+/** The shared components of one core. */
 export interface Parts {
   readonly settings: ScuttlebuttSettings;
   readonly turn: Turn;
@@ -22,9 +22,9 @@ export interface Parts {
   readonly tag: number;
 }
 
-/** What a whole digest, or a page of one, tells of the one who sent it. */
+/** The result of comparing a peer's digest or digest page with the local state. */
 export interface Comparison {
-  /** What the other side lacks. */
+  /** State that the peer is missing. */
   readonly lacks: readonly Lack[];
   /** Nodes of which the other side has more: what to ask for. */
   readonly wants: readonly DigestEntry[];
@@ -32,7 +32,7 @@ export interface Comparison {
   readonly more: boolean;
 }
 
-/** What a message of this node begins with. */
+/** Builds the header of an outgoing message. */
 export function prefixOf({ self, pager }: Parts, exchange: number): Prefix {
   const { id, generation, addr } = self.record;
   return { source: { id, generation, addr }, known: pager.known, exchange };
@@ -61,8 +61,9 @@ export function countEntries(
 }
 
 /**
- * Compares a digest with what is held here, and takes what it tells of heartbeats and leaving. `known`: see {@link Prefix}; `from`: whose
- * digest it is, so that one who lives on in the shadow of another of its name can be told.
+ * Compares a digest with the local state, and applies its heartbeats and leave flags. For `known`,
+ * see {@link Prefix}. `from` is the sender, which is notified if another generation of its name
+ * supersedes it.
  */
 export function compare(
   { table, self, pager }: Parts,
@@ -109,7 +110,7 @@ export function compare(
     }
     if (entry.id === from.id) object(entry);
   }
-  // A whole digest tells by its silence, too.
+  // A node omitted from a full digest is unknown to the sender.
   if (held === known) {
     const listed = new Set(digest.map(({ id }) => id));
     for (const record of table.records) {
@@ -118,14 +119,17 @@ export function compare(
       }
     }
   }
-  // Taken at its word, or by what the page is a sample of, whichever is less: one may lie, the other is mostly of what is new.
+  // Take the lower estimate: the reported count may be false, and the page is biased towards new
+  // nodes.
   const missing = Math.min(known - pager.known, unknown / held * known);
   return { lacks, wants, more: missing > held };
 
   /**
-   * Nobody may list that other life any more, or it is removed: then nothing else tells its sender why nobody takes it in. A later one
-   * is asked for as what is wanted, which only its owner can answer: by a generation above it. One of the same generation elsewhere
-   * is shown with its address, which is answered so, too; else its address would be held for as long as the sender's heart beats.
+   * Notifies a sender that another record has its name. That record may be unlisted or removed, so
+   * the sender would not otherwise learn why it is ignored. A later generation is sent as a
+   * request, to which the sender responds by raising its generation. The same generation at another
+   * address is sent with that address, to the same effect; otherwise the sender's heartbeats would
+   * keep the wrong address alive.
    */
   function object(entry: DigestEntry): void {
     const generation = table.latestOf(entry.id);
@@ -144,7 +148,7 @@ export function compare(
   function serve({ id, generation, version }: DigestEntry, unknown: boolean): void {
     const record = table.get(id);
     if (record === undefined || record.generation < generation) return;
-    // The own record is taught even when left, to those who hold an older life of it.
+    // Even after leaving, send the local record to peers that hold an older generation.
     const taught = unknown ? table.isTaught(record) : table.isListed(record);
     if (!taught && record !== self.record) return;
     lacks.push({ record, from: unknown ? 0 : version, unknown });

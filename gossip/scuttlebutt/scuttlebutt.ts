@@ -14,11 +14,13 @@ export interface ScuttlebuttStrategy extends GossipStrategy {
 }
 
 /**
- * Scuttlebutt (van Renesse, Dumitriu, Gough, Thomas 2008): every node owns keys, and all others come to hold them; failures are found by φ
- * accrual, and a watcher hears what changed. What Kite offers, on the same routes as SWIM.
+ * Scuttlebutt (van Renesse, Dumitriu, Gough, Thomas 2008): every node owns keys, which are
+ * replicated to all others. A φ accrual detector finds failures, and watchers receive changes. It
+ * offers Kite's features on the same routes as SWIM.
  *
- * Each round a node compares digests with one other and both take what they lack. A write reaches 10, 100, 1000 nodes in 2.3, 4.5,
- * 6.3 rounds on average. Identity is a name and a generation: a newer life of a name replaces the older one at once.
+ * In each round a node compares digests with one peer, and both fetch missing entries. A write
+ * reaches 10, 100 and 1000 nodes in 2.3, 4.5 and 6.3 rounds on average. A node's identity is its
+ * name and generation: a newer generation replaces the older one immediately.
  *
  * @example Usage
  * ```ts
@@ -57,7 +59,7 @@ export function scuttlebutt(options: ScuttlebuttOptions = {}): ScuttlebuttStrate
 
 const NAME_LENGTH = 9;
 
-/** Each character is one of 36 by its own random number: nothing is folded, so none is likelier than another. */
+/** Draws each character independently, which avoids modulo bias. */
 function newName(random: Prng): string {
   let name = "";
   while (name.length < NAME_LENGTH) name += Math.floor(random() * 36).toString(36);

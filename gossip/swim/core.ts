@@ -52,7 +52,7 @@ export class SwimCore implements GossipCore {
   readonly #responder: ProbeResponder;
   readonly #prober: Prober;
   readonly #exchanges: Exchanges;
-  /** State changes whose news is under way. */
+  /** State changes whose broadcast is in progress. */
   readonly #waiting = new Set<number>();
   readonly #leaving: number[] = [];
   #leaveTimer: Timer | undefined;
@@ -287,7 +287,8 @@ export class SwimCore implements GossipCore {
     this.#waiting.add(operation);
   }
 
-  // Nobody is left to be told: whoever comes learns all from the first exchange.
+  // With no peers there is no broadcast to wait for: a joining node gets the state in its first
+  // exchange.
   #endWaiting(): void {
     const self = this.#self.leaving ? 0 : 1;
     if (this.#states.view.size > self) return;
@@ -333,7 +334,7 @@ export class SwimCore implements GossipCore {
     }
   }
 
-  // This process slept: what timed out meanwhile says nothing about others (Lifeguard's local health).
+  // Timeouts during a process pause are no evidence against peers (Lifeguard's local health).
   #stalled(lateMs: number): void {
     this.#turn.count("lateTimer");
     this.#awareness.apply(1);
@@ -343,7 +344,7 @@ export class SwimCore implements GossipCore {
     if (lateMs >= this.#settings.probeIntervalMs) this.#exchanges.hurry();
   }
 
-  // First the view, then what happened: who hears of a node finds it among the peers.
+  // Emit the view before the events, so that a listener finds a new node among the peers.
   #emitView(): void {
     if (this.#shownGeneration !== this.#self.generation) {
       this.#shownGeneration = this.#self.generation;

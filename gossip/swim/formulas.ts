@@ -5,7 +5,7 @@
  * @module
  */
 
-/** What {@link suspicionTimeoutMs} scales. */
+/** Parameters of {@link suspicionTimeoutMs}. */
 export interface SuspicionScale {
   /** Multiplier, ≥ 1; ckit: 4. */
   readonly suspicionMult: number;
@@ -23,8 +23,8 @@ export function suspicionTimeoutMs(n: number, scale: SuspicionScale): number {
 }
 
 /**
- * How many independent confirmations shorten a suspicion to its minimum: `suspicionMult − 2`, but none in a cluster too small to
- * supply them.
+ * Returns the number of independent confirmations that shorten a suspicion to its minimum:
+ * `suspicionMult − 2`, or 0 if the cluster is too small to supply them.
  */
 export function confirmationsWanted(n: number, suspicionMult: number): number {
   const wanted = suspicionMult - 2;
@@ -43,7 +43,7 @@ export interface SuspicionProgress {
 }
 
 /**
- * What is left of a suspicion (Lifeguard §IV.B): it starts at `max` and falls towards `min` with the logarithm of the confirmations,
+ * Remaining suspicion time (Lifeguard §IV.B). It starts at `max` and falls towards `min` with the logarithm of the confirmations,
  * `max(min, ⌊max − (max − min) × ln(c + 1) / ln(k + 1)⌋) − elapsed`. Zero or less: fire now.
  */
 export function remainingSuspicionMs(progress: SuspicionProgress): number {
@@ -53,7 +53,7 @@ export function remainingSuspicionMs(progress: SuspicionProgress): number {
   return Math.max(minMs, timeout) - elapsedMs;
 }
 
-/** How many packets in all carry one broadcast: `retransmitMult × ⌈log₁₀(n + 1)⌉`. */
+/** Returns the number of transmissions per broadcast: `retransmitMult × ⌈log₁₀(n + 1)⌉`. */
 export function retransmitLimit(n: number, retransmitMult: number): number {
   return retransmitMult * Math.ceil(Math.log10(n + 1));
 }

@@ -5,13 +5,16 @@
  * @module
  */
 
-/** A direct probe. The ack goes to `sourceAddr`:`sourcePort`; without them nobody can answer over HTTP. */
+/**
+ * A direct probe. The ack goes to `sourceAddr`:`sourcePort`, which are required to respond over
+ * HTTP.
+ */
 export interface Ping {
   /** Which message this is. */
   readonly type: "ping";
   /** uint32, echoed by the ack. */
   readonly seqNo: number;
-  /** Intended receiver; another node drops the ping. Empty: anybody. */
+  /** Intended receiver; other nodes drop the ping. Empty matches any node. */
   readonly node: string;
   /** 4 or 16 bytes; empty when unknown. */
   readonly sourceAddr: Uint8Array;
@@ -53,7 +56,7 @@ export interface Ack {
   readonly payload: Uint8Array | undefined;
 }
 
-/** A helper heard nothing from the target. */
+/** A relay received no ack from the target. */
 export interface Nack {
   /** Which message this is. */
   readonly type: "nack";
@@ -111,7 +114,7 @@ export interface User {
   readonly payload: Uint8Array;
 }
 
-/** What a packet may carry, after compound, compression and CRC are undone. */
+/** A message in a packet, after the compound, compression and CRC layers are removed. */
 export type PacketMessage = Ping | IndirectPing | Ack | Nack | Suspect | Alive | Dead | User;
 
 /** memberlist's node states on the wire, in a push/pull: 0 alive, 1 suspect, 2 dead, 3 left. */
@@ -151,16 +154,16 @@ export interface PushPull {
 export interface RemoteError {
   /** Which message this is. */
   readonly type: "error";
-  /** What went wrong, for a human. */
+  /** A human-readable error message. */
   readonly error: string;
 }
 
-/** What a stream may carry, after label, encryption and compression are undone. */
+/** A message in a stream, after the label, encryption and compression layers are removed. */
 export type StreamMessage = PushPull | Ping | Ack | User | RemoteError;
 
 /** ckit's state message (a user payload): a node declares its state at a Lamport time. */
 export interface StateMessage {
-  /** Whose state this is. */
+  /** The node that declares the state. */
   readonly nodeName: string;
   /** 0 viewer, 1 participant, 2 terminating; unknown values are kept as they are. */
   readonly newState: number;

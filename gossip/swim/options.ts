@@ -3,7 +3,7 @@ import { defaultWireLimits, type WireLimits, wireLimits } from "./wire/limits.ts
 import { Keyring } from "./wire/keyring.ts";
 
 /**
- * A set of defaults. Seconds from a crash to the last survivor's knowledge were measured in the simulator at 150 nodes.
+ * A set of defaults. The time from a crash until every survivor detects it was measured in the simulator at 150 nodes.
  *
  * | preset | crash known everywhere | trade-off |
  * | --- | --- | --- |
@@ -18,38 +18,38 @@ export type SwimPreset = "ckit" | "lan" | "wan" | "fast";
 export interface SwimOptions {
   /** Where the defaults come from. @default {"ckit"} */
   readonly preset?: SwimPreset;
-  /** One probe is begun each time. 1 or more. @default {5000} */
+  /** Interval between probes. 1 or more. @default {5000} */
   readonly probeIntervalMs?: number;
-  /** How long a direct probe may take before others are asked; less than the interval. @default {2000} */
+  /** Timeout of a direct probe, after which indirect probes start; less than the interval. @default {2000} */
   readonly probeTimeoutMs?: number;
-  /** How many others are asked to probe a silent node. 0 or more. @default {3} */
+  /** Number of peers asked to probe an unresponsive node. 0 or more. @default {3} */
   readonly indirectChecks?: number;
   /** Scales the time from suspicion to death: `mult × max(1, log₁₀ n) × probeIntervalMs`. 1 or more. @default {4} */
   readonly suspicionMult?: number;
-  /** A suspicion that nobody confirms lasts this many times longer. 1 or more. @default {6} */
+  /** Timeout multiplier for an unconfirmed suspicion. 1 or more. @default {6} */
   readonly suspicionMaxTimeoutMult?: number;
   /** Scales how many packets carry one broadcast: `mult × ⌈log₁₀(n + 1)⌉`. 1 or more. @default {4} */
   readonly retransmitMult?: number;
   /** Bound of the factor by which bad local health slows probes down. 1 or more. @default {8} */
   readonly awarenessMaxMultiplier?: number;
-  /** Broadcasts are gossiped each time, when there are any. 1 or more. @default {200} */
+  /** Interval between gossip rounds while broadcasts are queued. 1 or more. @default {200} */
   readonly gossipIntervalMs?: number;
   /**
-   * Fresh news does not wait for that, unless the last gossip is younger than this. 0 or more; from {@link gossipIntervalMs} on all news
-   * waits, as in memberlist. @default {gossipIntervalMs / 4}
+   * Minimum time since the last round for a new update to be gossiped early. 0 or more. At {@link gossipIntervalMs} or above, every
+   * update waits for the next round, as in memberlist. @default {gossipIntervalMs / 4}
    */
   readonly gossipGapMs?: number;
-  /** To how many nodes. 1 or more. @default {3} */
+  /** Number of peers per gossip round. 1 or more. @default {3} */
   readonly gossipNodes?: number;
-  /** How long dead nodes are gossiped to, and records of dead and left ones are kept. @default {30000} */
+  /** Time for which dead nodes still receive gossip, and records of dead and departed nodes are kept. @default {30000} */
   readonly gossipToTheDeadMs?: number;
-  /** Whole states are exchanged with one random node each time; scaled up beyond 32 nodes. 0: never. @default {30000} */
+  /** Interval between full state exchanges with a random node; scaled up beyond 32 nodes. 0 disables them. @default {30000} */
   readonly pushPullIntervalMs?: number;
-  /** How long one exchange may take. 1 or more. @default {2000} */
+  /** Timeout of one exchange. 1 or more. @default {2000} */
   readonly streamTimeoutMs?: number;
-  /** After how long a dead name may return at another address without a newer generation. 0: never. @default {0} */
+  /** Time after which a dead node's name may be reused at another address without a newer generation. 0: never. @default {0} */
   readonly deadNodeReclaimMs?: number;
-  /** How long leaving may take. @default {5000} */
+  /** Timeout of a graceful leave. @default {5000} */
   readonly leaveTimeoutMs?: number;
   /** Bytes of the largest packet that broadcasts are filled into. 512 or more. @default {10485760} */
   readonly maxPacketBytes?: number;
@@ -59,24 +59,24 @@ export interface SwimOptions {
   readonly keyring?: Keyring;
   /** With a keyring: whether plain traffic is refused. @default {true} */
   readonly verifyIncoming?: boolean;
-  /** With a keyring: whether own traffic is encrypted. @default {true} */
+  /** With a keyring: whether outgoing traffic is encrypted. @default {true} */
   readonly verifyOutgoing?: boolean;
-  /** Whether the generation is told to others, in 11 bytes of metadata. @default {true} */
+  /** Whether the generation is advertised, in 11 bytes of metadata. @default {true} */
   readonly announceGeneration?: boolean;
   /**
-   * A timer later than this means that this process stalled: local health worsens by one, and nothing that timed out meanwhile is
-   * held against others. @default {min(500, max(100, probeTimeoutMs / 4))}
+   * Timer delay above which this process counts as paused: local health worsens by one, and timeouts during the pause raise no
+   * suspicion. @default {min(500, max(100, probeTimeoutMs / 4))}
    */
   readonly lagThresholdMs?: number;
-  /** How long a collected (name, generation) stays unwelcome. @default {900000} */
+  /** Lifetime of the tombstone of a removed (name, generation). @default {900000} */
   readonly collectedMemoryMs?: number;
-  /** How many of them are remembered. @default {4096} */
+  /** Maximum number of tombstones. @default {4096} */
   readonly maxCollectedNames?: number;
-  /** Records held; news of more nodes is refused. 1 or more. @default {65536} */
+  /** Maximum number of member records; further nodes are rejected. 1 or more. @default {65536} */
   readonly maxMembers?: number;
   /** Addresses that one join dials at a time. 1 or more. @default {5} */
   readonly joinConcurrency?: number;
-  /** How much a peer may make this node hold while it reads. @default {defaultWireLimits} */
+  /** Limits on the memory used to decode a peer's messages. @default {defaultWireLimits} */
   readonly limits?: Partial<WireLimits>;
 }
 
@@ -190,7 +190,7 @@ const flags = ["compression", "verifyIncoming", "verifyOutgoing", "announceGener
  * Completes options with those of their preset.
  *
  * @throws {RangeError} When one is outside its range; the message names it.
- * @throws {TypeError} When there is no option of a name that is given, or one is of the wrong kind.
+ * @throws {TypeError} When an option is unknown or has the wrong type.
  */
 export function swimSettings(options: SwimOptions | SwimPreset = {}): SwimSettings {
   const { preset = "ckit", ...chosen } = typeof options === "string"

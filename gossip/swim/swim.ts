@@ -3,12 +3,13 @@ import { SwimCore } from "./core.ts";
 import { type SwimOptions, type SwimPreset, swimSettings } from "./options.ts";
 
 /**
- * SWIM with Lifeguard, as ckit runs it over memberlist 0.5.3: on the wire a node of this strategy is indistinguishable from a Go
- * one, but for its refusal of what would crash or poison others.
+ * SWIM with Lifeguard, as ckit runs it over memberlist 0.5.3. On the wire a node is
+ * indistinguishable from a Go node, except that it rejects input that would crash or corrupt its
+ * peers.
  *
- * Failures are found by random probes, direct and through others; news spread epidemically with the probes and by gossip; whole
- * states are exchanged now and then to mend what was lost. Identity is a name and a generation: a newer life of a name evicts the
- * older one at once, wherever it lives.
+ * Random direct and indirect probes detect failures. Updates are gossiped and piggybacked on
+ * probes, and periodic push/pull exchanges repair lost ones. A node's identity is its name and
+ * generation: a newer generation evicts the older one immediately, at any address.
  *
  * @example Usage
  * ```ts

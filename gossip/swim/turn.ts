@@ -2,9 +2,9 @@ import type { GossipCounter, GossipEffect } from "../strategy.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { TimerQueue } from "./timers.ts";
 
-/** Refusals that one step reports. */
+/** Maximum refusals reported per step. */
 const MAX_REFUSALS = 256;
-/** Characters of a refusal's detail: names in it are a peer's, and may have millions. */
+/** Maximum characters in a refusal's detail, which may quote arbitrarily long names from peers. */
 const MAX_DETAIL_LENGTH = 2048;
 
 interface Counted {
@@ -13,9 +13,9 @@ interface Counted {
   by: number;
 }
 
-/** What the parts of one core share: the instant, the randomness, the timers, and the effects of the step under way. */
+/** State shared by a core's components: time, randomness, timers and the current step's effects. */
 export class Turn {
-  /** The instant of the step under way. */
+  /** The time of the current step. */
   now: number;
   /** Randomness. */
   readonly random: Prng;
@@ -26,7 +26,6 @@ export class Turn {
   readonly #counted = new Map<GossipCounter, Counted>();
   #refusals = 0;
 
-  /** Begins at an instant. */
   constructor(now: number, random: Prng) {
     this.now = now;
     this.random = random;
@@ -49,7 +48,10 @@ export class Turn {
     this.#effects.push(effect);
   }
 
-  /** Reports something that had no effect; within one step only so often, as one message may hold a million such things. */
+  /**
+   * Reports a rejected input. Capped per step, because one message may contain a million invalid
+   * entries.
+   */
   refuse(reason: string, detail: string): void {
     if (this.#refusals++ >= MAX_REFUSALS) return;
     this.#effects.push({
@@ -58,13 +60,13 @@ export class Turn {
     });
   }
 
-  /** The effects so far, in order; the next ones start anew. */
+  /** Returns the pending effects in order and clears them. */
   flush(): readonly GossipEffect[] {
     if (this.#effects.length === 0) return NOTHING;
     const effects = this.#effects;
     this.#effects = [];
     this.#refusals = 0;
-    // Clearing a map costs, also an empty one.
+    // Clearing a map is costly even when it is empty.
     if (this.#counted.size > 0) this.#counted.clear();
     return effects;
   }

@@ -54,8 +54,8 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["incarnations-grow"],
     patches: [{
       file: "swim/detection/probe.ts",
-      search: 'verdicts.suspect({ type: "suspect", incarnation, node',
-      replace: 'verdicts.suspect({ type: "suspect", incarnation: incarnation + 1, node',
+      search: 'failures.suspect({ type: "suspect", incarnation, node',
+      replace: 'failures.suspect({ type: "suspect", incarnation: incarnation + 1, node',
     }],
   },
   {
@@ -75,7 +75,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["converges"],
     patches: [{
       file: "swim/dissemination/exchanges.ts",
-      search: "mergeNodes(message.nodes, { verdicts, self: self.name });",
+      search: "mergeNodes(message.nodes, { transitions, self: self.name });",
       replace: "void [mergeNodes, verdicts, self];",
     }],
   },

@@ -8,15 +8,18 @@ import { varintLength } from "../wire/lengths.ts";
 const LEAST_SHARE_BYTES = 256;
 /** No block is shorter: two names of one byte, flags, and four numbers. */
 const LEAST_BLOCK_BYTES = 9;
-/** Packets beyond which a backlog is a matter for a stream. */
+/** Backlog, in packets, above which a stream is used. */
 const MAX_BACKLOG_PACKETS = 8;
 
-/** What an asker lacks of one node. */
+/** The part of one node's state that the requester is missing. */
 export interface Lack {
   readonly record: NodeRecord;
-  /** The version that the asker holds. */
+  /** The requester's version. */
   readonly from: number;
-  /** Whether the asker does not know the node at all: then the address alone is news. */
+  /**
+   * Whether the node is unknown to the requester, which then needs its address even without
+   * entries.
+   */
   readonly unknown: boolean;
 }
 
@@ -26,7 +29,7 @@ export interface PackOptions {
   readonly self: NodeRecord;
   /** Bytes for all blocks. */
   readonly budget: number;
-  /** The limit of a packet: what a large backlog is measured by. */
+  /** The packet size limit, which is the unit of the backlog threshold. */
   readonly maxPacketBytes: number;
 }
 
@@ -39,11 +42,11 @@ export interface Delta {
 }
 
 /**
- * Fills `budget` bytes with what an asker lacks.
+ * Fills `budget` bytes with entries that the requester is missing.
  *
- * First breadth: the own node, then by turns the one with the least to send and a random one, each for its share. So a node with much to
- * tell starves nobody, and everybody's turn comes. Then depth: what room is left goes to the same nodes in the same order. Within a node
- * versions always ascend, and only the end of it is left out.
+ * The first pass gives a share to the local node, then alternately to the node with the smallest
+ * backlog and a random one, so no node starves. The second pass gives the remaining space to the
+ * same nodes in the same order. A node's versions always ascend, and only a suffix is omitted.
  */
 export function packDelta(lacks: readonly Lack[], options: PackOptions): Delta {
   const { budget, maxPacketBytes } = options;
@@ -76,11 +79,14 @@ export interface StreamDeltaOptions {
   readonly self: NodeRecord;
   /** Bytes of one delta, unless a single entry is larger. */
   readonly chunkBytes: number;
-  /** Bytes of all. */
+  /** Byte limit of all deltas together. */
   readonly totalBytes: number;
 }
 
-/** All that an asker lacks, in deltas of about `chunkBytes`, the own node first. What exceeds `totalBytes` is marked as more. */
+/**
+ * Splits the missing entries into deltas of about `chunkBytes`, local node first. Sets `more` on
+ * reaching `totalBytes`.
+ */
 export function streamDeltas(
   lacks: readonly Lack[],
   options: StreamDeltaOptions,
@@ -105,7 +111,7 @@ export function streamDeltas(
         flush();
         used = draft.fill(chunkLeft, chunkLeft);
       }
-      // Alone in its chunk it may be as large as it is.
+      // An oversized entry gets a chunk to itself.
       if (used === 0) used = draft.takeOne();
       if (used === 0) break;
       chunk.push(draft);
@@ -124,7 +130,7 @@ export function streamDeltas(
   return chunks;
 }
 
-/** One block in the making. */
+/** A block under construction. */
 class Draft {
   readonly lack: Lack;
   readonly backlog: number;

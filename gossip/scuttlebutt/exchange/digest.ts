@@ -21,8 +21,9 @@ export interface DigestPagerOptions {
 const MAX_REMOVED = 1024;
 
 /**
- * Chooses which nodes a packet lists when not all fit: the node itself; nodes of which peers have more; nodes that changed lately, the
- * latest first; and the rest by turns. The second and third together take half a page, so that none waits for ever.
+ * Chooses the nodes to list when the digest exceeds a packet: the local node, nodes for which peers
+ * have newer versions, recently changed nodes (latest first), and the rest round-robin. The second
+ * and third groups share half a page, so no node starves.
  */
 export class DigestPager {
   readonly #parts: DigestPagerOptions;
@@ -31,7 +32,6 @@ export class DigestPager {
   readonly #inRing = new Set<string>();
   #at = 0;
 
-  /** Begins without others. */
   constructor(options: DigestPagerOptions) {
     this.#parts = options;
   }
@@ -64,7 +64,7 @@ export class DigestPager {
     return bytes;
   }
 
-  /** How many nodes a digest of all would list. */
+  /** Number of nodes in a full digest. */
   get known(): number {
     return this.#parts.table.listed;
   }
@@ -104,7 +104,7 @@ export class DigestPager {
     return { entries: draft.entries, bytes: draft.bytes };
   }
 
-  /** What changed in this round or later is recent: most nodes will not have heard of it yet. */
+  /** The earliest round whose changes have probably not reached most nodes. */
   #recentRound(): number {
     return this.#parts.turn.round - (4 + 3 * Math.ceil(Math.log2(Math.max(2, this.known))));
   }

@@ -17,7 +17,7 @@ import { DecodeError } from "../wire/decode_error.ts";
 import { refusableSource, WIRE_VERSION } from "../wire/frame.ts";
 import { digestEntryLength, encodedLength, stringLength } from "../wire/lengths.ts";
 
-/** One refusal a peer and this time. */
+/** Minimum interval between rejections sent to one peer. */
 const REFUSAL_MS = 60_000;
 /** Peers whose refusals are remembered. */
 const MAX_REFUSED = 256;
@@ -31,8 +31,8 @@ export interface PacketsOptions extends Parts {
 }
 
 /**
- * The exchange by packets: SYN → SYNACK → ACK, and FIN when the ACK asked for something. Each leg stands for itself: nothing is
- * remembered between them, and the loss of one costs a round.
+ * The packet exchange: SYN → SYNACK → ACK, and FIN if the ACK requested entries. Each leg is
+ * stateless, and losing one costs a round.
  */
 export class Packets {
   readonly #parts: PacketsOptions;
@@ -142,7 +142,8 @@ export class Packets {
     const { table, more } = this.#parts;
     table.hearing.page(digest, known, table.size - 1);
     const comparison = compare(this.#parts, digest, known, source);
-    // What no page lists, no packet brings: page by page it would take a minute until the last of a thousand nodes is met.
+    // Packets carry only nodes that a page lists, so discovering a thousand nodes that way would
+    // take a minute.
     if (comparison.more) more(source.addr);
     return comparison;
   }
@@ -158,13 +159,14 @@ export class Packets {
     return delta;
   }
 
-  /** What is asked for, up to half of the room, and a page. */
+  /** Builds a digest from the requests (up to half the space) and a page. */
   #digest(
     room: number,
     wants: readonly DigestEntry[],
   ): { readonly entries: readonly DigestEntry[] } {
     const unknown = upTo(Math.floor(room / 2), wants.filter(({ want }) => want));
-    // Of what is held in part, the page tells how much; of another life than the one held, the want tells more than the page.
+    // The page gives the version of a partly known node. For a different generation, the request
+    // takes precedence.
     const page = this.#parts.pager.page(room - unknown.bytes, wants.map(({ id }) => id));
     const asked = new Set(unknown.entries.map(({ id }) => id));
     const held = page.entries.filter(({ id }) => !asked.has(id));
@@ -178,7 +180,7 @@ export class Packets {
   /** Whether a message may be answered: it comes from another node, at an address that exists. */
   #speaksForItself({ id, generation, addr }: Source): boolean {
     const { self, table, turn } = this.#parts;
-    // That of a record was looked at when the record was made.
+    // A record's address was validated when the record was created.
     if (table.get(id)?.addr !== addr && parseAddress(addr) === undefined) {
       turn.refuse("address", `A peer says that it is at ${addr}`);
       return false;

@@ -5,7 +5,6 @@ export class Rotation {
   readonly #turn: Turn;
   #queue: string[] = [];
 
-  /** Begins without anybody. */
   constructor(turn: Turn) {
     this.#turn = turn;
   }

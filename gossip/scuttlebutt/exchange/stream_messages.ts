@@ -8,12 +8,12 @@ import { deltaLength, digestLength } from "../wire/lengths.ts";
 /** Bytes of one message of a stream, about. */
 const CHUNK_BYTES = 256 * 1024;
 /**
- * Bytes of all deltas of one request or reply. It counts as a whole or not at all: with the default `streamTimeoutMs` a line of 4 Mbit/s
- * carries it, and the rest is asked for at once.
+ * Maximum delta bytes per request or reply, which is applied entirely or not at all. A 4 Mbit/s
+ * link carries this within the default `streamTimeoutMs`; the remainder is requested immediately.
  */
 const STREAM_BYTES = 4 << 20;
 
-/** A join or a sync: the own state, and a digest of all. */
+/** Builds a join or sync request: a full digest and, for a join, the local state. */
 export function requestOf(
   parts: Parts,
   type: "join" | "sync",
@@ -43,7 +43,7 @@ export function requestOf(
   }));
 }
 
-/** What a peer lacks, as the reply to its join or sync. */
+/** Builds the reply to a join or sync from the entries that the peer is missing. */
 export function replyOf(
   parts: Parts,
   lacks: readonly Lack[],
@@ -52,7 +52,10 @@ export function replyOf(
   return sequence(parts, deltasOf(parts, lacks), { type: "joinReply", exchange });
 }
 
-/** The goodbye, with the own state unless it is large: then the others have to gossip it on. */
+/**
+ * Builds a leave message. It includes the local state unless that is large, in which case peers
+ * must gossip it.
+ */
 export function leaveOf(parts: Parts, exchange: number): readonly StreamMessage[] {
   const { record } = parts.self;
   const small = record.bytes <= CHUNK_BYTES;
@@ -77,7 +80,7 @@ function deltasOf({ self, settings }: Parts, lacks: readonly Lack[]): ReturnType
   return streamDeltas(lacks, {
     self: self.record,
     chunkBytes: CHUNK_BYTES,
-    // The other side's limit is most likely the own one; headers and lengths take less than the other half.
+    // Assume that the peer has the same limit. Headers and lengths take less than the other half.
     totalBytes: Math.min(STREAM_BYTES, Math.floor(settings.maxStreamBytes / 2)),
   });
 }

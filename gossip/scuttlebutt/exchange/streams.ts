@@ -8,22 +8,22 @@ import { leaveOf, replyOf, requestOf } from "./stream_messages.ts";
 import { decodeStream, encodeStream } from "../wire/codec.ts";
 import { DecodeError } from "../wire/decode_error.ts";
 
-/** Joins and syncs that are being answered at once. */
+/** Maximum concurrent inbound joins and syncs. */
 const MAX_ANSWERS = 16;
-/** When to come again, at more. */
+/** Retry delay sent to peers above that limit. */
 const RETRY_MS = 1000;
-/** Own syncs at once. */
+/** Maximum concurrent outbound syncs. */
 const MAX_SYNCS = 2;
 
-/** What became of an exchange that this node began. */
+/** The result of an outbound exchange. */
 export type StreamResult =
-  /** It was answered by this node. */
+  /** Node `id` responded. */
   | { readonly type: "answered"; readonly id: string }
   /** It was answered by the node itself. */
   | { readonly type: "self" }
-  /** The peer has no time now. */
+  /** The peer is overloaded. */
   | { readonly type: "overloaded"; readonly retryMs: number }
-  /** It came to nothing. */
+  /** The exchange failed. */
   | {
     readonly type: "failed";
     readonly cause: "unreachable" | "cluster" | "name";
@@ -41,9 +41,9 @@ export interface StreamsOptions extends Parts {
   readonly ask: (to: Address, wants: readonly DigestEntry[]) => void;
 }
 
-/** The exchanges by stream: joins, syncs and goodbyes, from both ends. */
+/** Inbound and outbound stream exchanges: joins, syncs and leaves. */
 export class Streams {
-  /** What became of the exchanges that this node began. */
+  /** Counts of outbound exchanges by result. */
   readonly results: Record<ExchangeResult, number> = {
     answered: 0,
     self: 0,
@@ -63,7 +63,7 @@ export class Streams {
     this.#parts = options;
   }
 
-  /** Begins a join, a sync, or a goodbye. */
+  /** Starts a join, sync or leave. */
   begin(
     type: "join" | "sync" | "leave",
     to: Address,
@@ -80,7 +80,9 @@ export class Streams {
     turn.emit({ type: "exchange", exchange, to, bytes: this.#encode(messages), timeoutMs });
   }
 
-  /** Begins a sync unless one with that peer, or enough with others, are under way. */
+  /**
+   * Starts a sync, unless one with that peer is in progress or the concurrency limit is reached.
+   */
   sync(to: Address): void {
     if (this.#syncing.has(to) || this.#syncing.size >= MAX_SYNCS) return;
     if (this.#parts.self.record.left) return;
@@ -94,7 +96,7 @@ export class Streams {
     counts.streamsInbound++;
     const messages = this.#decode(bytes);
     if (typeof messages === "string") {
-      // Who belongs to another cluster is told so; anything else is no talk.
+      // A node of another cluster gets a rejection; any other decode error closes the stream.
       if (messages === "label") this.#reject(exchange, REJECT_CLUSTER, 0);
       else turn.emit({ type: "hangUp", exchange });
       return;
@@ -136,23 +138,23 @@ export class Streams {
     if (more) this.sync(source.addr);
   }
 
-  /** The reply to a request was taken, or was not: either way it is over, as a reply is no promise. */
+  /** Ends an inbound exchange, whether or not the reply was delivered. */
   replied(exchange: number): void {
     this.#answering.delete(exchange);
   }
 
-  /** The whole reply to an own exchange arrived. */
+  /** Handles the reply to an outbound exchange. */
   response(exchange: number, bytes: Uint8Array): void {
     const own = this.#own.get(exchange);
     if (own === undefined) return;
     this.#own.delete(exchange);
     const { more, ...result } = this.#result(bytes, own.to);
     this.#end(own, result);
-    // Larger than a stream may be: there was progress, so that going on comes to an end.
+    // The state exceeded one stream. Each sync makes progress, so this terminates.
     if (more) this.sync(own.to);
   }
 
-  /** An own exchange failed. */
+  /** Handles the failure of an outbound exchange. */
   failed(exchange: number, reason: string): void {
     const own = this.#own.get(exchange);
     this.#own.delete(exchange);

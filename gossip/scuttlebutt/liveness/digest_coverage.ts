@@ -2,10 +2,10 @@ import { Durations } from "../../../kit/pure/durations.ts";
 import type { PhiEstimator } from "../../phi.ts";
 import type { DigestEntry } from "../messages.ts";
 
-/** How much the last page counts for in the mean. */
+/** Weight of the latest page in the moving average. */
 const WEIGHT = 1 / 16;
 
-/** Bounds between which gaps of heartbeats are counted; 50 is the shortest interval. */
+/** Histogram buckets for heartbeat intervals; 50 is the minimum gossip interval. */
 const GAP_BOUNDS_MS = [
   50,
   100,
@@ -22,9 +22,9 @@ const GAP_BOUNDS_MS = [
 ];
 
 /**
- * Gaps for which the mean of all peers counts in that of each. Heartbeats of all come by the same relays, so their gaps are much alike, and
- * one peer's own, a hundred at most, would tell them apart by chance: the unluckiest of a hundred judges would be seconds late, and the
- * rashest one seconds early.
+ * Weight, in samples, of the cluster-wide mean in each peer's mean. All heartbeats use the same
+ * relays, so their intervals are similar. One peer's samples (at most a hundred) are noisy: among a
+ * hundred observers, some would detect a failure seconds late and others seconds early.
  */
 export const COMMON_WEIGHT = 100;
 
@@ -35,31 +35,34 @@ export function commonMeanMs(peers: readonly PhiEstimator[]): number | undefined
 }
 
 /**
- * Measures how much of the cluster a page of a peer's digest tells of, and from that, how long a healthy node may be silent.
+ * Measures the fraction of the cluster that a digest page covers, which determines the expected
+ * heartbeat interval.
  *
- * Two pages a round come in on average, and half of their news is old. So with whole digests a heartbeat of each node is news about every
- * 1.5 rounds; with pages that list a part `c` of the nodes, every `1/c` rounds to twice that, as half a page is for those that changed
- * lately. A node in that half is heard each round and for `1/c` rounds and more after it left it: its own past gaps are no measure then.
+ * On average two pages arrive per round, and half their entries are stale. With full digests, a
+ * node's heartbeat therefore advances about every 1.5 rounds. With coverage `c` it advances every
+ * `1/c` to `2/c` rounds, because half a page is reserved for recently changed nodes. Such a node is
+ * listed every round and then not for `1/c` rounds or more, so its past intervals are a poor
+ * predictor.
  */
 export class DigestCoverage {
-  /** How long it took until the next heartbeat of the same node was heard. */
+  /** Intervals between consecutive heartbeats of the same node. */
   readonly gaps: Durations = new Durations(GAP_BOUNDS_MS);
   readonly #intervalMs: number;
   #part = 1;
 
-  /** Begins with the belief that pages are whole. */
+  /** Starts by assuming full coverage. */
   constructor(intervalMs: number) {
     this.#intervalMs = intervalMs;
   }
 
   /**
-   * A page came. `known`: how many nodes its sender says to know; `others`: how many other nodes are known here, which bounds what a liar
-   * can claim.
+   * Records a received page. `known` is the node count that its sender reports; `others` is the
+   * number of peers known locally, which bounds a false report.
    */
   page(page: readonly DigestEntry[], known: number, others: number): void {
     let listed = 0;
     for (const { want } of page) if (!want) listed++;
-    // Whoever sends a page lists itself.
+    // The sender always lists itself.
     const part = Math.min(1, Math.max(1, listed) / Math.max(1, Math.min(known, others)));
     this.#part += (part - this.#part) * WEIGHT;
   }
@@ -69,7 +72,7 @@ export class DigestCoverage {
     return this.#part;
   }
 
-  /** A mean gap between heartbeats below this is no measure: half an interval with whole digests, and half an interval short of `1/c`. */
+  /** Lower bound on the mean heartbeat interval: `1/c - 0.5` gossip intervals. */
   get leastMeanMs(): number {
     return this.#intervalMs * (1 / this.#part - 0.5);
   }

@@ -7,7 +7,7 @@ import type { Turn } from "../turn.ts";
 const CONCURRENCY = 4;
 /** Successes after which the other addresses only get a packet. */
 const ENOUGH = 3;
-/** Such packets a round. */
+/** Maximum number of those packets per round. */
 const PACED = 10;
 /** Addresses that were joined and are kept. */
 const MAX_SEEDS = 256;
@@ -16,7 +16,7 @@ const MAX_SEEDS = 256;
 export interface JoinsOptions {
   readonly turn: Turn;
   readonly streams: Streams;
-  /** The own address. */
+  /** The local address. */
   readonly own: Address;
   /** Begins an exchange by packets. */
   readonly syn: (to: Address) => void;
@@ -36,7 +36,7 @@ interface Call {
   ended: boolean;
 }
 
-/** The joins under way, and the addresses that were joined once: where to look again when nobody is left. */
+/** Tracks joins in progress, and the seeds to contact again when no peer is left. */
 export class Joins {
   readonly #parts: JoinsOptions;
   readonly #calls = new Set<Call>();
@@ -74,7 +74,7 @@ export class Joins {
     this.#goOn(call);
   }
 
-  /** A round begins: tries those again that had no time, and greets some of those that were left out. */
+  /** Retries overloaded addresses, and sends a SYN to some of the skipped ones. */
   round(): void {
     const { turn, syn } = this.#parts;
     for (const call of [...this.#calls]) {
@@ -86,7 +86,7 @@ export class Joins {
     for (const address of this.#paced.splice(0, PACED)) syn(address);
   }
 
-  /** The node leaves: whatever is under way comes to nothing. */
+  /** Aborts all joins because the node is leaving. */
   stop(): void {
     this.#paced = [];
     for (const call of [...this.#calls]) this.#end(call, "the node leaves");

@@ -3,14 +3,14 @@ import { shuffle } from "../exchange/rotation.ts";
 import type { Streams } from "../exchange/streams.ts";
 import type { Turn } from "../turn.ts";
 
-/** How many peers are told. */
+/** Number of peers to notify. */
 const ENOUGH = 3;
 
 /** What {@link Leaving} works on. */
 export interface LeavingOptions {
   readonly turn: Turn;
   readonly streams: Streams;
-  /** Limit of one goodbye; all together may take twice as long. */
+  /** Timeout of one leave message; the whole leave may take twice as long. */
   readonly streamTimeoutMs: number;
 }
 
@@ -24,7 +24,7 @@ interface Call {
   reason: string;
 }
 
-/** Says goodbye: to three peers at once, and to another one for each that cannot be told. */
+/** Sends a leave message to three peers concurrently, and to another peer for each failure. */
 export class Leaving {
   readonly #parts: LeavingOptions;
   readonly #calls = new Set<Call>();
@@ -34,7 +34,7 @@ export class Leaving {
     this.#parts = options;
   }
 
-  /** Tells up to three of `peers`. */
+  /** Notifies up to three of `peers`. */
   leave(operation: number, peers: readonly NodeRecord[]): void {
     const { turn, streamTimeoutMs } = this.#parts;
     const call: Call = {
@@ -50,7 +50,7 @@ export class Leaving {
     this.#goOn(call);
   }
 
-  /** A round begins: whatever took too long ends. */
+  /** Ends the leaves that timed out. */
   round(): void {
     for (const call of [...this.#calls]) {
       if (call.until <= this.#parts.turn.now) this.#end(call, "timeout");

@@ -37,7 +37,10 @@ export class StateAnnouncer {
     this.#declared.push({ operation, version });
   }
 
-  /** Ends the state changes that a peer knows of, or that nobody is there to hear of. */
+  /**
+   * Completes the state changes that a peer has received, or all of them if there is no peer to
+   * notify.
+   */
   confirm(): void {
     if (this.#declared.length === 0) return;
     const { turn, self, table } = this.#parts;

@@ -14,25 +14,25 @@ export interface Entry {
   readonly deleted: boolean;
 }
 
-/** What one node knows of another, or of itself, apart from the entries. Frozen. */
+/** The local view of a node, without its entries. Frozen. */
 export interface NodeMetadata {
   /** The unique name. */
   readonly id: string;
-  /** Which life of that name. */
+  /** The node's generation. */
   readonly generation: number;
   /** Where it is reached. */
   readonly addr: string;
   /** The greatest version held; 0: known, but nothing held. */
   readonly version: number;
-  /** How often the node began a round, as far as it is known here. */
+  /** Number of rounds that the node is known to have started. */
   readonly heartbeat: number;
-  /** Whether the node said goodbye. */
+  /** Whether the node left gracefully. */
   readonly left: boolean;
-  /** Whether this node believes that the other one is down. An opinion: others may differ. */
+  /** Whether the local failure detector considers the node down. Other nodes may disagree. */
   readonly down: boolean;
   /** The instant (monotonic milliseconds) of the record's removal, unless the process stalls; set while `left` or `down`. */
   readonly expiry: number | undefined;
-  /** What the node wants to do in its cluster. */
+  /** The node's declared state. */
   readonly state: PeerState;
 }
 
@@ -42,12 +42,12 @@ export interface NodeState extends NodeMetadata {
   readonly entries: readonly Entry[];
 }
 
-/** What a watcher is told. Never about the node itself, but for `conflict`. */
+/** An event for watchers. Only `conflict` concerns the local node. */
 export type ScuttlebuttEvent =
   /**
-   * - `join`: a record of another node's life was created, its address being known;
-   * - `leave`: it said goodbye, once a life;
-   * - `down`, `up`: it fell silent, or was heard again; alternating, `down` first;
+   * - `join`: a new generation of a peer was discovered, with its address;
+   * - `leave`: it left gracefully; at most once per generation;
+   * - `down`, `up`: it became unreachable, or reachable again; alternating, `down` first;
    * - `expired`: its record was removed, with all its keys.
    */
   | {
@@ -71,8 +71,9 @@ export type ScuttlebuttEvent =
     readonly key: string;
   }
   /**
-   * Somebody else was, or is, this node: the own generation is now `generation`, to be remembered where generations are. `persistent`:
-   * it was not raised any more, as two live processes seem to share the id.
+   * Another process used or uses this node's id. The local generation is now `generation`; store it
+   * if you persist generations. `persistent` means that it was not raised again, because two live
+   * processes appear to share the id.
    */
   | {
     readonly type: "conflict";
@@ -81,9 +82,9 @@ export type ScuttlebuttEvent =
     readonly persistent: boolean;
   };
 
-/** What a local write did. */
+/** The result of a local write. */
 export interface LocalWrite {
-  /** The own version after it. */
+  /** The local version after the write. */
   readonly version: number;
   /** `false`: the key had that value already, or was absent already. No version was used. */
   readonly changed: boolean;
