@@ -7,25 +7,25 @@ import { Admission } from "./lifecycle/admission.ts";
 import { Calls } from "../kit/calls.ts";
 import { Driver } from "./driver/driver.ts";
 import type { NodeAdmission } from "./view/events.ts";
-import { Goodbye } from "./lifecycle/leave.ts";
+import { LeaveBroadcast } from "./lifecycle/leave.ts";
 import { Isolation } from "./lifecycle/isolation.ts";
 import { Joining } from "./lifecycle/joining.ts";
 import { KeyValues } from "./key_values.ts";
 import type { ResolvedNodeOptions } from "./options.ts";
 import { Reachability } from "./lifecycle/reachability.ts";
-import { Residence } from "./lifecycle/local_names.ts";
+import { LocalName } from "./lifecycle/local_names.ts";
 import { Reports } from "./status/reports.ts";
 import { Tally } from "../kit/pure/tally.ts";
 import { View } from "./view/view.ts";
 
-/** What the parts of a node need of the node itself. */
+/** Callbacks from a node's components to the node. */
 export interface NodeSelf {
-  /** Whether the node is being stopped: its own leaving is no news to its observers. */
+  /** Whether the node is stopping, in which case observers are not notified. */
   readonly silent: () => boolean;
   readonly dispatch: (event: CustomEvent) => void;
 }
 
-/** What a node is made of. */
+/** The components of a node. */
 export interface NodeParts {
   readonly advertiseAddr: Address;
   readonly core: GossipCore;
@@ -34,10 +34,10 @@ export interface NodeParts {
   readonly admission: Admission;
   readonly isolation: Isolation;
   readonly reachability: Reachability;
-  readonly residence: Residence;
+  readonly localName: LocalName;
   readonly view: View;
   readonly keyValues: KeyValues;
-  readonly goodbye: Goodbye;
+  readonly leaveBroadcast: LeaveBroadcast;
   readonly metrics: NodeMetrics;
   readonly reports: Reports;
   readonly calls: Calls;
@@ -46,11 +46,11 @@ export interface NodeParts {
   readonly observersFailed: Tally;
 }
 
-/** Which node each transport belongs to: two at one address are one too many, whatever their names. */
+/** The node that owns each transport. Two nodes cannot share an address. */
 const owners = new WeakMap<Transport, string>();
 
 /**
- * Makes the parts and joins them together.
+ * Creates and wires the components.
  *
  * @throws {TypeError} When the registry cannot be used, or the transport is another node's.
  * @throws {RangeError} When the protocol takes no such name or address.
@@ -75,7 +75,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   const [counted, refused, observersFailed] = [new Tally(), new Tally(), new Tally()];
   const { state, generation = options.generation } = core;
   const itself = Object.freeze({ name, addr: advertiseAddr, self: true, state, generation });
-  // What is made last is reached through the parts: nothing below is called before they are whole.
+  // Callbacks reach later components through `parts`; none runs before it is initialized.
   const view = new View([itself], options.sharder, {
     updateStarted: () => parts.metrics.updateStarted(),
     failed: (error) => {
@@ -99,7 +99,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     refused,
     silent,
     dispatch,
-    deserted: () => parts.goodbye.deserted(),
+    allPeersLeft: () => parts.leaveBroadcast.allPeersLeft(),
   });
   const driver = new Driver({ core, transport, clock, host, ...limits });
   const metrics = metricsOf(options, {
@@ -125,7 +125,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     },
   });
   const isolation = new Isolation({ clock, reports, sought: () => joining.sought });
-  const residence = new Residence({
+  const localName = new LocalName({
     name,
     clusterName,
     advertiseAddr,
@@ -134,7 +134,12 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
       dispatch(new CustomEvent("replaced", { detail: Object.freeze({ advertiseAddr: by }) }));
     },
   });
-  const goodbye = new Goodbye({ driver, clock, reports, leaveTimeoutMs: limits.leaveTimeoutMs });
+  const leaveBroadcast = new LeaveBroadcast({
+    driver,
+    clock,
+    reports,
+    leaveTimeoutMs: limits.leaveTimeoutMs,
+  });
   const parts: NodeParts = Object.freeze({
     advertiseAddr,
     core,
@@ -143,10 +148,10 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     admission,
     isolation,
     reachability,
-    residence,
+    localName,
     view,
     keyValues,
-    goodbye,
+    leaveBroadcast,
     metrics,
     reports,
     calls: new Calls(),

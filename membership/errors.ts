@@ -25,7 +25,7 @@ export class StateTransitionError extends Error {
   override readonly name = "StateTransitionError";
   /** The state that the node is in, and stays in. */
   readonly from: PeerState;
-  /** The state that was asked for. */
+  /** The requested state. */
   readonly to: PeerState;
   /** Creates the error for one forbidden step. */
   constructor(from: PeerState, to: PeerState) {
@@ -38,26 +38,26 @@ export class StateTransitionError extends Error {
   }
 }
 
-/** Why one of the addresses that were to be joined was not. Frozen. */
+/** The reason why one address could not be joined. Frozen. */
 export interface JoinFailure {
-  /** What was tried: an address, or the text that no address was found for. */
+  /** The address that was tried, or the name that did not resolve. */
   readonly address: string;
   /** See {@link AddressFailure}; `lookup`: the name could not be resolved. */
   readonly cause: AddressFailure["cause"] | "lookup";
-  /** One line for a human. */
+  /** A one-line description. */
   readonly reason: string;
 }
 
 /**
- * None of the given addresses could be joined. The node runs on, alone or with whom it already knew, and keeps trying in the
- * background.
+ * None of the given addresses could be joined. The node keeps running with its current view and
+ * retries in the background.
  */
 export class JoinError extends Error {
   /** For `switch` across realms. */
   override readonly name = "JoinError";
   /** The addresses as they were given. */
   readonly addresses: readonly string[];
-  /** What became of each, as far as it is known. */
+  /** The failure of each address, where known. */
   readonly failures: readonly JoinFailure[];
   /** Creates the error for the addresses that were tried. */
   constructor(
@@ -75,15 +75,15 @@ export class JoinError extends Error {
 }
 
 /**
- * There are other nodes, and none of them could be told that this one leaves. It has left all the same: it writes and joins no more. Try
- * again, or stop it; the others will then find it down.
+ * No peer could be notified that this node is leaving. The node has still left and can no longer
+ * write or join. Retry, or stop it and let peers mark it down.
  */
 export class LeaveError extends Error {
   /** For `switch` across realms. */
   override readonly name = "LeaveError";
-  /** How many nodes were tried. */
+  /** The number of peers tried. */
   readonly attempted: number;
-  /** Creates the error for so many attempts. */
+  /** Creates the error with the number of attempts. */
   constructor(attempted: number, detail: string, options?: ErrorOptions) {
     super(`Cannot leave as at least one other node must be told: ${detail}`, options);
     this.attempted = attempted;

@@ -12,7 +12,7 @@ import type { Reports } from "./status/reports.ts";
 import { watch, Watchers } from "../kit/watch.ts";
 import type { WatchOptions } from "../kit/watch.ts";
 
-/** What {@link KeyValues} works with. */
+/** Dependencies of {@link KeyValues}. */
 export interface KeyValuesOptions {
   readonly core: GossipCore;
   /** The name of the protocol, for messages. */
@@ -28,13 +28,12 @@ export class KeyValues {
   /** The core, if its nodes own keys. */
   readonly core: KeyOwningCore | undefined;
 
-  /** Works on a core, which may be one without keys. */
+  /** Accepts cores with or without key support. */
   constructor(options: KeyValuesOptions) {
     this.#options = options;
     this.core = ownsKeys(options.core) ? options.core : undefined;
   }
 
-  /** How many watch. */
   get watchers(): number {
     return this.#watchers.size;
   }
@@ -67,7 +66,7 @@ export class KeyValues {
     return this.require("list the nodes").nodes();
   }
 
-  /** Something changed; watchers hear of it once, when all that changed together is in place. */
+  /** Schedules one watcher notification for a batch of changes. */
   changed(): void {
     this.#watchers.changedSoon();
   }
@@ -81,7 +80,7 @@ export class KeyValues {
     }, options);
   }
 
-  /** Dismisses all watchers. */
+  /** Ends all watches. */
   end(): void {
     this.#watchers.end();
   }

@@ -1,5 +1,5 @@
 /**
- * Membership: who is in the cluster, in which state, and who owns a key.
+ * Membership: the cluster's nodes, their states, and key ownership.
  *
  * @module
  */

@@ -28,15 +28,18 @@ import type { NodeOptions, ResolvedNodeOptions } from "./options.ts";
 import { type NodeStats, nodeStats } from "./status/stats.ts";
 
 /**
- * One member of an eventually consistent cluster: it knows who is alive and in which state, and who owns a key.
+ * A member of an eventually consistent cluster. It tracks the live nodes, their states and key
+ * ownership.
  *
- * The life of a node: create it, mount {@link Node.routes} in the server, {@link Node.start} it, declare it a participant with
- * {@link Node.changeState}, {@link Node.stop} it. While it runs, its timers keep the process alive.
+ * Create the node, mount {@link Node.routes} in the server, {@link Node.start} it, make it a
+ * participant with {@link Node.changeState}, and finally {@link Node.stop} it. While it runs, its
+ * timers keep the process alive.
  *
- * With `gossip: scuttlebutt()` nodes also own keys that reach all others: {@link Node.keys}, and the events of {@link NodeEventMap}.
+ * With `gossip: scuttlebutt()`, each node also owns keys that replicate to all others: see
+ * {@link Node.keys} and {@link NodeEventMap}.
  *
- * Identity is the name; the address may change from life to life. What the node says about others is what it last heard: two nodes
- * may disagree for a moment, so ownership is best effort, and no lock.
+ * A node is identified by its name; its address may change across restarts. Two nodes' views may
+ * briefly differ, so ownership is best effort and is not a lock.
  *
  * @example Usage
  * ```ts
@@ -51,7 +54,7 @@ import { type NodeStats, nodeStats } from "./status/stats.ts";
  *   clusterName: "example",
  *   transport: network.transport("10.0.0.1:8080"), // without it: HTTP, see `routes`
  * });
- * await node.start([]); // nobody to join: the first node
+ * await node.start([]); // the first node has no seeds
  * await node.changeState("participant");
  *
  * assertEquals(node.sharder.lookup("user:42", 1, "readWrite").map((peer) => peer.name), ["a"]);
@@ -68,7 +71,8 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   #stopping: Promise<void> | undefined;
 
   /**
-   * Creates a node at rest: nothing is sent, no timer runs, what arrives is refused.
+   * Creates an idle node. Until started, it sends nothing, runs no timers and rejects incoming
+   * traffic.
    *
    * @throws {TypeError} When an option is missing, unknown, of the wrong kind, or contradicts another.
    * @throws {RangeError} When an option is outside its range. Every message names the option; nothing was started.
@@ -88,7 +92,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
       requireRunning: (action) => this.#requireRunning(action),
       requireMember: (action) => this.#requireMember(action),
       begin: () => this.#begin(),
-      keepOn: () => this.#keepOn(),
+      startRejoin: () => this.#startRejoin(),
       left: () => void (this.#phase = "left"),
     });
   }
@@ -98,7 +102,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     return this.#options.name;
   }
 
-  /** Where peers reach the node. */
+  /** The address at which peers reach this node. */
   get advertiseAddr(): string {
     return this.#options.advertiseAddr;
   }
@@ -108,25 +112,31 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     return this.#options.clusterName;
   }
 
-  /** What the node declared last. A new node is a viewer. */
+  /** The node's current state. A new node is a viewer. */
   get currentState(): PeerState {
     return this.#parts.core.state;
   }
 
-  /** All members that the node believes in, sorted by name (bytewise), itself included. Frozen; a change makes a new list. */
+  /**
+   * The live members in this node's view, including itself, sorted bytewise by name. Frozen; each
+   * change creates a new list.
+   */
   get peers(): readonly Peer[] {
     return this.#parts.view.peers;
   }
 
   /**
-   * Who owns what, for the members as they are now. Immutable: keep it to look several keys up in one view. Computed when first read
-   * after a change, so that changes nobody looks at cost nothing.
+   * Key ownership for the current view. It is immutable, so keep it to look up several keys in one
+   * view. Computed lazily after each change.
    */
   get sharder(): Sharder {
     return this.#parts.view.sharder;
   }
 
-  /** Whether the node was admitted: it saw `minClusterSize` members once, or waited long enough. Losing members does not take it back. */
+  /**
+   * Whether the node has seen `minClusterSize` members or `waitTimeoutMs` has elapsed. Stays `true`
+   * if members are lost later.
+   */
   get admitted(): boolean {
     return this.#parts.admission.admitted;
   }
@@ -136,12 +146,12 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     return this.#parts.admission.ready;
   }
 
-  /** All numbers, now. */
+  /** A snapshot of the node's counters and gauges. */
   get stats(): NodeStats {
     return nodeStats(this.#parts, this.#options.transport);
   }
 
-  /** What the node thinks right now, as plain data for a status page. */
+  /** A snapshot of the node's health, as plain data for a status page. */
   get health(): NodeHealth {
     return healthOf(this.#options, {
       generation: this.#parts.core.generation ?? this.#options.generation,
@@ -175,8 +185,9 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   }
 
   /**
-   * A live page of members, their shares of the keys, and events from this call on, for `app.route("/cluster", node.page())`; the same as JSON
-   * at `/status`. It shows addresses, and asks for no password. {@link Node.stop} ends the streams of open pages.
+   * Returns a dashboard of members, their key shares and the events since this call, for
+   * `app.route("/cluster", node.page())`. `/status` serves the same data as JSON. It shows
+   * addresses and has no authentication. {@link Node.stop} ends the streams of open dashboards.
    *
    * @example Usage
    * ```ts
@@ -189,7 +200,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * assertEquals((await response.json()).members[0].name, "a");
    * ```
    *
-   * @throws {TypeError} When an option is unknown, or no function.
+   * @throws {TypeError} When an option is unknown or not a function.
    * @throws {StoppedError} When the node is stopped.
    */
   page(options: NodePageOptions = {}): Hono {
@@ -197,25 +208,26 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     return nodePageRoutes(this.#journal ??= new NodeJournal(this, this.#options.clock), options);
   }
 
-  /** Where the node's metrics are registered. */
+  /** The registry that holds the node's metrics. */
   get registry(): Registry {
     return this.#parts.metrics.registry;
   }
 
   /**
-   * Starts the node, and joins the cluster through `addresses` and what the `discovery` finds. May be repeated, to join through others;
-   * it need not be, as the node goes on looking for missing members by itself.
+   * Starts the node and joins the cluster through `addresses` and the results of `discovery`. It
+   * can be called again with other seeds, but the node also rejoins missing members in the
+   * background.
    *
-   * At most `maxJoinPeers` addresses are joined at once, picked at random; others are tried only when none of those answers. The own
-   * address is left out: all nodes may be given one list. Addresses that only the discovery found may all fail: the node is then alone,
-   * and says so in the log.
+   * Up to `maxJoinPeers` random addresses are tried at once, and the rest only if none responds.
+   * The node skips its own address, so all nodes can share one seed list. If there are only
+   * discovered addresses and all fail, the node starts alone and logs a warning.
    *
    * @param addresses `host:port` each; host names are resolved to all their addresses. `[]`: the node is the first one.
-   * @param options Ends the waiting; the node stays started.
-   * @throws {JoinError} When addresses were given, none the own one, and none, found ones included, could be joined. The node runs on and
-   * keeps trying.
-   * @throws {StoppedError} When the node is stopped, before or meanwhile.
-   * @throws {TypeError} When an address is none. Nothing changed.
+   * @param options The signal cancels the wait; the node stays started.
+   * @throws {JoinError} When `addresses` is not empty, excludes this node, and no given or discovered
+   * address could be joined. The node keeps running and retrying.
+   * @throws {StoppedError} When the node is stopped before or during the call.
+   * @throws {TypeError} When an address is invalid. The call has no effect.
    */
   async start(addresses: readonly string[] = [], options: CallOptions = {}): Promise<void> {
     this.#requireMember("start the node");
@@ -229,19 +241,19 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
         (scope) => this.#parts.joining.start(given, scope),
       );
     } finally {
-      this.#keepOn();
+      this.#startRejoin();
     }
   }
 
   /**
-   * Declares another state: viewer → participant → terminating, no step left out, none back. Resolves once the news was sent often
-   * enough to spread, at once when the node is alone. Calls run one after the other. Before
-   * {@link Node.start}, too: the node then gossips from here on.
+   * Moves to the next state: viewer → participant → terminating. Resolves once the update has been
+   * retransmitted enough to spread, or immediately if the node is alone. Calls are serialized. A
+   * call before {@link Node.start} starts gossip.
    *
    * @param state The next state.
-   * @param options Ends the waiting. The change itself, once begun, goes on.
+   * @param options The signal cancels the wait, but not a change in progress.
    * @throws {StateTransitionError} When the rules forbid the step. Nothing changed.
-   * @throws {StoppedError} When the node is stopped, before or meanwhile.
+   * @throws {StoppedError} When the node is stopped, before or during the call.
    * @throws {RangeError} When there is no such state.
    */
   async changeState(state: PeerState, options: CallOptions = {}): Promise<void> {
@@ -255,7 +267,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
       scope.throwIfAborted();
       await declare(this.#parts, state);
     });
-    this.#turn = before.then(() => change).catch(() => {}); // giving up frees only one's own turn
+    this.#turn = before.then(() => change).catch(() => {}); // a cancelled call must not let later ones overtake
     await change;
   }
 
@@ -325,28 +337,30 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   }
 
   /**
-   * Leaves the cluster and stops, for good: observers hear nothing more, the others are told (for at most 5 s), the transport closes.
-   * Idempotent: all calls wait for the same end. Never rejects; what goes wrong on the way is logged.
+   * Leaves the cluster and stops permanently: removes observers, broadcasts a leave message (for up
+   * to 5 s by default) and closes the transport. Idempotent: all calls await the same shutdown.
+   * Never rejects; errors are logged.
    *
-   * Go to `terminating` before, and let the work drain.
+   * Change to `terminating` and drain work first.
    *
-   * @param options Ends the waiting for the news to spread, not the stop.
+   * @param options The signal cancels the wait for the leave broadcast; the node still stops.
    */
   async stop(options: CallOptions = {}): Promise<void> {
     const { signal } = options;
-    const hurry = () => this.#parts.goodbye.hurry();
-    if (signal?.aborted) hurry();
-    signal?.addEventListener("abort", hurry, { once: true });
+    const cancelWait = () => this.#parts.leaveBroadcast.cancelWait();
+    if (signal?.aborted) cancelWait();
+    signal?.addEventListener("abort", cancelWait, { once: true });
     try {
       await this.#end(true);
     } finally {
-      signal?.removeEventListener("abort", hurry);
+      signal?.removeEventListener("abort", cancelWait);
     }
   }
 
   /**
-   * The same as {@link Node.stop}, but where nodes own keys (`gossip: scuttlebutt()`) it says no goodbye, as Kite has it: the others
-   * find the node down after a while, with its keys, unless {@link NodeKeys.leave} came before.
+   * Like {@link Node.stop}, except that with `gossip: scuttlebutt()` it sends no leave message, as
+   * in Kite. Unless {@link NodeKeys.leave} was called, peers eventually mark the node down and
+   * still list its keys.
    */
   close(): Promise<void> {
     return this.#end(this.#parts.keyValues.core === undefined);
@@ -360,18 +374,18 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   #begin(): void {
     if (this.#phase !== "created") return;
     begin(this.#parts, this.#options);
-    if (this.#phase === "created") this.#phase = "started"; // whoever heard may have stopped it
+    if (this.#phase === "created") this.#phase = "started"; // a listener may have stopped the node
   }
 
-  #keepOn(): void {
-    if (this.#phase === "started") this.#parts.joining.keepOn();
+  #startRejoin(): void {
+    if (this.#phase === "started") this.#parts.joining.startRejoin();
   }
 
-  #end(sayGoodbye: boolean): Promise<void> {
+  #end(sendLeave: boolean): Promise<void> {
     this.#stopping ??= (async () => {
       this.#phase = "stopping";
       this.#journal?.ended.abort();
-      await end(this.#parts, sayGoodbye);
+      await end(this.#parts, sendLeave);
       this.#phase = "stopped";
       this.#parts.reports.log("info", "the node stopped");
     })();

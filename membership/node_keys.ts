@@ -1,5 +1,5 @@
 /**
- * `node.keys`: the keys that nodes own, and the ways to come and go that only protocols with keys have.
+ * `node.keys`: per-node keys, and the join and leave operations of protocols that carry them.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { leave } from "./lifecycle/lifecycle.ts";
 import type { NodeParts } from "./_node_parts.ts";
 import { joinAddresses } from "./lifecycle/addresses.ts";
 
-/** What {@link NodeKeys} need of the life of their node. */
+/** The lifecycle hooks that {@link NodeKeys} needs from its node. */
 export interface NodeKeysHost {
   /** @throws {StoppedError} When the node is stopped. */
   readonly requireRunning: (action: string) => void;
@@ -17,15 +17,15 @@ export interface NodeKeysHost {
   readonly requireMember: (action: string) => void;
   /** Starts the node unless it is started. */
   readonly begin: () => void;
-  /** Looks for missing members in the background from now on, unless the node ended meanwhile. */
-  readonly keepOn: () => void;
-  /** The node leaves from now on. */
+  /** Starts the rejoin loop, unless the node has left or stopped. */
+  readonly startRejoin: () => void;
+  /** Marks the node as having left. */
   readonly left: () => void;
 }
 
 /**
- * The keys that nodes own: each writes its own, and all others come to hold them. There with every gossip protocol; where nodes own no
- * keys (`swim()`), each member throws a `TypeError` that says so.
+ * Per-node keys. Each node writes its own, and gossip replicates them to all others. With a
+ * protocol that has no keys (`swim()`), every method throws a `TypeError`.
  *
  * @example Usage
  * ```ts
@@ -51,15 +51,16 @@ export class NodeKeys {
   readonly #parts: NodeParts;
   readonly #host: NodeKeysHost;
 
-  /** Made by the node alone. */
+  /** Internal: use `node.keys`. */
   constructor(parts: NodeParts, host: NodeKeysHost) {
     this.#parts = parts;
     this.#host = host;
   }
 
   /**
-   * Sets an own key; the others hear of it with the next rounds of gossip. A key that has this value already stays as it is. Before the
-   * start, too. A value above the protocol's `warnValueBytes` (4 KiB) is worth a warning in the log.
+   * Sets a local key, which peers receive in the next gossip rounds. Setting the same value has no
+   * effect. May be called before the node starts. A value larger than the protocol's
+   * `warnValueBytes` (4 KiB) logs a warning.
    *
    * @throws {RangeError} When the key has more than 255 bytes or begins with `_internal:`, the value has more than `maxValueBytes`
    * (64 KiB), or the node would have too many keys or bytes. Nothing changed, in all cases.
@@ -72,7 +73,7 @@ export class NodeKeys {
     return this.#parts.keyValues.upsert(key, value);
   }
 
-  /** Deletes an own key; one that is absent stays absent. @throws As {@link NodeKeys.set} does for keys; nothing changed then. */
+  /** Deletes a local key, if present. @throws The same key errors as {@link NodeKeys.set}. */
   delete(key: string): LocalWrite {
     this.#host.requireRunning("delete a key");
     return this.#parts.keyValues.delete(key);
@@ -84,7 +85,7 @@ export class NodeKeys {
   }
 
   /**
-   * What this node holds of another one, or of itself, keys included; `undefined` when it knows of none. Frozen.
+   * Returns the locally known state and keys of a node, or `undefined` if it is unknown. Frozen.
    *
    * @param name The name of the node.
    * @throws {TypeError} When the gossip protocol's nodes own no keys.
@@ -103,9 +104,9 @@ export class NodeKeys {
   }
 
   /**
-   * Iterates over all nodes with their keys: how they are now, then the latest after each change. Slow consumers skip what was in
-   * between; for every single change listen to the events of {@link NodeEventMap}. Ends, without an error, when the signal aborts or the
-   * node is stopped.
+   * Iterates over all nodes and their keys: the current state, then the latest after each change.
+   * Slow consumers skip intermediate states; {@link NodeEventMap} has events for individual
+   * changes. Ends without an error when the signal aborts or the node stops.
    *
    * @throws {TypeError} When the gossip protocol's nodes own no keys.
    */
@@ -114,24 +115,26 @@ export class NodeKeys {
   }
 
   /**
-   * Joins through `addresses`, and starts the node unless it is started. Every address of every name is tried, four at a time, until
-   * three nodes answered. Names are resolved anew in the background, and nodes at new addresses are joined, too.
+   * Joins through `addresses`, starting the node if necessary. Tries the resolved addresses four at
+   * a time until three nodes respond. Host names are re-resolved in the background, and new
+   * addresses are joined too.
    *
-   * @param addresses `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address; without a port, the own one is meant.
-   * @param options Ends the waiting; what was begun goes on.
-   * @returns The names of the nodes that answered, in the order of the addresses; without the own one, which is no failure.
-   * @throws {JoinError} When something was tried and nothing answered. The node runs on and keeps trying.
-   * @throws {TypeError} When an address is none, or the gossip protocol's nodes own no keys: use {@link Node.start} then. Nothing was
-   * tried.
+   * @param addresses `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address. The port
+   * defaults to this node's.
+   * @param options The signal cancels the wait, but not joins in progress.
+   * @returns The names of the nodes that responded, in address order. This node is skipped.
+   * @throws {JoinError} When every attempt failed. The node keeps running and retrying.
+   * @throws {TypeError} Before any attempt, when an address is invalid or the gossip protocol has no
+   * keys (use {@link Node.start} instead).
    * @throws {DOMException} `InvalidStateError` when the node has left.
-   * @throws {StoppedError} When the node is stopped, before or meanwhile.
+   * @throws {StoppedError} When the node is stopped, before or during the call.
    */
   async join(
     addresses: readonly string[],
     options: CallOptions = {},
   ): Promise<readonly string[]> {
     const { keyValues, calls, joining, advertiseAddr } = this.#parts;
-    const { requireMember, begin, keepOn } = this.#host;
+    const { requireMember, begin, startRejoin } = this.#host;
     requireMember("join");
     keyValues.require("join by name");
     options.signal?.throwIfAborted();
@@ -140,18 +143,19 @@ export class NodeKeys {
     try {
       return await calls.run("join", options, (scope) => joining.join(given, scope));
     } finally {
-      keepOn();
+      startRejoin();
     }
   }
 
   /**
-   * Leaves the cluster: tells up to three of the others, who tell the rest. Afterwards the node writes and joins nothing any more, but
-   * still answers, so that its goodbye spreads, until it is closed. May be repeated when it failed.
+   * Leaves the cluster by notifying up to three peers, which gossip it to the rest. The node can no
+   * longer write or join, but responds until it is closed so that the leave message spreads. May be
+   * retried after a failure.
    *
-   * @param options Ends the waiting, not the leaving.
-   * @throws {LeaveError} When there are others, and none of them could be told. The node has left all the same.
+   * @param options The signal cancels the wait; the node still leaves.
+   * @throws {LeaveError} When there are peers and none could be notified. The node has still left.
    * @throws {TypeError} When the gossip protocol's nodes own no keys: use {@link Node.stop} then.
-   * @throws {StoppedError} When the node is stopped, before or meanwhile.
+   * @throws {StoppedError} When the node is stopped, before or during the call.
    */
   async leave(options: CallOptions = {}): Promise<void> {
     this.#host.requireRunning("leave");

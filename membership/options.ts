@@ -1,5 +1,5 @@
 /**
- * What a node is built from, and the checks before anything is.
+ * Node options and their validation.
  *
  * @module
  */
@@ -32,39 +32,40 @@ export interface NodeTransport extends Transport {
   routes?(): Hono;
 }
 
-/** Bounds of what peers and slow networks can cost a node. */
+/** Limits on the resources that peers and slow networks can consume. */
 export interface NodeLimits {
   /**
-   * How long {@link Node.stop} waits for the news of leaving to spread; no longer than the protocol tries: `leaveTimeoutMs` of `swim()`.
-   * 0 to 600,000 ms.
+   * Maximum time that {@link Node.stop} waits for the leave message to spread, also capped by
+   * `leaveTimeoutMs` of `swim()`. 0 to 600,000 ms.
    *
    * @default {5000}
    */
   readonly leaveTimeoutMs?: number;
   /**
-   * How long a peer may take to send its whole request on an exchange that it opened. 1 to 600,000 ms.
+   * Timeout for reading the request of an inbound exchange. 1 to 600,000 ms.
    *
-   * @default {2000} or what the protocol says: with `swim()` and `scuttlebutt()`, their `streamTimeoutMs`
+   * @default {2000} or the `streamTimeoutMs` of `swim()` or `scuttlebutt()`
    */
   readonly requestTimeoutMs?: number;
   /**
-   * How long an exchange that a peer opened may live in all. 1 to 600,000 ms.
+   * Maximum total duration of an inbound exchange. 1 to 600,000 ms.
    *
-   * @default {10000} or, where the protocol says more of `requestTimeoutMs`, twice that
+   * @default {10000} or twice the protocol's request timeout, if that is larger
    */
   readonly acceptedTimeoutMs?: number;
-  /** How many such exchanges may be open; more are refused. 1 to 65,536. @default {128} */
+  /** Maximum open inbound exchanges; more are refused. 1 to 65,536. @default {128} */
   readonly maxAcceptedExchanges?: number;
-  /** How many packets may wait for the protocol core; more are dropped and counted. 1 to 1,048,576. @default {1024} */
+  /** Maximum packets queued for the protocol core; more are dropped and counted. 1 to 1,048,576. @default {1024} */
   readonly maxWaitingPackets?: number;
 }
 
 /** Options of {@link Node}. */
 export interface NodeOptions {
   /**
-   * The unique name of the node: its identity. 1 to 255 bytes of UTF-8 without control characters. A node that comes back with its name
-   * replaces itself, also at another address. Required, unless the `gossip` makes names, as `scuttlebutt()` does: nine random characters,
-   * for a life that never comes back.
+   * The node's unique name: 1 to 255 bytes of UTF-8 without control characters. A node that
+   * restarts with the same name replaces its previous generation, even at another address. Required
+   * unless the protocol generates names: `scuttlebutt()` picks nine random characters for each new
+   * node.
    */
   readonly name?: string;
   /**
@@ -73,19 +74,19 @@ export interface NodeOptions {
    */
   readonly advertiseAddr: Address;
   /**
-   * The name of the cluster, at most 255 bytes of UTF-8. Traffic with another name is refused before anything else, so that two clusters
-   * cannot merge by accident. `""` means no name, and must be said.
+   * The cluster name, at most 255 bytes of UTF-8. Traffic with another name is rejected first, so
+   * two clusters cannot merge by accident. Pass `""` explicitly for no name.
    */
   readonly clusterName: string;
   /** The gossip protocol. @default {swim()} */
   readonly gossip?: GossipStrategy;
-  /** How keys are placed on nodes. Nothing is computed before {@link Node.sharder} is read. @default {ring({ tokens: 512 })} */
+  /** The key placement algorithm, run only when {@link Node.sharder} is read. @default {ring({ tokens: 512 })} */
   readonly sharder?: Algorithm;
-  /** Moves the bytes. The node owns it: it is closed with the node, and serves no other. @default {http2({ tls })} */
+  /** The transport. It is closed with the node and cannot serve another. @default {http2({ tls })} */
   readonly transport?: NodeTransport;
   /** TLS of the default transport towards peers; not together with `transport`. @default {undefined} cleartext */
   readonly tls?: ClientTlsOptions;
-  /** Knows where peers may be. Asked at every start and in every rejoin round. @default {undefined} only the addresses given to start */
+  /** Finds peers at every start and rejoin round. @default {undefined} only the addresses given to start */
   readonly discovery?: Discovery;
   /** Resolves host names among the addresses given to {@link Node.start}. @default {systemResolver()} */
   readonly resolver?: DnsResolver;
@@ -101,24 +102,24 @@ export interface NodeOptions {
   /** Bounds on resources. */
   readonly limits?: NodeLimits;
   /**
-   * Time between two rounds of looking for members that are missing, ± 10 %. A second at first, growing to this, while the node is
-   * alone. 100 to 86,400,000 ms; `Infinity`: never. @default {60000}
+   * Interval between rejoin rounds, ± 10 %. While the node is alone, it backs off from one second to
+   * this value. 100 to 86,400,000 ms; `Infinity` disables rejoining. @default {60000}
    */
   readonly rejoinIntervalMs?: number;
   /**
-   * How many addresses are joined at once, chosen at random when there are more. It does not limit the size of the cluster: one member
-   * that answers tells of all others. 1 to 1,000. @default {5}
+   * Maximum addresses joined at once, chosen at random. It does not limit the cluster size, since one
+   * response lists all members. 1 to 1,000. @default {5}
    */
   readonly maxJoinPeers?: number;
-  /** How many members, itself included, the node must see before it is admitted, the first time. 1 to 1,000,000. @default {1} */
+  /** Members, including this node, required for admission. 1 to 1,000,000. @default {1} */
   readonly minClusterSize?: number;
-  /** After how long the node is admitted all the same, in ms from the first start; 0 to 2,592,000,000. @default {undefined} never */
+  /** Time from the first start until the node is admitted regardless of size. 0 to 2,592,000,000 ms. @default {undefined} never */
   readonly waitTimeoutMs?: number;
   /**
-   * Which life of this name this is; a larger one replaces a smaller one. A safe integer of at least 0, never smaller than in the life
-   * before: a persisted counter, or the time.
+   * The generation of this name; a higher one supersedes a lower one. A non-negative safe integer
+   * that never decreases across restarts, such as a persisted counter or a timestamp.
    *
-   * @default {Date.now()} when the node is created; 1 for a name that was made just then
+   * @default {Date.now()} when the node is created; 1 for a generated name
    */
   readonly generation?: number;
   /** Monotonic time. Not the time of the transport, which has its own. @default {systemClock()} */
@@ -137,7 +138,7 @@ export interface ResolvedNodeOptions
   readonly resolver: DnsResolver | undefined;
   readonly registry: Registry | undefined;
   readonly waitTimeoutMs: number | undefined;
-  /** Whether trouble may go to the console: no logger was given. */
+  /** Whether warnings may fall back to the console, because no logger was given. */
   readonly usesConsole: boolean;
 }
 
@@ -174,7 +175,8 @@ const knownLimits: {
 };
 
 /**
- * Checks the options of a node and fills in the defaults. Creates a transport only after everything else was found in order.
+ * Validates node options and applies defaults. Creates the transport only after validation
+ * succeeds.
  *
  * @throws {TypeError} When an option is missing, unknown, of the wrong kind, or contradicts another.
  * @throws {RangeError} When an option is outside its range. Every message names the option; nothing was started.
@@ -218,12 +220,12 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
       );
     }
   }
-  for (const [limit, [least, most, byDefault]] of Object.entries(knownLimits)) {
+  for (const [limit, [min, max, byDefault]] of Object.entries(knownLimits)) {
     const { [limit as keyof NodeLimits]: value = ofProtocol[limit] ?? byDefault } = given;
-    limits[limit] = integer(`limits.${limit}`, value, least, most);
+    limits[limit] = integer(`limits.${limit}`, value, min, max);
   }
 
-  // Defaults are for what is absent: null is a wrong value.
+  // Only undefined selects a default; null is invalid.
   const { rejoinIntervalMs = 60_000, maxJoinPeers = 5, minClusterSize = 1 } = options;
   if (rejoinIntervalMs !== Infinity) integer("rejoinIntervalMs", rejoinIntervalMs, 100, 86_400_000);
   integer("maxJoinPeers", maxJoinPeers, 1, 1_000);
@@ -314,12 +316,12 @@ function ownAddress(value: unknown): Address {
   return hostPort(ip.text, split.port);
 }
 
-function text(option: string, value: unknown, leastBytes: number): string {
+function text(option: string, value: unknown, minBytes: number): string {
   if (typeof value !== "string") fail(TypeError, option, "must be given as a string", value);
   if (!value.isWellFormed()) fail(RangeError, option, "must be well-formed Unicode", value);
   const bytes = new TextEncoder().encode(value).length;
-  if (bytes < leastBytes || bytes > 255) {
-    fail(RangeError, option, `must have ${leastBytes} to 255 bytes of UTF-8`, value);
+  if (bytes < minBytes || bytes > 255) {
+    fail(RangeError, option, `must have ${minBytes} to 255 bytes of UTF-8`, value);
   }
   // deno-lint-ignore no-control-regex
   if (/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/.test(value)) {
@@ -328,10 +330,10 @@ function text(option: string, value: unknown, leastBytes: number): string {
   return value;
 }
 
-function integer(option: string, value: unknown, least: number, most: number): number {
+function integer(option: string, value: unknown, min: number, max: number): number {
   if (typeof value !== "number") fail(TypeError, option, "must be a number", value);
-  if (!Number.isSafeInteger(value) || value < least || value > most) {
-    fail(RangeError, option, `must be an integer from ${least} to ${most}`, value);
+  if (!Number.isSafeInteger(value) || value < min || value > max) {
+    fail(RangeError, option, `must be an integer from ${min} to ${max}`, value);
   }
   return value;
 }

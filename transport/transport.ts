@@ -1,6 +1,7 @@
 /**
- * What moves bytes between nodes. Two services: best-effort **packets** (may be lost, may be late, never block the sender) and reliable
- * **connections** (ordered bytes both ways, with back-pressure). HTTP/2 and memory implement it; `faulty` wraps either.
+ * The transport interface. It offers best-effort **packets**, which may be lost or delayed but
+ * never block the sender, and reliable **connections**, which are ordered duplex byte streams with
+ * back-pressure. HTTP and memory transports implement it; `faulty` wraps either.
  *
  * @module
  */
@@ -22,14 +23,19 @@ export interface Conn extends AsyncDisposable {
    * @throws {ConnResetError} When either end closed the stream.
    */
   write(bytes: Uint8Array): Promise<void>;
-  /** Sets the instant (milliseconds from now; `undefined`: never) after which reads fail with a `TimeoutError`, also a read under way. */
+  /**
+   * Sets the deadline, in milliseconds from now, after which pending and new reads fail with a
+   * `TimeoutError`. `undefined` clears it.
+   */
   setReadDeadline(afterMs: number | undefined): void;
   /**
-   * Ends the own direction cleanly after all that was written, and releases the stream once the other end has closed too. Idempotent.
+   * Flushes and closes the write side, and releases the stream once the peer has closed too.
+   * Idempotent.
    *
-   * What was written before arrives, however slowly the other end reads. Only one that takes nothing for 30 seconds, or has everything
-   * and does not close for as long, is reset, and may then lose what it had not read. In memory there is no such limit. Whether the promise
-   * waits for the other end depends on the runtime; {@link abort} ends the waiting.
+   * Written data is delivered even to a slow reader. A peer that reads nothing for 30 seconds, or
+   * has all data and does not close for 30 seconds, is reset and may lose unread data. Memory
+   * connections have no such limit. Whether the promise waits for the peer depends on the runtime;
+   * {@link abort} ends the wait.
    */
   close(): Promise<void>;
   /** Resets the stream at once, both directions. Idempotent; after {@link close}, drops what was not yet sent. */
@@ -44,7 +50,7 @@ export class ConnResetError extends Error {
 
 /** Options of {@link UnreachableError}. */
 export interface UnreachableErrorOptions extends ErrorOptions {
-  /** Whether the system there refused the connection. @default {false} */
+  /** Whether the remote host refused the connection. @default {false} */
   readonly refused?: boolean;
   /** The HTTP status with which the server responded. @default {undefined} */
   readonly status?: number;
@@ -57,8 +63,9 @@ export class UnreachableError extends Error {
   /** The address that was dialled. */
   readonly address: string;
   /**
-   * Whether the system there refused the connection: the machine is up, and nobody listens on the port. Of a host name with several
-   * addresses: on none of them. `false` for silence, which may hide somebody who lives, and for an answer that is not the wanted one.
+   * Whether the remote host refused the connection: it is up, but no process listens on the port
+   * (at any address of a host name). `false` for an unexpected response, and for a timeout, since
+   * the peer may be alive.
    */
   readonly refused: boolean;
   /** The HTTP status, if a server responded without opening a connection. */
@@ -72,11 +79,14 @@ export class UnreachableError extends Error {
   }
 }
 
-/** What a transport calls for what arrives. Neither may throw or block. */
+/** Handlers for incoming traffic. They must not throw or block. */
 export interface TransportHandlers {
-  /** One packet. `bytes` is the receiver's from now on. */
+  /** Receives a packet and takes ownership of `bytes`. */
   packet(bytes: Uint8Array, from: string): void;
-  /** A peer opened a connection. The handler owns it and must close or abort it. What it throws, also later as a promise, resets it. */
+  /**
+   * Receives an inbound connection, which the handler must close or abort. A throw or rejection
+   * resets it.
+   */
   connection(conn: Conn): void;
 }
 
@@ -94,13 +104,13 @@ export interface DialOptions {
   readonly longLived?: boolean;
   /** Ends the dialling and, later, the connection. */
   readonly signal?: AbortSignal;
-  /** How long the connection may live in all, dialling included. Default: no limit. */
+  /** Maximum lifetime of the connection in milliseconds, including dialling. Default: no limit. */
   readonly timeoutMs?: number;
 }
 
-/** Counts since creation; all only grow, but for the gauges `openConnections` and `queuedPackets`. */
+/** Monotonic counters since creation, and the gauges `openConnections` and `queuedPackets`. */
 export interface TransportStats {
-  /** Packets that the other end took. */
+  /** Packets that the peer accepted. */
   readonly packetsSent: number;
   /** Packets that arrived and were handed over. */
   readonly packetsReceived: number;
@@ -110,7 +120,7 @@ export interface TransportStats {
   readonly bytesReceived: number;
   /** Packets that were not delivered: refused, timed out, unreachable. */
   readonly packetsFailed: number;
-  /** Payload bytes of those. */
+  /** Payload bytes of the failed packets. */
   readonly bytesFailed: number;
   /** Packets dropped because a queue was full. */
   readonly packetsDropped: number;
@@ -134,18 +144,21 @@ export interface TransportStats {
 
 /** Moves bytes between nodes. Addresses are `host:port`, IPv6 in brackets. */
 export interface Transport extends AsyncDisposable {
-  /** Starts to hand over what arrives. Called once, before anything is expected to arrive; without it everything is refused. */
+  /** Starts delivering incoming traffic to `handlers`. Call it once; earlier traffic is refused. */
   serve(handlers: TransportHandlers): void;
-  /** Sends a packet, some time, perhaps. Never throws, never blocks; loss is visible only in {@link stats}. */
+  /**
+   * Queues a packet for best-effort delivery. Never throws or blocks; loss is visible only in
+   * {@link stats}.
+   */
   send(to: string, packet: Uint8Array, options?: SendOptions): void;
   /**
    * Opens a connection.
    *
-   * @throws {UnreachableError} When nobody answers there, or not in time.
+   * @throws {UnreachableError} When dialling fails or times out.
    */
   dial(to: string, options?: DialOptions): Promise<Conn>;
   /** Counts and gauges. */
   readonly stats: TransportStats;
-  /** Stops: refuses what arrives, drops queued packets, resets connections. Idempotent. */
+  /** Refuses further traffic, drops queued packets and resets connections. Idempotent. */
   close(): Promise<void>;
 }

@@ -1,5 +1,5 @@
 /**
- * The exchanges that peers open.
+ * Inbound exchanges.
  *
  * @module
  */
@@ -17,21 +17,21 @@ export interface AcceptedExchangesOptions {
   readonly streams: Streams;
   /** Ends streams that are done. */
   readonly lingering: Lingering;
-  /** How long a peer may take to send its whole request. */
+  /** Timeout for reading a complete request. */
   readonly requestTimeoutMs: number;
-  /** How long an exchange may live in all. */
+  /** Maximum total duration of an exchange. */
   readonly acceptedTimeoutMs: number;
-  /** How many may be open. */
+  /** Maximum number of open exchanges. */
   readonly maxAcceptedExchanges: number;
   /** Makes a reader for one request. */
   readonly reader: () => MessageReader;
   /** A whole request was read. */
   readonly request: (exchange: number, bytes: Uint8Array) => void;
-  /** A reply was written, or was not. */
+  /** Reports whether a reply was written. */
   readonly replied: (exchange: number, ok: boolean) => void;
-  /** An exchange came to nothing. */
+  /** Reports a refused or failed exchange. */
   readonly refused: (reason: "exchanges" | "stream", error: unknown) => void;
-  /** Keeps an eye on work in the background. */
+  /** Tracks a background task. */
   readonly track: (task: Promise<void>) => void;
 }
 
@@ -40,7 +40,7 @@ interface Accepted {
   readonly cancel: () => void;
 }
 
-/** Reads requests and writes replies. Every exchange ends: answered, hung up, broken, or out of time. */
+/** Reads requests and writes replies. Every exchange ends in a reply, close, error or timeout. */
 export class AcceptedExchanges {
   readonly #options: AcceptedExchangesOptions;
   readonly #open = new Map<number, Accepted>();
@@ -51,7 +51,7 @@ export class AcceptedExchanges {
     this.#options = options;
   }
 
-  /** How many were accepted so far. */
+  /** Total exchanges accepted. */
   get count(): number {
     return this.#last;
   }
@@ -77,7 +77,7 @@ export class AcceptedExchanges {
     this.#options.track(this.#write(exchange, bytes));
   }
 
-  /** Closes an exchange without an answer; nothing, when it is gone. */
+  /** Closes an exchange without replying, if it is still open. */
   hangUp(exchange: number): void {
     const conn = this.#forget(exchange);
     if (conn !== undefined) this.#options.track(this.#options.lingering.close(conn));

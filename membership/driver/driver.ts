@@ -1,5 +1,5 @@
 /**
- * Gives a gossip core what it lacks: a clock, a network, and a queue.
+ * Connects a gossip core to a clock, a transport and an input queue.
  *
  * @module
  */
@@ -24,7 +24,7 @@ import { Streams } from "./streams.ts";
 import type { StreamCounts } from "./streams.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 
-/** What a driver tells its node. None may throw. */
+/** Callbacks from a driver to its node. They must not throw. */
 export interface DriverHost {
   /** The view changed. */
   peers(peers: readonly Peer[]): void;
@@ -32,15 +32,15 @@ export interface DriverHost {
   conflict(conflict: NameConflict): void;
   /** Something was refused, by the core or by the driver. */
   refused(refusal: Refusal): void;
-  /** Something happened that only the core's protocol knows of. */
+  /** A protocol-specific event occurred. */
   event?(event: StrategyEvent): void;
-  /** The core expects trouble. */
+  /** The core issued a warning. */
   warned?(subject: string, detail: string): void;
   /** The core counted something. */
   counted(counter: GossipCounter, by: number): void;
   /** A timer fired this much too late. */
   lagged(latenessMs: number): void;
-  /** The core or the transport broke its contract: a fault in the program, survived. */
+  /** The core or the transport violated its contract. The driver keeps running. */
   faulted(error: unknown): void;
 }
 
@@ -50,27 +50,25 @@ export interface DriverOptions {
   readonly core: GossipCore;
   /** The network. Owned by the driver from now on: closed with it. */
   readonly transport: Transport;
-  /** The time. */
   readonly clock: Clock;
-  /** Hears of what happens. */
   readonly host: DriverHost;
-  /** How long a peer may take to send its whole request. @default {2000} */
+  /** Timeout for reading an inbound request. @default {2000} */
   readonly requestTimeoutMs?: number;
-  /** How long an accepted exchange may live in all. @default {10000} */
+  /** Maximum total duration of an inbound exchange. @default {10000} */
   readonly acceptedTimeoutMs?: number;
-  /** How many accepted exchanges may be open; more are refused. @default {128} */
+  /** Maximum open inbound exchanges; more are refused. @default {128} */
   readonly maxAcceptedExchanges?: number;
-  /** How many packets may wait for the core while it steps; more are dropped and counted. @default {1024} */
+  /** Maximum packets queued while the core steps; more are dropped and counted. @default {1024} */
   readonly maxWaitingPackets?: number;
 }
 
-/** What a driver counts itself. */
+/** The driver's counters. */
 export interface DriverStats extends StreamCounts {
   /** Packets dropped because the core was busy. Loss, as on the network. */
   readonly packetsDropped: number;
-  /** Own exchanges begun. */
+  /** Outbound exchanges started. */
   readonly exchangesOpened: number;
-  /** Own exchanges that failed. */
+  /** Outbound exchanges that failed. */
   readonly exchangesFailed: number;
   /** Exchanges that peers opened. */
   readonly exchangesAccepted: number;
@@ -78,7 +76,7 @@ export interface DriverStats extends StreamCounts {
   readonly exchangesRefused: number;
   /** Timers that fired more than 20 ms late: the event loop was blocked. */
   readonly lateTimers: number;
-  /** The latest of them, in milliseconds. */
+  /** The largest timer delay, in milliseconds. */
   readonly worstTimerLatenessMs: number;
 }
 
@@ -86,11 +84,11 @@ export interface DriverStats extends StreamCounts {
 export class OperationError extends Error {
   /** For `switch` across realms. */
   override readonly name = "OperationError";
-  /** What kept the operation from ending well. */
+  /** The cause of the failure. */
   readonly reason: "unreachable" | "illegalState" | "timeout";
-  /** Of a join, what became of each address, where the protocol tells. */
+  /** For a join, the failure of each address, if the protocol reports it. */
   readonly failures: readonly AddressFailure[] | undefined;
-  /** Of a leave, how many peers were tried, where the protocol tells. */
+  /** For a leave, the number of peers tried, if the protocol reports it. */
   readonly attempted: number | undefined;
   /** Creates the error from the effect. */
   constructor({ cause, error, failures, attempted }: GossipEffect & { type: "failed" }) {
@@ -101,11 +99,11 @@ export class OperationError extends Error {
   }
 }
 
-/** What came of an operation. */
+/** The result of an operation. */
 export interface Outcome {
-  /** Of a join, how many addresses answered. */
+  /** For a join, the number of addresses that responded. */
   readonly count: number;
-  /** Of a join, who, where the protocol tells. */
+  /** For a join, the nodes that responded, if the protocol reports them. */
   readonly names?: readonly string[];
 }
 
@@ -150,7 +148,6 @@ export class Driver {
     worstTimerLatenessMs: 0,
   };
 
-  /** Creates a driver at rest. */
   constructor(options: DriverOptions) {
     this.#core = options.core;
     this.#transport = options.transport;
@@ -192,7 +189,7 @@ export class Driver {
     return this.#state === "running";
   }
 
-  /** Starts to take what arrives and to keep time. Idempotent. @throws {Error} When the transport cannot serve; nothing changed. */
+  /** Starts serving and arms the timer. Idempotent. @throws {Error} When the transport cannot serve; nothing changed. */
   run(): void {
     if (this.#state !== "created") return;
     this.#transport.serve({
@@ -206,17 +203,17 @@ export class Driver {
     this.#feed({ type: "timeout" }); // due or not: the core's first effects come with its first step
   }
 
-  /** Joins through `addresses`; resolves with who answered. @throws {OperationError} When none did. */
+  /** Joins through `addresses`. @throws {OperationError} When none responds. */
   join(addresses: readonly Address[]): Promise<Outcome> {
     return this.#operate((operation) => ({ type: "join", operation, addresses }));
   }
 
-  /** Declares a state; resolves when the news left. @throws {OperationError} When the change is illegal. */
+  /** Changes state; resolves once the update is broadcast. @throws {OperationError} When the change is illegal. */
   changeState(state: PeerState): Promise<Outcome> {
     return this.#operate((operation) => ({ type: "changeState", operation, state }));
   }
 
-  /** Tells the others that the node leaves. @throws {OperationError} When nobody could be told in time. */
+  /** Broadcasts a leave message. @throws {OperationError} When no peer was notified in time. */
   leave(): Promise<Outcome> {
     return this.#operate((operation) => ({ type: "leave", operation }));
   }

@@ -9,7 +9,7 @@ import type { Conn, Transport } from "../../transport/transport.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Streams } from "./streams.ts";
 
-/** How long after a message the other end may take to close its side of the stream. */
+/** Time allowed for the peer to close its side after a message. */
 const closeLimitMs = 2_000;
 
 /** Options of {@link exchange}. */
@@ -20,15 +20,15 @@ export interface ExchangeOptions {
   readonly streams: Streams;
   /** Measures `timeoutMs`. */
   readonly clock: Clock;
-  /** Where to. */
+  /** The destination address. */
   readonly to: string;
   /** The whole request. */
   readonly bytes: Uint8Array;
-  /** Cuts the reply out of the stream. */
+  /** Extracts the reply from the stream. */
   readonly reader: MessageReader;
-  /** Limit of the whole, from dialling to the last byte of the reply. */
+  /** Total timeout, from dialling to the last byte of the reply. */
   readonly timeoutMs: number;
-  /** Ends it at once; aborted by nobody else than the owner. */
+  /** Cancels the exchange. Only its owner may abort it. */
   readonly abort: AbortController;
   /** Takes the stream over after the reply was read. */
   readonly release: (conn: Conn) => void;
@@ -52,7 +52,8 @@ export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
       if (abort.signal.aborted) late.abort(abort.signal.reason);
     }, () => {});
     conn = await abortable(dialled, abort.signal);
-    // Checked before each step: `abortable` with an aborted signal would leave the step's own rejection to nobody.
+    // Check before each step: with an aborted signal, `abortable` leaves the step's rejection
+    // unhandled.
     abort.signal.throwIfAborted();
     await abortable(streams.write(conn, bytes), abort.signal);
     abort.signal.throwIfAborted();
@@ -67,7 +68,7 @@ export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
   }
 }
 
-/** Streams whose message was taken and that only have to end. How they end changes nothing any more. */
+/** Streams that are closing after a completed exchange. Their errors are ignored. */
 export class Lingering {
   readonly #clock: Clock;
   readonly #cuts = new Set<() => void>();
@@ -100,7 +101,7 @@ export class Lingering {
     });
   }
 
-  /** Resets all, and what comes later. */
+  /** Resets all current and future streams. */
   abort(): void {
     this.#aborted = true;
     for (const cut of [...this.#cuts]) cut();

@@ -6,12 +6,12 @@ import type { Isolation } from "../lifecycle/isolation.ts";
 import type { KeyValues } from "../key_values.ts";
 import type { Reachability } from "../lifecycle/reachability.ts";
 import type { Reports } from "../status/reports.ts";
-import { tell } from "../view/strategy_events.ts";
+import { dispatchStrategyEvent } from "../view/strategy_events.ts";
 import type { Tally } from "../../kit/pure/tally.ts";
 import type { View } from "../view/view.ts";
 import { difference } from "../view/peer_changes.ts";
 
-/** The parts of a node that hear of what its driver meets. */
+/** The components that receive driver callbacks. */
 export interface DriverHostParts {
   readonly view: View;
   readonly keyValues: KeyValues;
@@ -22,14 +22,14 @@ export interface DriverHostParts {
   readonly isolation: () => Isolation;
   readonly counted: Tally;
   readonly refused: Tally;
-  /** Whether the node is being stopped: its own leaving is no news to its observers. */
+  /** Whether the node is stopping, in which case observers are not notified. */
   readonly silent: () => boolean;
-  /** Nobody else is left while the node is being stopped. */
-  readonly deserted: () => void;
+  /** Called when no peers remain during shutdown. */
+  readonly allPeersLeft: () => void;
   readonly dispatch: (event: CustomEvent) => void;
 }
 
-/** Spreads what a driver tells over the parts of its node: the view is up to date before anybody hears of it. */
+/** Routes driver callbacks to the node's components. The view is updated before listeners run. */
 export function driverHost(parts: DriverHostParts): DriverHost {
   const { view, keyValues, reports, metrics, admission, counted, refused, silent } = parts;
   const dispatch = <Type extends keyof NodeEventMap>(type: Type, detail: NodeEventMap[Type]) =>
@@ -39,8 +39,8 @@ export function driverHost(parts: DriverHostParts): DriverHost {
       const before = view.peers;
       if (!view.take(peers)) return;
       if (silent()) {
-        // Two that leave at once would otherwise wait out the limit for each other.
-        if (!peers.some((peer) => !peer.self)) parts.deserted();
+        // Two nodes that leave together would otherwise wait for each other until the timeout.
+        if (!peers.some((peer) => !peer.self)) parts.allPeersLeft();
         return;
       }
       const changes = difference(before, peers);
@@ -67,7 +67,7 @@ export function driverHost(parts: DriverHostParts): DriverHost {
     event(event) {
       if (silent()) return;
       keyValues.changed();
-      tell(event, { reports, dispatch: parts.dispatch });
+      dispatchStrategyEvent(event, { reports, dispatch: parts.dispatch });
     },
     counted(counter, by) {
       counted.add(counter, by);

@@ -1,20 +1,20 @@
 /**
- * Reading and writing streams, with a count of it.
+ * Stream I/O with counters.
  *
  * @module
  */
 import type { MessageReader } from "../../gossip/strategy.ts";
 import type { Conn } from "../../transport/transport.ts";
 
-/** What was read from and written to streams, call by call, as ckit counts. */
+/** Stream read and write calls, counted as in ckit. */
 export interface StreamCounts {
   /** Reads from streams. */
   readonly connectionReads: number;
-  /** Those of them that failed; the end of a stream is no failure. */
+  /** Failed reads, excluding end of stream. */
   readonly connectionReadsFailed: number;
   /** Writes to streams. */
   readonly connectionWrites: number;
-  /** Those of them that failed. */
+  /** Failed writes. */
   readonly connectionWritesFailed: number;
 }
 

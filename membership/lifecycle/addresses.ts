@@ -11,7 +11,7 @@ import { shown } from "../../kit/pure/words.ts";
 /**
  * Checks addresses to join, `host:port` each.
  *
- * @throws {TypeError} When one is none; the message names it.
+ * @throws {TypeError} When one is invalid; the message names it.
  */
 export function checkJoinAddresses(addresses: readonly string[]): readonly string[] {
   const whole = read(addresses, "start the node", false);
@@ -19,9 +19,9 @@ export function checkJoinAddresses(addresses: readonly string[]): readonly strin
 }
 
 /**
- * Checks addresses to join of which some may lack a port, and gives those the port of the own address.
+ * Validates join addresses. A missing port defaults to the local node's.
  *
- * @throws {TypeError} When one is none; the message names it.
+ * @throws {TypeError} When one is invalid; the message names it.
  */
 export function joinAddresses(addresses: readonly string[], own: string): readonly string[] {
   const ownPort = splitHostPort(own)!.port!;

@@ -1,5 +1,6 @@
 /**
- * The gate that keeps the first pod from getting the whole workload: wait until the cluster has a size, once.
+ * Delays readiness until the cluster reaches a minimum size, so the first pod does not get the
+ * whole workload.
  *
  * @module
  */
@@ -9,9 +10,12 @@ import type { NodeAdmission } from "../view/events.ts";
 
 /** Options of {@link Admission}. */
 export interface AdmissionOptions {
-  /** How many members, self included, the node must see before it is admitted. At least 1. */
+  /** Members required for admission, including this node. At least 1. */
   readonly minClusterSize: number;
-  /** After how long the node is admitted all the same, counted from {@link Admission.begin}; `undefined`: never. */
+  /**
+   * Time from {@link Admission.begin} until admission regardless of size; `undefined` waits
+   * forever.
+   */
   readonly waitTimeoutMs: number | undefined;
   /** Measures the wait. */
   readonly clock: Clock;
@@ -30,14 +34,13 @@ export class Admission {
   #state: "idle" | "waiting" | "admitted" | "closed" = "idle";
   #cancel: () => void = () => {};
 
-  /** Creates a closed gate. */
   constructor(options: AdmissionOptions) {
     this.#options = options;
     this.ready = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.ready.catch(() => {}); // nobody has to wait
+    this.ready.catch(() => {}); // awaiting `ready` is optional
   }
 
   /** Whether the node was admitted. */
@@ -45,7 +48,7 @@ export class Admission {
     return this.#state === "admitted";
   }
 
-  /** The node was started: from now on it waits. */
+  /** Starts the wait. */
   begin(): void {
     if (this.#state !== "idle") return;
     this.#state = "waiting";
@@ -62,7 +65,7 @@ export class Admission {
     if (this.#state === "waiting" && size >= this.#options.minClusterSize) this.#admit(false);
   }
 
-  /** The node is being stopped: nobody is admitted any more. */
+  /** Rejects a pending admission on shutdown. */
   close(): void {
     if (this.#state === "admitted" || this.#state === "closed") return;
     this.#state = "closed";

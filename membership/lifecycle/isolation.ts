@@ -1,29 +1,28 @@
 /**
- * Whether a node that looks for others has found any: one that has not works by itself, and looks as healthy as all.
+ * Detects a node that has never found a peer, which would otherwise appear healthy.
  *
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Reports } from "../status/reports.ts";
 
-/** After how long a node that reached nobody says so, unless something did before. */
-const patienceMs = 5_000;
+/** Delay before isolation is logged, unless another error already was. */
+const warnAfterMs = 5_000;
 
-/** What {@link Isolation} works with. */
+/** Dependencies of {@link Isolation}. */
 export interface IsolationOptions {
   readonly clock: Clock;
   readonly reports: Reports;
-  /** Where the node looks for others, itself left out; empty: nowhere, as for the first node. */
+  /** Seeds and discovery sources, excluding this node. Empty for the first node. */
   readonly sought: () => readonly string[];
 }
 
-/** The time until a node sees another one for the first time. */
+/** Tracks a node until it sees its first peer. */
 export class Isolation {
   readonly #options: IsolationOptions;
   #state: "idle" | "looking" | "over" = "idle";
   #cancel = () => {};
 
-  /** Creates it, for a node that does not look yet. */
   constructor(options: IsolationOptions) {
     this.#options = options;
   }
@@ -33,22 +32,22 @@ export class Isolation {
     return this.#state === "looking" && this.#options.sought().length > 0;
   }
 
-  /** The node looks for others from now on. */
+  /** Starts the warning timer. */
   begin(): void {
     if (this.#state !== "idle") return;
     this.#state = "looking";
     const { clock, reports, sought } = this.#options;
-    this.#cancel = clock.setTimer(patienceMs, () => {
+    this.#cancel = clock.setTimer(warnAfterMs, () => {
       if (this.lasts && reports.lastError === undefined) reports.unreached(sought());
     });
   }
 
-  /** The node sees so many members, itself included. */
+  /** Records the member count, including this node. */
   update(members: number): void {
     if (members > 1) this.end();
   }
 
-  /** It is over, or the node is being stopped. */
+  /** Stops tracking, after the first peer or on shutdown. */
   end(): void {
     this.#state = "over";
     this.#cancel();

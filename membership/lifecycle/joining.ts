@@ -1,5 +1,5 @@
 /**
- * From addresses and discovery to members: one search, and the join of what it found.
+ * Resolves seeds, runs discovery and joins the resulting addresses.
  *
  * @module
  */
@@ -21,28 +21,27 @@ import { Rejoin, shuffled } from "./rejoin.ts";
 import type { Reports } from "../status/reports.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 
-/** What one search found. */
+/** The result of one peer search. */
 export interface Search {
   /** Addresses of others, as `ip:port`, each once. */
   readonly addresses: readonly Address[];
-  /** Whether the own address was among them. */
+  /** Whether the local address was among them. */
   readonly self: boolean;
-  /** What failed, one line each. */
+  /** One line for each failure. */
   readonly failures: readonly string[];
-  /** What failed, and was no answer without addresses. */
+  /** Failed lookups, excluding responses with no records. */
   readonly unresolved: readonly JoinFailure[];
 }
 
-/** How many addresses of earlier starts are kept beside those of the last one. */
+/** Maximum seeds retained from earlier calls, in addition to the latest call's. */
 const maxEarlierSeeds = 16;
 
-/** What {@link Joining} works with. */
+/** Dependencies of {@link Joining}. */
 export interface JoiningHost {
-  /** Where it says what came of it. */
   readonly reports: Reports;
   /** Joins through some addresses; rejects when none of them answers. */
   readonly join: (addresses: readonly Address[]) => Promise<Outcome>;
-  /** Addresses of the members that are alive, the own one included. */
+  /** Addresses of the members that are alive, including this node. */
   readonly known: () => ReadonlySet<Address>;
 }
 
@@ -63,7 +62,6 @@ export class Joining {
     | (Omit<DiscoveryHealth, "ageMs"> & Pick<Search, "self"> & { readonly at: number })
     | undefined;
 
-  /** Creates it. */
   constructor(options: ResolvedNodeOptions, host: JoiningHost) {
     this.#options = options;
     this.#host = host;
@@ -83,7 +81,7 @@ export class Joining {
       },
       joined: (count) => this.#joined("missing peers were joined", { count }),
       failed: (error) => {
-        // A stale record in DNS is no news every minute; being alone is.
+        // A stale DNS record does not merit a warning every round, but isolation does.
         const level = known().size > 1 ? "debug" : "warn";
         reports.error(level, "missing peers could not be joined", error);
       },
@@ -98,8 +96,8 @@ export class Joining {
   }
 
   /**
-   * Looks for peers: resolves `given` and asks the discovery, both anew. Neither hides the other when it fails. What a discovery finds is
-   * resolved too: the user's own may answer with host names, or with nonsense.
+   * Resolves `given` and queries discovery, without caching. Each can fail independently. Discovery
+   * results are resolved too, since a custom provider may return host names or invalid values.
    *
    * @throws Only the signal's reason, when it aborts.
    */
@@ -112,7 +110,7 @@ export class Joining {
     if (given.length === 0 && discovery === undefined) return nowhere;
     const failures: string[] = [];
     const unresolved: JoinFailure[] = [];
-    // What failed in parts was reported part by part; what failed as a whole repeats it.
+    // Partial failures are reported individually; an overall failure would only repeat them.
     const onFailure = ({ source, error }: { source: string; error: unknown }) => {
       const reason = error instanceof Error ? error.message : String(error);
       failures.push(`${source}: ${reason}`);
@@ -123,7 +121,7 @@ export class Joining {
       const before = failures.length;
       try {
         const answer = question();
-        answer.catch(() => {}); // who is asked may stop the node: then nobody waits for it
+        answer.catch(() => {}); // the provider may stop the node, leaving this unawaited
         return await abortable(answer, signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -149,7 +147,7 @@ export class Joining {
     const found = [...new Set(answers.flat())];
     const addresses = found.filter((address) => address !== advertiseAddr);
     const reasons = listed(failures, "; ");
-    // Once, and not every round: a stale record is no news. But a line that is misspelt must not go unheard because another is right.
+    // Warn even if other seeds work, to expose typos, but only when the failures change.
     if (
       found.length > 0 && reasons !== "" && reasons !== listed(this.#last?.failures ?? [], "; ")
     ) {
@@ -161,7 +159,7 @@ export class Joining {
       at: clock.now(),
       self: addresses.length < found.length,
       addresses: Object.freeze(addresses),
-      failures: Object.freeze([...failures]), // one may still be told after the answer
+      failures: Object.freeze([...failures]), // copied, as a failure may be reported late
     });
     const { self } = this.#last;
     return Object.freeze({ addresses, self, failures: this.#last.failures, unresolved });
@@ -191,7 +189,7 @@ export class Joining {
       signal.throwIfAborted();
     }
     const reasons = failure instanceof Error ? [...failures, failure.message] : failures;
-    // One list of seeds for all nodes holds the own address, and somebody has to be the first. memberlist joins itself there.
+    // A node on a shared seed list may be the first to start. memberlist joins itself in this case.
     if (given.length > 0 && reasons.length > 0 && !self) {
       const failed = [...unresolved, ...failuresOf(failure)];
       throw new JoinError(given, listed(reasons, "; "), { cause: failure, failures: failed });
@@ -204,7 +202,7 @@ export class Joining {
   }
 
   /**
-   * Joins through `given`, all addresses of every name among them; the names are asked again in the background from now on.
+   * Joins through every address that `given` resolves to, and keeps the names for rejoin rounds.
    *
    * @returns The names of the nodes that answered, in the order of `given`, the own one left out.
    * @throws {JoinError} When something was tried, and nothing answered. Names stay registered.
@@ -241,12 +239,12 @@ export class Joining {
     return Object.freeze([...outcome.names ?? []]);
   }
 
-  /** Begins to look for missing members in the background: where the starts looked, and by the discovery. Idempotent. */
-  keepOn(): void {
+  /** Starts the rejoin loop, using the seeds and discovery. Idempotent. */
+  startRejoin(): void {
     this.#rejoin?.start();
   }
 
-  /** Where the node looks for others: nowhere, when all that it was given is its own address. */
+  /** The seeds and discovery source. Seeds are omitted if they resolve only to this node. */
   get sought(): readonly string[] {
     const { discovery } = this.#options;
     const last = this.#last;
@@ -254,7 +252,7 @@ export class Joining {
     return [isItself ? [] : this.#seeds, discovery?.source ?? []].flat();
   }
 
-  // Whoever answers tells of itself, so that it is known from then on, unless it goes by the own name.
+  // A responding peer is always added to the view, unless it has this node's name.
   #joined(message: string, fields: LogFields): void {
     const { reports, known } = this.#host;
     if (known().size > 1) reports.log("info", message, fields);
@@ -267,7 +265,7 @@ export class Joining {
     this.#seeds = [...seeds].slice(0, given.length + maxEarlierSeeds);
   }
 
-  /** Ends that. Idempotent. */
+  /** Stops the rejoin loop. Idempotent. */
   async close(): Promise<void> {
     await this.#rejoin?.close();
   }

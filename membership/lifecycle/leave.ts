@@ -1,5 +1,5 @@
 /**
- * How a node tells the others that it goes.
+ * Graceful leave.
  *
  * @module
  */
@@ -10,61 +10,60 @@ import type { Driver } from "../driver/driver.ts";
 import { LeaveError } from "../errors.ts";
 import type { Reports } from "../status/reports.ts";
 
-/** Why a node stops telling that it leaves: everybody else has left. */
-const nobodyLeft = "nobody is left to be told";
+/** The abort reason when all peers have left. */
+const noPeersLeft = "nobody is left to be told";
 
-/** What {@link Goodbye} works with. */
-export interface GoodbyeOptions {
+/** Dependencies of {@link LeaveBroadcast}. */
+export interface LeaveBroadcastOptions {
   readonly driver: Driver;
   readonly clock: Clock;
   readonly reports: Reports;
-  /** How long a stop waits for the news to spread. */
+  /** Maximum time that shutdown waits for the leave message to spread. */
   readonly leaveTimeoutMs: number;
 }
 
-/** The goodbye of one node. */
-export class Goodbye {
-  readonly #options: GoodbyeOptions;
-  readonly #hurry = new AbortController();
-  #said = false;
+/** Broadcasts a node's leave message. */
+export class LeaveBroadcast {
+  readonly #options: LeaveBroadcastOptions;
+  readonly #wait = new AbortController();
+  #sent = false;
 
-  /** Creates it, unsaid. */
-  constructor(options: GoodbyeOptions) {
+  constructor(options: LeaveBroadcastOptions) {
     this.#options = options;
   }
 
-  /** Ends the waiting for the news to spread. */
-  hurry(): void {
-    this.#hurry.abort();
+  /** Stops waiting for the broadcast. */
+  cancelWait(): void {
+    this.#wait.abort();
   }
 
-  /** Nobody else is left. */
-  deserted(): void {
-    this.#hurry.abort(nobodyLeft);
+  /** Stops waiting, without a warning, because no peers remain. */
+  allPeersLeft(): void {
+    this.#wait.abort(noPeersLeft);
   }
 
-  /** Tells the others. May be repeated. @throws {LeaveError} When there are some, and none could be told. */
-  async say(): Promise<void> {
+  /** Notifies peers. May be retried. @throws {LeaveError} When there are peers and none was notified. */
+  async send(): Promise<void> {
     try {
       await this.#options.driver.leave();
-      this.#said = true;
+      this.#sent = true;
     } catch (error) {
       if (!(error instanceof OperationError)) throw error;
       throw new LeaveError(error.attempted ?? 0, error.message, { cause: error });
     }
   }
 
-  /** Tells the others unless they know, within the limit; what goes wrong is logged. */
-  async sayBeforeStop(): Promise<void> {
-    if (this.#said) return;
+  /** Notifies peers within the timeout, unless already done. Errors are logged. */
+  async sendBeforeStop(): Promise<void> {
+    if (this.#sent) return;
     const { driver, clock, reports, leaveTimeoutMs } = this.#options;
-    const cancel = clock.setTimer(leaveTimeoutMs, () => this.#hurry.abort());
+    const cancel = clock.setTimer(leaveTimeoutMs, () => this.#wait.abort());
     try {
       const leaving = driver.leave();
       leaving.catch(() => {}); // settled by the driver's close at the latest
-      await abortable(leaving, this.#hurry.signal);
+      await abortable(leaving, this.#wait.signal);
     } catch (error) {
-      if (error === nobodyLeft) return;
+      if (error === noPeersLeft) return;
       reports.error("warn", "the node left before the others were told", error);
     } finally {
       cancel();

@@ -8,14 +8,14 @@ import type { ResolvedNodeOptions } from "../options.ts";
 
 /** Begins to gossip. @throws {Error} When the transport cannot serve; nothing changed. */
 export function begin(
-  { driver, reports, admission, isolation, residence }: NodeParts,
+  { driver, reports, admission, isolation, localName }: NodeParts,
   options: ResolvedNodeOptions,
 ): void {
   const { advertiseAddr, clusterName, minClusterSize } = options;
   driver.run();
   reports.log("info", "the node started", { advertiseAddr, clusterName });
-  // Nodes without routes live in networks in memory, of which a process may have many.
-  if (options.transport.routes !== undefined) residence.enter();
+  // Nodes without routes use in-memory networks, and a process may have several of those.
+  if (options.transport.routes !== undefined) localName.enter();
   isolation.begin();
   admission.begin();
   if (!admission.admitted) {
@@ -23,7 +23,7 @@ export function begin(
   }
 }
 
-/** Declares a state; resolves when its news left. @throws {StateTransitionError} When the rules forbid it; nothing changed. */
+/** Changes state; resolves once the update is broadcast. @throws {StateTransitionError} When the transition is illegal. */
 export async function declare(
   { core, driver, metrics }: NodeParts,
   state: PeerState,
@@ -42,33 +42,35 @@ export async function declare(
   }
 }
 
-/** Says goodbye, and looks for nobody any more; whatever else runs, runs on. @throws {LeaveError} When nobody could be told. */
+/** Sends the leave message and stops rejoining, but keeps serving. @throws {LeaveError} When no peer was notified. */
 export async function leave(
-  { driver, joining, calls, goodbye, keyValues }: NodeParts,
+  { driver, joining, calls, leaveBroadcast, keyValues }: NodeParts,
   options: CallOptions,
 ): Promise<void> {
   driver.run();
   const rejoined = joining.close();
   try {
-    await calls.run("leave", options, () => goodbye.say());
+    await calls.run("leave", options, () => leaveBroadcast.send());
   } finally {
     keyValues.changed();
   }
   await rejoined;
 }
 
-/** Ends everything, with or without a goodbye. Never rejects. */
-export async function end(parts: NodeParts, sayGoodbye: boolean): Promise<void> {
-  const { view, keyValues, admission, calls, joining, driver, metrics, reports, residence } = parts;
+/** Shuts down all components, optionally sending a leave message. Never rejects. */
+export async function end(parts: NodeParts, sendLeave: boolean): Promise<void> {
+  const { view, keyValues, admission, calls, joining, driver, metrics, reports, localName } = parts;
   view.end();
   keyValues.end();
   admission.close();
   parts.isolation.end();
   parts.reachability.end();
-  residence.leave();
+  localName.leave();
   calls.stop();
   const rejoined = joining.close();
-  if (driver.running && sayGoodbye && !residence.replaced) await parts.goodbye.sayBeforeStop();
+  if (driver.running && sendLeave && !localName.replaced) {
+    await parts.leaveBroadcast.sendBeforeStop();
+  }
   try {
     await driver.close(new StoppedError("finish the operation"));
   } catch (error) {

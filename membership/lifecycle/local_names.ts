@@ -1,61 +1,60 @@
 /**
- * Who has which name in this process. A server that loads its code anew without ending (hot reload) makes a second node, and the first one
- * lives on: it answers, contends for the name, and nobody holds it any more.
+ * The registry of node names in this process. A hot reload creates a second node while the first,
+ * now unreferenced, keeps responding and competing for the name.
  *
  * @module
  */
 
-/** Modules are loaded anew, and this must outlive them: it is the one thing that the library keeps on `globalThis`. */
+/** Stored on `globalThis` so that the registry survives module reloads. */
 const key = Symbol.for("@ck/cluster nodes");
 
-interface Resident {
-  /** Another node with the name moved in. */
+interface NameOwner {
+  /** Called when another node registers the same name. */
   readonly replaced: (advertiseAddr: string) => void;
 }
 
-interface WithResidents {
-  [key]?: Map<string, Resident>;
+interface WithNameOwners {
+  [key]?: Map<string, NameOwner>;
 }
 
-/** Options of {@link Residence}. */
-export interface ResidenceOptions extends Resident {
+/** Options of {@link LocalName}. */
+export interface LocalNameOptions extends NameOwner {
   readonly name: string;
   readonly clusterName: string;
   readonly advertiseAddr: string;
 }
 
 /** The name of one running node. */
-export class Residence {
-  readonly #options: ResidenceOptions;
+export class LocalName {
+  readonly #options: LocalNameOptions;
   readonly #id: string;
   #replaced = false;
 
-  /** Creates it; the name is not taken yet. */
-  constructor(options: ResidenceOptions) {
+  constructor(options: LocalNameOptions) {
     this.#options = options;
     this.#id = JSON.stringify([options.clusterName, options.name]);
   }
 
-  /** Whether the name is another node's now: this one must not say goodbye in it. */
+  /** Whether another node took the name. If so, this one must not send a leave message. */
   get replaced(): boolean {
     return this.#replaced;
   }
 
-  /** Takes the name, and tells who had it. */
+  /** Registers the name and notifies its previous owner. */
   enter(): void {
-    const residents = (globalThis as WithResidents)[key] ??= new Map();
-    const before = residents.get(this.#id);
-    residents.set(this.#id, this.#self);
+    const owners = (globalThis as WithNameOwners)[key] ??= new Map();
+    const before = owners.get(this.#id);
+    owners.set(this.#id, this.#self);
     before?.replaced(this.#options.advertiseAddr);
   }
 
-  /** Gives the name back, unless it is another's. */
+  /** Releases the name, unless another node took it. */
   leave(): void {
-    const residents = (globalThis as WithResidents)[key];
-    if (residents?.get(this.#id) === this.#self) residents.delete(this.#id);
+    const owners = (globalThis as WithNameOwners)[key];
+    if (owners?.get(this.#id) === this.#self) owners.delete(this.#id);
   }
 
-  readonly #self: Resident = {
+  readonly #self: NameOwner = {
     replaced: (advertiseAddr) => {
       this.#replaced = true;
       this.#options.replaced(advertiseAddr);

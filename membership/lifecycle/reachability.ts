@@ -1,6 +1,6 @@
 /**
- * Whether the others can reach a node: the mistake that shows nowhere else. Such a node joins, as that is a connection of its own, and
- * tells of itself by others like it, so that it is listed, found dead, and listed again.
+ * Detects an unreachable advertised address. Such a node can still join and gossip over outbound
+ * connections, so it flaps between alive and dead with no other symptom.
  *
  * @module
  */
@@ -9,13 +9,13 @@ import type { Transport } from "../../transport/transport.ts";
 import type { Reports } from "../status/reports.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 
-/** How long the own address may take to answer. */
+/** Timeout for dialling the node's own address. */
 const dialTimeoutMs = 2_000;
 
-/** By then others answered many times, each by a packet to the own address. */
+/** Long enough for peers to have sent many packets to this node. */
 const silenceMs = 10_000;
 
-/** What {@link Reachability} works with. */
+/** Dependencies of {@link Reachability}. */
 export interface ReachabilityOptions {
   readonly advertiseAddr: string;
   readonly transport: Pick<Transport, "dial" | "stats">;
@@ -25,25 +25,24 @@ export interface ReachabilityOptions {
   readonly silent: () => boolean;
 }
 
-/** Says so in the log when a node sees others, and nothing of theirs ever arrives. */
+/** Logs a warning when a node has peers but has never received inbound traffic. */
 export class Reachability {
   readonly #options: ReachabilityOptions;
   #members = 1;
   #cancel: (() => void) | undefined;
-  #told = false;
+  #reported = false;
 
-  /** Creates it, for a node that is alone. */
   constructor(options: ReachabilityOptions) {
     this.#options = options;
   }
 
-  /** Takes how many members the node sees now, itself included. */
+  /** Records the member count, including this node. */
   update(members: number): void {
     const lost = this.#members > 1 && members === 1;
     this.#members = members;
-    if (lost) this.#judge();
+    if (lost) this.#check();
     else if (members > 1) {
-      this.#cancel ??= this.#options.clock.setTimer(silenceMs, () => this.#judge());
+      this.#cancel ??= this.#options.clock.setTimer(silenceMs, () => this.#check());
     }
   }
 
@@ -52,14 +51,14 @@ export class Reachability {
     this.#cancel?.();
   }
 
-  #judge(): void {
+  #check(): void {
     const { packetsReceived, connectionsAccepted } = this.#options.transport.stats;
-    if (this.#told || packetsReceived > 0 || connectionsAccepted > 0) return;
-    this.#told = true; // what it tries itself would count as the others' from here on
+    if (this.#reported || packetsReceived > 0 || connectionsAccepted > 0) return;
+    this.#reported = true; // the self-dial would count as inbound traffic from now on
     void this.#report();
   }
 
-  /** The others' reason is out of sight; what the node meets at its own address is most often the same. */
+  /** Dials the node's own address, which usually reproduces the error that peers get. */
   async #report(): Promise<void> {
     const { advertiseAddr, transport, reports, silent } = this.#options;
     let reason =

@@ -1,5 +1,5 @@
 /**
- * The background loop that heals splits: look again who should be there, and join some of those that are not.
+ * The background loop that heals network partitions by rediscovering and joining missing members.
  *
  * @module
  */
@@ -15,17 +15,20 @@ export interface RejoinOptions {
   readonly random: Prng;
   /** Time between two rounds, ± 10 %. While the node is alone, rounds begin a second apart and grow to it. */
   readonly intervalMs: number;
-  /** How many addresses a round joins at most. */
+  /** Maximum addresses joined in one round. */
   readonly maxJoinPeers: number;
-  /** Finds the addresses of the cluster, the own one included or not. Asked anew every round: neither answers nor failures are kept. */
+  /**
+   * Finds the cluster's addresses, possibly including this node's. Called every round, without
+   * caching.
+   */
   readonly discover: (signal: AbortSignal) => Promise<readonly Address[]>;
-  /** Addresses of the members that are alive, the own one included. */
+  /** Addresses of the members that are alive, including this node. */
   readonly known: () => ReadonlySet<Address>;
   /** Joins; resolves with how many answered. */
   readonly join: (addresses: readonly Address[]) => Promise<number>;
-  /** Hears of a round that joined somebody. */
+  /** Called after a round that joined a peer. */
   readonly joined: (count: number) => void;
-  /** Hears of a failed round. */
+  /** Called after a failed round. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -42,7 +45,6 @@ export class Rejoin {
   #round: Promise<void> | undefined;
   #aloneRounds = 0;
 
-  /** Creates a loop at rest. */
   constructor(options: RejoinOptions) {
     this.#options = options;
   }
@@ -52,7 +54,7 @@ export class Rejoin {
     if (this.#cancel === undefined && this.#round === undefined) this.#schedule();
   }
 
-  /** Runs a round now, or joins the one under way. Never rejects. */
+  /** Runs a round now, or awaits the one in progress. Never rejects. */
   round(): Promise<void> {
     this.#round ??= this.#runRound().finally(() => {
       this.#round = undefined;
@@ -60,7 +62,7 @@ export class Rejoin {
     return this.#round;
   }
 
-  /** Ends the rounds and what one of them is doing. Idempotent. */
+  /** Stops the loop and cancels the current round. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#cancel?.();
@@ -91,7 +93,10 @@ export class Rejoin {
   }
 }
 
-/** Time until the next round, ± 10 %: the interval, but a second after the first round alone, twice as long after each further one. */
+/**
+ * Delay until the next round, ± 10 %. An isolated node backs off exponentially from 1 s to the
+ * interval.
+ */
 export function roundPauseMs(
   aloneRounds: number,
   { intervalMs, random }: Pick<RejoinOptions, "intervalMs" | "random">,
@@ -102,7 +107,7 @@ export function roundPauseMs(
   return pauseMs * (0.9 + 0.2 * random());
 }
 
-/** Whom a round joins: some of those that were found and are not alive, in random order. */
+/** Returns a random sample of the discovered addresses that are not live members. */
 export function someMissing(
   found: readonly Address[],
   { alive, maxJoinPeers, random }:

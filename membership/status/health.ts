@@ -1,5 +1,5 @@
 /**
- * What a node thinks right now, for a status page.
+ * A node's health snapshot.
  *
  * @module
  */
@@ -7,56 +7,59 @@ import { viewHash } from "../../metrics/view_hash.ts";
 import type { Peer, PeerState } from "../../shard/peer.ts";
 import type { ResolvedNodeOptions } from "../options.ts";
 
-/** What the last search for peers found. */
+/** The result of the last peer search. */
 export interface DiscoveryHealth {
-  /** Where was looked: the discovery's own line, `start` for addresses given to start. */
+  /** The discovery's `source`, or `start` for addresses passed to `start()`. */
   readonly source: string;
-  /** How long ago the search ended, in milliseconds. */
+  /** Milliseconds since the search ended. */
   readonly ageMs: number;
-  /** What was found, as `ip:port`. */
+  /** The addresses found, as `ip:port`. */
   readonly addresses: readonly string[];
-  /** What failed, one line each. */
+  /** One line for each failure. */
   readonly failures: readonly string[];
 }
 
-/** An error that the node survived. */
+/** A non-fatal error. */
 export interface LastError {
   /** One line. */
   readonly message: string;
-  /** How long ago, in milliseconds. */
+  /** Milliseconds since the error. */
   readonly ageMs: number;
 }
 
-/** A snapshot of a node, plain data through and through: `JSON.stringify` loses nothing. */
+/** A JSON-serializable snapshot of a node. */
 export interface NodeHealth {
   /** The node's name. */
   readonly name: string;
-  /** Where it tells peers to reach it. */
+  /** The advertised address. */
   readonly addr: string;
   /** The cluster that it belongs to. */
   readonly clusterName: string;
   /** The gossip protocol. */
   readonly gossip: string;
-  /** Which life of the name this is: larger than the one given when another life claimed the name. The next one has to be above it. */
+  /**
+   * The current generation, which a name conflict may have raised above the configured one. A
+   * restart must use a higher one.
+   */
   readonly generation: number;
-  /** Where the node is in its life. */
+  /** The lifecycle phase. */
   readonly phase: "created" | "started" | "left" | "stopping" | "stopped";
-  /** What the node declared. */
+  /** The node's declared state. */
   readonly state: PeerState;
   /** Whether the node was admitted. */
   readonly admitted: boolean;
-  /** How many members the node needs to see for that. */
+  /** The number of members required for admission. */
   readonly minClusterSize: number;
   /**
-   * Whether the node looks for others, by addresses or a discovery, and has never seen one. It works by itself then, and owns every key:
-   * where that must not be, set `minClusterSize` and wait for {@link Node.ready}.
+   * Whether the node has seeds or discovery but has never seen a peer. It then runs alone and owns
+   * every key. To prevent that, set `minClusterSize` and await {@link Node.ready}.
    */
   readonly isolated: boolean;
   /** All members, sorted by name, itself included. */
   readonly members: readonly Peer[];
-  /** How many of them are in each state. */
+  /** The number of members in each state. */
   readonly states: Readonly<Record<PeerState, number>>;
-  /** Fingerprint of the members, the metric `cluster_view_hash`: nodes that see the same cluster show the same. */
+  /** Hash of the member list, exported as `cluster_view_hash`. Equal views have equal hashes. */
   readonly viewHash: number;
   /** Lifeguard's health score: 0 is healthy. */
   readonly healthScore: number;
@@ -66,7 +69,7 @@ export interface NodeHealth {
   readonly lastError: LastError | undefined;
 }
 
-/** What of {@link NodeHealth} changes while a node runs. */
+/** The fields of {@link NodeHealth} that change at run time. */
 export type LiveHealth = Pick<
   NodeHealth,
   | "generation"

@@ -1,5 +1,5 @@
 /**
- * What a node remembers for its page.
+ * The event history for a node's dashboard.
  *
  * @module
  */
@@ -10,12 +10,12 @@ import { type EventStatus, MAX_EVENTS } from "../../dashboard/status.ts";
 
 const TEXTS = { join: "joined", leave: "left", down: "is down", up: "is back" } as const;
 
-/** Listens to a node. Its keys and their values are never noted. */
+/** Records a node's events, but never its keys or values. */
 export class NodeJournal {
   readonly node: Node;
   readonly clock: Clock;
   readonly events: EventStatus[] = [];
-  /** Who is no peer any more as it fell silent, until the protocol forgets it. */
+  /** Unreachable peers, kept until the protocol expires them. */
   readonly down: Map<string, Peer> = new Map();
   /** Aborted when the node stops. */
   readonly ended: AbortController = new AbortController();

@@ -49,7 +49,7 @@ export function metricsOf(
   }
 }
 
-/** What Scuttlebutt's own metrics are read from. */
+/** The source of Scuttlebutt-specific metrics. */
 type MeasuredCore = Pick<ScuttlebuttCore, "nodes" | "phi" | "scuttlebuttStats">;
 
 function isMeasured(core: object): core is MeasuredCore {

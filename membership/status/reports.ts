@@ -1,5 +1,5 @@
 /**
- * What a node says about itself: log lines, few of them, and the last error.
+ * A node's rate-limited logging and last error.
  *
  * @module
  */
@@ -18,11 +18,9 @@ const throttleMs = 60_000;
 export interface ReportsOptions {
   /** The node's name, in every line. */
   readonly name: string;
-  /** Where lines go. */
   readonly logger: Logger;
-  /** Whether trouble goes to the console when nobody else takes it. */
+  /** Whether warnings and errors fall back to the console. */
   readonly usesConsole: boolean;
-  /** Measures how long ago something was. */
   readonly clock: Clock;
 }
 
@@ -32,12 +30,11 @@ export class Reports {
   readonly #throttle = new LogThrottle(throttleMs);
   #last: { readonly message: string; readonly at: number } | undefined;
 
-  /** Creates it, with nothing to report. */
   constructor(options: ReportsOptions) {
     this.#options = options;
   }
 
-  /** A metric could not be read: the others are served, and this one is told of once. */
+  /** Logs a metric that could not be read. The other metrics are still served. */
   readonly unread = (metric: string, error: unknown): void => {
     this.log("warn", "a metric could not be read", { metric, error: wordOf(error) });
   };
@@ -49,43 +46,48 @@ export class Reports {
     return Object.freeze({ message, ageMs: this.#options.clock.now() - at });
   }
 
-  /** Something that happens seldom. */
+  /** Logs without rate limiting. */
   log(level: keyof Logger, message: string, fields: LogFields = {}): void {
     const { logger, name } = this.#options;
     logger[level](message, { node: name, ...fields });
   }
 
-  /** An error that the node survives. */
+  /** Records and logs a non-fatal error. */
   error(level: keyof Logger, message: string, error: unknown): void {
     const detail = wordOf(error);
     this.#last = { message: `${message}: ${detail}`, at: this.#options.clock.now() };
-    this.#seldom(message, level, message, { error: detail }, true);
+    this.#logThrottled(message, level, message, { error: detail }, true);
   }
 
   /** Something was refused. */
   refusal(refusal: Refusal): void {
-    this.#seldom(`refused ${refusal.reason}`, "warn", "something was refused", { ...refusal });
+    this.#logThrottled(`refused ${refusal.reason}`, "warn", "something was refused", {
+      ...refusal,
+    });
   }
 
-  /** The gossip protocol expects trouble. */
+  /** Logs a warning from the gossip protocol. */
   warning(subject: string, detail: string): void {
-    this.#seldom(`warning ${subject}`, "warn", "the gossip protocol warns", { subject, detail });
+    this.#logThrottled(`warning ${subject}`, "warn", "the gossip protocol warns", {
+      subject,
+      detail,
+    });
   }
 
-  /** More keys move than need be. */
+  /** Warns that more keys move than necessary. */
   sharderWarning(detail: string): void {
-    this.#seldom("sharder", "warn", "the sharder warns", { detail });
+    this.#logThrottled("sharder", "warn", "the sharder warns", { detail });
   }
 
   /** A key got a large value. */
   large(key: string, value: string): void {
     const bytes = new TextEncoder().encode(value).length;
-    this.#seldom(`large ${key}`, "warn", "a key has a large value", { key, bytes });
+    this.#logThrottled(`large ${key}`, "warn", "a key has a large value", { key, bytes });
   }
 
   /** Two live nodes claim one name. */
   conflict(conflict: NameConflict): void {
-    this.#seldom(`conflict ${conflict.name}`, "warn", "two live nodes claim one name", {
+    this.#logThrottled(`conflict ${conflict.name}`, "warn", "two live nodes claim one name", {
       ...conflict,
     }, true);
   }
@@ -96,10 +98,10 @@ export class Reports {
     this.error("warn", "no other node was reached yet", reason);
   }
 
-  /** Somebody answered, and the node is alone as before. */
+  /** Warns that a join succeeded without adding a peer. */
   stillAlone(fields: LogFields): void {
     const message = "the node is still alone: who answered may have its name";
-    this.#seldom(message, "warn", message, fields, true);
+    this.#logThrottled(message, "warn", message, fields, true);
   }
 
   /** Another node of this process took the name. */
@@ -108,7 +110,7 @@ export class Reports {
     this.error("warn", "another node of this name was started in this process", reason);
   }
 
-  #seldom(
+  #logThrottled(
     subject: string,
     level: keyof Logger,
     message: string,

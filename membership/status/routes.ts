@@ -1,5 +1,5 @@
 /**
- * The live page of a `Node`.
+ * The dashboard of a `Node`.
  *
  * @module
  */
@@ -13,13 +13,13 @@ import type { NodeJournal } from "./journal.ts";
 /** Options of `node.page()`. */
 export interface NodePageOptions {
   /**
-   * The URL of another node's page, or `undefined` for one that has none. With it the page asks up to 128 others what they see, for which gossip
-   * has no message.
+   * Returns the URL of a peer's dashboard, or `undefined` if it has none. The dashboard uses it to
+   * fetch the views of up to 128 peers, which gossip does not carry.
    *
    * @default {undefined} the page shows only what this node sees
    */
   readonly urlOf?: (peer: Peer) => string | undefined;
-  /** Asks those pages: your own can add a password or a certificate. @default {fetch} */
+  /** Fetches from peers' dashboards. Override it to add credentials. @default {fetch} */
   readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The numbers of a node.
+ * Node statistics.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { GossipCounter, GossipStats } from "../../gossip/strategy.ts";
 import type { TransportStats } from "../../transport/transport.ts";
 import type { DriverStats } from "../driver/driver.ts";
 
-/** All numbers of a node, at one instant. Frozen. */
+/** A frozen snapshot of a node's counters and gauges. */
 export interface NodeStats {
   /** The protocol's gauges. */
   readonly gossip: GossipStats;
@@ -16,19 +16,18 @@ export interface NodeStats {
   readonly driver: DriverStats;
   /** The transport's counts and gauges. */
   readonly transport: TransportStats;
-  /** What the protocol counted, by counter. */
+  /** The protocol's counters, by name. */
   readonly counted: Readonly<Partial<Record<GossipCounter, number>>>;
-  /** How many times something was refused, by reason. */
+  /** Refusals, by reason. */
   readonly refused: Readonly<Record<string, number>>;
-  /** How many times an observer threw. */
+  /** The number of errors thrown by observers. */
   readonly observersFailed: number;
 }
 
-/** What {@link nodeStats} reads. */
+/** The inputs of {@link nodeStats}. */
 export interface NodeCounts {
   /** The protocol. */
   readonly core: { readonly stats: GossipStats };
-  /** What drives it. */
   readonly driver: { readonly stats: DriverStats };
   /** See {@link NodeStats.counted}. */
   readonly counted: Tally;
@@ -38,7 +37,7 @@ export interface NodeCounts {
   readonly observersFailed: Tally;
 }
 
-/** Reads all numbers, now. */
+/** Takes a snapshot of the statistics. */
 export function nodeStats(
   { core, driver, counted, refused, observersFailed }: NodeCounts,
   transport: { readonly stats: TransportStats },

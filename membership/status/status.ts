@@ -15,12 +15,12 @@ import { ANSWER_TIMEOUT_MS, Survey } from "../../dashboard/survey.ts";
 import type { NodeJournal } from "./journal.ts";
 import type { NodePageOptions } from "./routes.ts";
 
-/** Of thousands of nodes only so many are asked: those whose names follow the own one. */
-const MOST_ASKED = 128;
-/** So many keys are looked up for the shares. */
+/** Maximum peers queried: those whose names follow this node's. */
+const MAX_QUERIED_PEERS = 128;
+/** The number of keys sampled to estimate shares. */
 const SAMPLE_KEYS = 8_192;
 
-/** Answers for a node. */
+/** Creates a node's dashboard. */
 export function dashboardOf(journal: NodeJournal, options: NodePageOptions): Dashboard {
   const { node, clock, ended } = journal;
   const { urlOf, fetch = globalThis.fetch } = options;
@@ -35,7 +35,7 @@ export function dashboardOf(journal: NodeJournal, options: NodePageOptions): Das
       ...node.peers.slice(0, at),
     ]
       .map((peer) => ({ name: peer.name, url: urlOf?.(peer) }))
-      .filter(({ url }) => url !== undefined).slice(0, MOST_ASKED);
+      .filter(({ url }) => url !== undefined).slice(0, MAX_QUERIED_PEERS);
     const { contacts } = await survey.round(own, others, async ({ url }) => {
       const report = `${url!.replace(/\/$/, "")}/report?view=${own.says.viewHash}`;
       const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
@@ -70,7 +70,7 @@ export function dashboardOf(journal: NodeJournal, options: NodePageOptions): Das
   }, ended.signal);
 }
 
-/** What a node says of itself. @param knownView The hash of the view of who asks. */
+/** Returns the node's own report. @param knownView The requester's view hash. */
 export function reportOf(journal: NodeJournal, knownView?: string): Report {
   const { node, clock, changedMs } = journal;
   const viewHash = node.health.viewHash.toString(16).padStart(8, "0");
@@ -86,7 +86,7 @@ export function reportOf(journal: NodeJournal, knownView?: string): Report {
   };
 }
 
-/** The texts of errors stay in the log: they may hold the URL of a discovery with its password. */
+/** Omits error messages, which may contain a discovery URL with a password. */
 function healthOf({ node, down }: NodeJournal): Health {
   const { phase, admitted, isolated, minClusterSize, states, healthScore, discovery } = node.health;
   const critical = [

@@ -1,5 +1,5 @@
 /**
- * What a node announces, as a typed `EventTarget`.
+ * The typed events of a node.
  *
  * @module
  */
@@ -11,78 +11,88 @@ import type { Peer } from "../../shard/peer.ts";
 export interface NameConflict {
   /** The name. */
   readonly name: string;
-  /** Where the node lives that this node believes in. */
+  /** The address in this node's view. */
   readonly known: Address;
-  /** Where another one claims to live. */
+  /** The conflicting address. */
   readonly claimed: Address;
 }
 
 /** The node was admitted: the cluster has the size to begin, or the wait for it ended. */
 export interface NodeAdmission {
-  /** How many members the node sees, itself included. */
+  /** The number of members in the view, including this node. */
   readonly size: number;
   /** Whether `waitTimeoutMs` ended the wait, and not the size. */
   readonly timedOut: boolean;
 }
 
-/** Another node with the own name was started in this process. */
+/** Another node with the local name was started in this process. */
 export interface NodeReplacement {
-  /** Where the other one lives. */
+  /** The new node's address. */
   readonly advertiseAddr: string;
 }
 
-/** Somebody else has, or had, the own name. */
+/** Another node has, or had, this node's name. */
 export interface GenerationRaise {
-  /** The own generation now: store it, if generations are stored, so that the next life begins above it. */
+  /**
+   * The new local generation. If you persist generations, store it so that a restart uses a higher
+   * one.
+   */
   readonly generation: number;
-  /** It was not raised any more, for it was three times in a minute: two live processes seem to share the name. */
+  /**
+   * Whether raising stopped after three raises in a minute, which suggests that two live processes
+   * share the name.
+   */
   readonly persistent: boolean;
 }
 
-/** What happened to another node, or rather to one life of its name: `id`, and `generation`, 0 where the node tells none. */
+/**
+ * A lifecycle event of one generation of a peer: `id` and `generation` (0 if the peer reports
+ * none).
+ */
 export type NodeLifeEvent = ScuttlebuttEvent & {
   readonly type: "join" | "leave" | "up" | "down" | "expired";
 };
 
-/** A key of another node has a value that it had not before: `id`, `generation`, `key`, `value`. */
+/** A peer's key was added or changed: `id`, `generation`, `key`, `value`. */
 export type UpsertKeyEvent = ScuttlebuttEvent & { readonly type: "upsertKey" };
 
-/** A key of another node has no value any more: `id`, `generation`, `key`. */
+/** A peer's key was deleted: `id`, `generation`, `key`. */
 export type DeleteKeyEvent = ScuttlebuttEvent & { readonly type: "deleteKey" };
 
 /**
- * The events of a node: type of the event → its `detail`. An error that a listener throws or rejects with is logged.
+ * Maps each event type to its `detail`. Listener errors and rejections are logged.
  *
- * `join`, `leave`, `up`, `down` and `expired` are never about the node itself, and come after the change: what they tell of can be asked
- * for. For each life of a name `join` comes first and `expired` last, so that a restart is `expired` and `join` with another `generation`;
- * `down` and `up` alternate; `leave` comes once. `upsertKey` and `deleteKey` come where nodes own keys (`gossip: scuttlebutt()`), in the
- * order in which they were written, the latest value of each.
+ * `join`, `leave`, `up`, `down` and `expired` concern peers only and fire after the change is
+ * applied. For each generation, `join` is first and `expired` last, so a restart is `expired`
+ * followed by `join` with another `generation`. `down` and `up` alternate, and `leave` fires once.
+ * With `gossip: scuttlebutt()`, `upsertKey` and `deleteKey` fire in write order with each key's
+ * latest value.
  */
 export interface NodeEventMap {
   /** The whole current view, sorted by name. The sharder is already up to date. */
   readonly peers: readonly Peer[];
   /** Two live nodes claim one name. */
   readonly conflict: NameConflict;
-  /** Something that a peer sent, or the own driver met, had no effect. */
+  /** A message or exchange was rejected and had no effect. */
   readonly refused: Refusal;
   /** The first admission. At most once. */
   readonly admitted: NodeAdmission;
-  /** Another node with the own name was started in this process, as a hot reload does: stop this one. */
+  /** Another node with the local name was started in this process, as a hot reload does: stop this one. */
   readonly replaced: NodeReplacement;
-  /** Another node is known from now on. */
+  /** A peer joined. */
   readonly join: NodeLifeEvent;
-  /** Another node said goodbye. */
+  /** A peer left gracefully. */
   readonly leave: NodeLifeEvent;
-  /** Another node that was down is heard again. */
+  /** A peer that was down is reachable again. */
   readonly up: NodeLifeEvent;
-  /** Another node was silent for too long: an opinion of this node. */
+  /** The local failure detector marked a peer down. */
   readonly down: NodeLifeEvent;
   /** Another node's key has a new value. */
   readonly upsertKey: UpsertKeyEvent;
   /** Another node's key is gone. */
   readonly deleteKey: DeleteKeyEvent;
-  /** Another node that left or was down, or an older life of its name, is forgotten, with all its keys. */
+  /** A peer that left, was down or was superseded by a new generation was removed with its keys. */
   readonly expired: NodeLifeEvent;
-  /** Somebody else has the own name, and the own generation was raised above its own. */
+  /** Another node has this node's name, and the local generation was raised above that node's. */
   readonly generation: GenerationRaise;
 }

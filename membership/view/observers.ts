@@ -22,9 +22,9 @@ interface Observation {
   delivered: readonly Peer[] | undefined;
 }
 
-/** What {@link Observers} tells. */
+/** Callbacks of {@link Observers}. */
 export interface ObserversHost {
-  /** An observer is called; what it returns is called once that observer is done. */
+  /** Called before an observer runs. The returned function is called when it finishes. */
   updateStarted(): () => void;
   /** An observer threw, or rejected. It stays. */
   failed(error: unknown): void;
@@ -41,7 +41,6 @@ export class Observers {
     this.#host = host;
   }
 
-  /** How many observe. */
   get size(): number {
     return this.#observations.size;
   }
@@ -82,7 +81,7 @@ export class Observers {
       observation.next = undefined;
       if (observation.delivered !== undefined && samePeers(observation.delivered, peers)) continue;
       observation.delivered = peers;
-      // An observer may change the cluster and so be told of the next list before it returns: `busy` keeps its calls apart.
+      // An observer may change the cluster before it returns; `busy` prevents re-entrant calls.
       observation.busy = true;
       const updated = this.#host.updateStarted();
       let outcome: ReturnType<Observer> | undefined = undefined;
@@ -109,8 +108,8 @@ export class Observers {
 }
 
 /**
- * Wraps an observer so that it is called only when the participants changed: who they are, or where. Viewers and terminating nodes
- * that come, go or move do not disturb it. At first there are no participants. A wrapped observer is for one node.
+ * Wraps an observer so that it runs only when the participants or their addresses change. Viewers
+ * and terminating nodes are ignored. The initial set is empty. Use each wrapper with one node only.
  *
  * @example Usage
  * ```ts
@@ -140,7 +139,7 @@ export function participantObserver(observer: Observer): Observer {
   };
 }
 
-/** Whether two sorted lists say the same. */
+/** Whether two sorted lists are equal. */
 export function samePeers(a: readonly Peer[], b: readonly Peer[]): boolean {
   if (a === b) return true;
   return a.length === b.length && a.every((peer, i) => samePeer(peer, b[i]!));

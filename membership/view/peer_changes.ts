@@ -1,9 +1,10 @@
 import { listed } from "../../kit/pure/words.ts";
 import { type Peer, samePeer } from "../../shard/peer.ts";
 
-/** What changed between two lists of peers: who came or is in another state, and who went. */
+/** Describes the peers that were added, changed or removed between two lists. */
 export function difference(before: readonly Peer[], after: readonly Peer[]): string {
-  // Lists are sorted and mostly the same: to look all of 10,000 names up takes four times as long as the rest of a change.
+  // Skip the common prefix and suffix: looking up 10,000 names takes four times as long as the rest
+  // of a change.
   let head = 0;
   while (head < before.length && head < after.length && samePeer(before[head]!, after[head]!)) {
     head++;

@@ -1,5 +1,5 @@
 /**
- * How what a gossip protocol tells becomes events of its node.
+ * Converts gossip protocol events to node events.
  *
  * @module
  */
@@ -7,13 +7,13 @@ import type { StrategyEvent } from "../../gossip/strategy.ts";
 import type { GenerationRaise, NodeEventMap } from "./events.ts";
 import type { Reports } from "../status/reports.ts";
 
-/** What {@link tell} works with. */
+/** Dependencies of {@link dispatchStrategyEvent}. */
 export interface StrategyEventHost {
   readonly reports: Reports;
   readonly dispatch: (event: CustomEvent) => void;
 }
 
-/** Events that the node makes itself: whoever listens to them relies on their `detail`. */
+/** Event types reserved for the node, since listeners rely on their `detail`. */
 const OWN: ReadonlySet<string> = new Set(
   ["peers", "conflict", "refused", "admitted", "replaced"] satisfies (keyof NodeEventMap)[],
 );
@@ -23,7 +23,10 @@ const OWN: ReadonlySet<string> = new Set(
  *
  * @throws {TypeError} When the type belongs to the node itself: a fault in the protocol, which the driver survives and reports.
  */
-export function tell(event: StrategyEvent, { reports, dispatch }: StrategyEventHost): void {
+export function dispatchStrategyEvent(
+  event: StrategyEvent,
+  { reports, dispatch }: StrategyEventHost,
+): void {
   if (isRaise(event)) {
     const { generation, persistent } = event;
     if (persistent) {
@@ -43,7 +46,7 @@ export function tell(event: StrategyEvent, { reports, dispatch }: StrategyEventH
   dispatch(new CustomEvent(event.type, { detail: event }));
 }
 
-/** Scuttlebutt's word for somebody else with the own name. */
+/** Whether this is Scuttlebutt's conflict event for the local name. */
 function isRaise(event: StrategyEvent): event is StrategyEvent & GenerationRaise {
   return event.type === "conflict" && "generation" in event && "persistent" in event;
 }

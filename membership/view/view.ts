@@ -1,5 +1,5 @@
 /**
- * The members as a node sees them, and everybody who follows them.
+ * The local membership view and its subscribers.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import type { Observer, ObserversHost } from "./observers.ts";
 import { watch, Watchers } from "../../kit/watch.ts";
 import type { WatchOptions } from "../../kit/watch.ts";
 
-/** What {@link View} tells. */
+/** Callbacks of {@link View}. */
 export interface ViewHost extends ObserversHost {
-  /** The sharder has something to say about how keys are placed. */
+  /** Reports a key placement warning. */
   sharderWarns(detail: string): void;
 }
 
@@ -53,19 +53,19 @@ export class View {
     return this.#sharder;
   }
 
-  /** How many observers and watchers there are. */
+  /** The number of observers and watchers. */
   get followers(): number {
     return this.#observers.size + this.#watchers.size;
   }
 
-  /** Takes a list; returns whether it says something new. Who follows is told by {@link View.announce}. */
+  /** Stores a list and returns whether it changed. {@link View.announce} notifies subscribers. */
   take(peers: readonly Peer[]): boolean {
     if (samePeers(this.#peers, peers)) return false;
     this.#peers = frozen(peers);
     return true;
   }
 
-  /** Tells observers and watchers of the list now. */
+  /** Notifies observers and watchers of the current list. */
   announce(): void {
     this.#observers.notify(this.#peers);
     this.#watchers.changed();
@@ -84,7 +84,7 @@ export class View {
     }, options);
   }
 
-  /** Dismisses everybody: nobody is told of later lists. */
+  /** Removes all observers and watchers. */
   end(): void {
     this.#observers.stop();
     this.#watchers.end();
