@@ -53,8 +53,6 @@ export interface ChartSettings {
     readonly xLabel: string;
     /**
      * An optional note on why the lines of the detection chart overlap.
-     *
-     * @default {nothing is said}
      */
     readonly coincide?: string;
     readonly points: readonly {
@@ -100,8 +98,6 @@ export interface Protocol extends Drawable {
   strategy(settings: Settings): GossipStrategy;
   /**
    * Adapts another build of the protocol. By default that build is used unchanged.
-   *
-   * @default {the other making itself}
    */
   made?(make: (settings: Settings) => GossipStrategy): (settings: Settings) => GossipStrategy;
   /** Whether a packet has a checksum. Packets without one are truncated but never altered. */

@@ -29,7 +29,7 @@ const PEERS: Readonly<Record<string, string>> = {
 };
 const withoutPeers = Object.keys(exports).filter((name) => !(name in PEERS));
 
-/** Nothing of these installs stays in the caches of whoever runs this. */
+/** Keeps these installs out of the user's package caches. */
 const env = {
   BUN_INSTALL_CACHE_DIR: `${place}/bun-cache`,
   CLUSTER_URL: "",
@@ -185,7 +185,7 @@ async function repository(): Promise<{ readonly url: string; readonly commit: st
   return { url: `git+file://${folder}`, commit: (await git(folder, "rev-parse", "HEAD")).trim() };
 }
 
-/** What is installed: the file in the folder above, or a commit at a URL. */
+/** The packages to install: a file in the parent folder, or a commit at a URL. */
 interface Packages {
   readonly file: string;
   readonly url: string;

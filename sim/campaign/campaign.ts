@@ -37,9 +37,9 @@ export interface CampaignOptions {
   readonly began?: (plan: Plan) => void;
   /** Called after each run. */
   readonly ended?: (plan: Plan, outcome: Outcome) => void;
-  /** Receives each line of a failure report. @default {nothing is said} */
+  /** Receives each line of a failure report. */
   readonly say?: (line: string) => void;
-  /** Extra flags for the printed replay command, such as ` --bug NAME`. @default {nothing} */
+  /** Extra flags for the printed replay command, such as ` --bug NAME`. */
   readonly replayFlags?: string;
 }
 

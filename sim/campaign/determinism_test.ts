@@ -24,7 +24,7 @@ function scoped(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder).map((name) => `@oven/${name}`) : [];
 }
 
-/** What a command prints; it fails with what it complained of, or for taking far too long. */
+/** Returns a command's output. Throws with its stderr if it fails, or if it times out. */
 function run(command: string, args: readonly string[]): string {
   const options = { cwd: root, encoding: "utf8", timeout: 280_000, stdio: "pipe" } as const;
   return execFileSync(command, args, options).trim();

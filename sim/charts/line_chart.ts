@@ -5,7 +5,6 @@ export interface Line {
   readonly points: readonly { readonly x: number; readonly y: number }[];
 }
 
-/** What a chart shows. */
 export interface LineChart {
   readonly title: string;
   /** One sentence on how to read it. */

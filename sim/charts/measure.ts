@@ -1,6 +1,6 @@
 /**
- * What the charts show, measured in small worlds of their own: how news spreads, how fast a death is noticed, what is mistaken for one,
- * and what all that costs.
+ * Measures dissemination time, failure detection time, false positives and traffic in small
+ * simulated clusters.
  *
  * @module
  */
@@ -117,7 +117,7 @@ export function solitudeMs(setting: Setting): number {
   return simulation.run(start + 600_000_000, alone) ? (simulation.now - start) / 1000 : Infinity;
 }
 
-/** Nobody dies, much is lost: how many living ones does the average node lose from its view in an hour? */
+/** Measures false removals per node per hour under heavy packet loss, with no crashes. */
 export function falseDeathsAnHour(setting: Setting & { readonly forMs: number }): number {
   const cluster = formed(setting);
   const { simulation } = cluster;
@@ -132,7 +132,7 @@ export function falseDeathsAnHour(setting: Setting & { readonly forMs: number })
   return lost / setting.nodes * 3_600_000 / setting.forMs;
 }
 
-/** What a node sends, bytes a second, at peace. */
+/** Bytes per second sent by a node in an idle cluster. */
 export interface Traffic {
   /** In packets: probes, their answers, and news. */
   readonly packets: number;

@@ -1,9 +1,8 @@
 import { escaped, type LineChart, short, svgOf } from "./line_chart.ts";
 
-/** What a page says. */
 export interface Page {
   readonly title: string;
-  /** How the figures came about: the command, the runtime, the day. */
+  /** The command, runtime and date of the measurements. */
   readonly about: string;
   readonly charts: readonly LineChart[];
 }

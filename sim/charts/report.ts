@@ -2,7 +2,7 @@ import type { Protocol, Settings } from "../protocol.ts";
 import type { Line, LineChart } from "./line_chart.ts";
 import { detectionMs, falseDeathsAnHour, solitudeMs, spreadMs, traffic } from "./measure.ts";
 
-/** How much is measured. */
+/** The size of the measurement runs. */
 export interface ChartScale {
   /** Cluster sizes, ascending. */
   readonly sizes: readonly number[];
@@ -12,11 +12,11 @@ export interface ChartScale {
   readonly nodes: number;
   /** Runs with different seeds that are averaged. */
   readonly seeds: number;
-  /** How long mistakes and bytes are counted, virtual milliseconds. */
+  /** Virtual duration over which false positives and traffic are counted. */
   readonly forMs: number;
 }
 
-/** What a page for people shows. */
+/** The scale of the published report. */
 export const FULL_SCALE: ChartScale = Object.freeze({
   sizes: Object.freeze([5, 10, 30, 100, 200]),
   losses: Object.freeze([0, 0.1, 0.3, 0.5]),

@@ -2,7 +2,7 @@ import { type ClusterSummary, isAfter } from "../../coordination/core/bootstrap/
 import type { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
 import type { Process } from "./process.ts";
 
-/** How long two clusters may appear active, until members of the lost one notice. */
+/** Maximum time that two clusters may appear active, until members of the lost one notice. */
 const OVERLAP_MS = 3_000;
 /** A member with a fault within this time may have been unreachable during a bootstrap. */
 const STABLE_MS = 6_000;

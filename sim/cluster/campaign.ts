@@ -12,7 +12,7 @@ export interface ClusterCampaign {
   readonly broken: readonly BrokenSeed[];
   /** Virtual milliseconds, all together. */
   readonly tookMs: number;
-  /** How often each thing happened, and in how many seeds. */
+  /** Occurrences of each event, and the number of seeds with at least one. */
   readonly counts: Readonly<Record<string, readonly [times: number, seeds: number]>>;
 }
 

@@ -43,7 +43,10 @@ export class EtcdModel {
   #compacted = 0;
   /** Virtual milliseconds, one way. */
   latencyMs: number = 0.25;
-  /** Until when, in virtual time, it answers nobody, refuses writes, and loses or delays a third of the calls. */
+  /**
+   * Virtual end times of each fault: not responding, rejecting writes, and dropping or delaying a
+   * third of the calls.
+   */
   readonly untilMs: Record<"away" | "full" | "flaky", number> = { away: 0, full: 0, flaky: 0 };
   /** Until when it does not answer an address. */
   readonly cutUntilMs: Map<string, number> = new Map();

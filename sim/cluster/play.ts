@@ -15,17 +15,17 @@ export interface Played {
   readonly violation: string | undefined;
   /** Virtual milliseconds. */
   readonly tookMs: number;
-  /** How often each thing happened. */
+  /** Occurrences of each event. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
 /** Options of {@link playCluster}. */
 export interface ClusterPlayOptions {
-  /** What runs on the members. @default {that of `scenarios/members.ts`} */
+  /** The workload. @default {that of `scenarios/members.ts`} */
   readonly scenario?: Scenario;
   /** Receives the run's log. */
   readonly log?: (atMs: number, text: string) => void;
-  /** How long there are faults, virtual milliseconds. @default {12000} */
+  /** Duration of the fault phase, in virtual milliseconds. @default {12000} */
   readonly faultsMs?: number;
 }
 

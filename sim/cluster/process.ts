@@ -43,7 +43,7 @@ export interface PartitionData {
 /** Lease, eviction and other times of the clusters that are played, virtual milliseconds. */
 export const TIMES = Object.freeze({ leaseMs: 1_000, evictAfterMs: 4_000, drainTimeoutMs: 5_000 });
 
-/** How many partitions they have. */
+/** Number of partitions in a simulated cluster. */
 export const PARTITIONS = 8;
 /** Replicas per partition. */
 export const REPLICAS = 3;

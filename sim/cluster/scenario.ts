@@ -1,5 +1,5 @@
 /**
- * What runs on simulated clusters. A scenario is one file in `scenarios/` that exports `scenario`.
+ * Workloads for simulated clusters. Each is a file in `scenarios/` that exports `scenario`.
  *
  * @module
  */
@@ -29,7 +29,7 @@ export interface Workload {
   look?(): string | undefined;
   /** There are no more faults. */
   calm?(): void;
-  /** What is not finished yet: a violation only if it stays so. */
+  /** Describes unfinished work, which is a violation only if it never finishes. */
   unsettled?(): string | undefined;
   /** The last checks, in a healthy cluster. Virtual time passes meanwhile. */
   finish?(): Promise<string | undefined> | string | undefined;

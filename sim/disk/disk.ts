@@ -17,7 +17,7 @@ export class DiskFault extends Error {
   }
 }
 
-/** What a crash does to one sector that was written and not synced. */
+/** The effect of a crash on one unsynced sector. */
 export interface SectorFate {
   /** Which of its contents reached the disk: 0 the synced one, then one for each write. */
   readonly version: number;
@@ -27,7 +27,7 @@ export interface SectorFate {
   readonly garbage?: boolean;
 }
 
-/** What a crash does. */
+/** Decides which unsynced changes survive a crash. */
 export interface CrashPolicy {
   /** The fate of a sector that has `versions` contents since the last sync. Sectors come in the order of names, then of offsets. */
   readonly sector: (file: string, offset: number, versions: number) => SectorFate;
@@ -77,7 +77,7 @@ interface Written {
 interface Inode {
   live: Uint8Array;
   durable: Uint8Array;
-  /** What was not synced, oldest first. */
+  /** Unsynced writes, oldest first. */
   unsynced: Written[];
 }
 
@@ -97,7 +97,7 @@ export class SimDisk {
   fault: (step: DiskStep) => string | undefined = () => undefined;
   /** Bytes that fit. */
   capacityBytes: number;
-  /** What a write says for which there is no room: `ENOSPC`, or `EDQUOT` for a quota. */
+  /** The error code of a write to a full disk: `ENOSPC`, or `EDQUOT` for a quota. */
   fullCode = "ENOSPC";
   #live = new Map<string, Inode>();
   #durable = new Map<string, Inode>();

@@ -15,7 +15,7 @@ type Lane = DiskJob["lane"];
  * A crash is: drop this object, `disk.crash(…)`, make a new one.
  */
 export class LogOnDisk {
-  /** What was found at start. */
+  /** The state recovered at startup. */
   readonly recovery: WalRecovery;
   /** The log. */
   readonly core: WalCore;

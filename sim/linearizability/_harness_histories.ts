@@ -36,7 +36,7 @@ export interface AtomicOptions {
   readonly kinds: readonly OperationKind[];
   /** Share of operations without outcome. */
   readonly unknown?: number;
-  /** How many different values are written; more operations than that repeat them. @default all differ */
+  /** Number of distinct values written. Further operations repeat them. @default all differ */
   readonly values?: number;
 }
 

@@ -10,7 +10,7 @@ import { searchKey } from "./search.ts";
 
 /** Options of {@link checkLinearizable}. */
 export interface CheckOptions {
-  /** What every register holds at the beginning. @default null */
+  /** The initial value of every register. @default null */
   readonly initial?: Value;
   /**
    * Steps of the search for one key: times that an operation is tried or looked at. When they run out the answer is `unknown`. A step

@@ -10,7 +10,7 @@ export interface AppliedCommand {
   readonly sequence: number;
 }
 
-/** What a simulation knows and a real client does not. */
+/** The actual commit order, which a simulation can observe and a real client cannot. */
 export interface GroundTruth {
   /** The commands that took effect, in the order of the log. */
   readonly applied: readonly AppliedCommand[];
@@ -18,7 +18,7 @@ export interface GroundTruth {
   readonly readAt: ReadonlyMap<number, number>;
 }
 
-/** How an operation contradicts the order of the log. */
+/** A contradiction between an operation and the log order. */
 export interface OrderViolation {
   /**
    * - `real-time`: an operation that began after another's return comes before it in the log.
@@ -30,7 +30,7 @@ export interface OrderViolation {
   readonly rule: "real-time" | "result" | "exactly-once" | "phantom" | "monotonic-prefix";
   /** The operation at fault, if there is one. */
   readonly operation?: Operation;
-  /** What was expected. */
+  /** Describes the expected behaviour. */
   readonly detail: string;
 }
 
@@ -149,8 +149,9 @@ function replay(
 }
 
 /**
- * A command at position p comes after everything with a lower position, and after reads at lower positions; a read at p after the
- * commands up to p. So whoever returned pushes a floor under what is invoked later: commands must lie above it, reads not below.
+ * Checks that log order respects real time. A command at position p follows all operations at lower
+ * positions, and a read at p follows the commands up to p. Each completed operation therefore sets
+ * a lower bound for those invoked later: exclusive for commands, inclusive for reads.
  */
 function checkRealTime(
   operations: readonly Operation[],

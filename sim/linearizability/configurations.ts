@@ -18,7 +18,6 @@ export class Configurations {
     this.#index = new Int32Array(LEAST_CAPACITY * 2);
   }
 
-  /** How many there are. */
   get size(): number {
     return this.#size;
   }

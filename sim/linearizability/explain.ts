@@ -5,7 +5,7 @@ import { finds, makes, refused } from "./settle.ts";
 
 /** Options of {@link explain}. */
 export interface ExplainOptions {
-  /** What the register holds at the beginning. */
+  /** The register's initial value. */
   readonly initial: Value;
   /** Steps of one search. */
   readonly maxSteps: number;
@@ -79,14 +79,17 @@ function isStale({ kind }: Operation): boolean {
   return kind === "staleRead";
 }
 
-/** What is known at a return: later ones have not happened. */
+/** Returns the history as of a response, without any later responses. */
 function until(operations: readonly Operation[], position: number): readonly Operation[] {
   return operations.filter(({ invoked }) => invoked < position).flatMap((operation) =>
     operation.returned <= position ? [operation] : open(operation)
   );
 }
 
-/** What returned after a position. What was under way then may have taken effect before. */
+/**
+ * Returns the operations that completed after a position. Those in progress at that position may
+ * already have taken effect.
+ */
 function since(operations: readonly Operation[], position: number): readonly Operation[] {
   return operations.filter(({ returned }) => returned > position).flatMap((operation) =>
     operation.invoked > position ? [operation] : open(operation)
@@ -100,8 +103,8 @@ function open(operation: Operation): readonly Operation[] {
 }
 
 /**
- * What a register may hold before some operations, as far as they can tell: what any of them finds, that without the end that another
- * appends, and so on, or something else. `undefined`: too many.
+ * Lists the initial values that the operations can distinguish: each observed value, those values
+ * without appended suffixes, and one unobserved value. Returns `undefined` if there are too many.
  */
 function initialsOf(operations: readonly Operation[]): readonly Initial[] | undefined {
   const initials = new Set<Initial>([unseen]);
@@ -162,7 +165,7 @@ function withoutNeedless(
   return kept;
 }
 
-/** Changes that nobody can tell to be missing: see `settle()` for why. */
+/** Returns the writes whose removal no operation can observe; see `settle()`. */
 function unseenChanges(operations: readonly Operation[]): readonly Operation[] {
   const sees = operations.some((operation) => refused(operation) || operation.kind === "append");
   if (sees) {

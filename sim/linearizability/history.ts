@@ -9,14 +9,17 @@ import {
 /**
  * One event of a history.
  *
- * `invoke`: a process asks. `ok`: it got its answer. `fail`: it is certain that the operation did not and will not take effect; such
- * operations are left out. `info`: nobody knows, and it may still take effect; the process is never used again (its client goes on
- * under a new process). What never returns is unknown as well.
+ * - `invoke`: a process starts an operation.
+ * - `ok`: the operation succeeded.
+ * - `fail`: it did not and will not take effect, so the checker omits it.
+ * - `info`: its outcome is unknown, and it may still take effect. The client continues as a new
+ *   process.
+ *
+ * An operation that never returns also has an unknown outcome.
  */
 export interface HistoryEvent {
-  /** Who: at most one operation of a process is under way. */
+  /** The calling process, which has at most one operation in progress. */
   readonly process: number;
-  /** What happened. */
   readonly type: "invoke" | "ok" | "fail" | "info";
   /** The operation. */
   readonly f: OperationKind;

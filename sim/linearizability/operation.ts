@@ -1,4 +1,4 @@
-/** What a register holds and operations carry; `null`: nothing. Compared with `Object.is`-like identity, so `1` is not `"1"`. */
+/** A register value, or `null` for none. Compared strictly, so `1` is not `"1"`. */
 export type Value = string | number | null;
 
 /**
@@ -11,8 +11,8 @@ export type Value = string | number | null;
 export type ReadKind = "read" | "leaderRead" | "followerRead" | "leaseRead" | "staleRead";
 
 /**
- * What a client can do to a register. `cas` replaces a value by another if it is the expected one. `append` concatenates text to the
- * value as text, `null` being empty.
+ * The register operations. `cas` is compare-and-set. `append` concatenates strings, treating `null`
+ * as empty.
  */
 export type OperationKind = ReadKind | "write" | "cas" | "append";
 
@@ -33,12 +33,12 @@ export function isRead(kind: OperationKind): kind is ReadKind {
   return kind.endsWith("ead");
 }
 
-/** What an operation is given: nothing (reads, `null`), a value (`write`, `append`), or the expected value and its replacement. */
+/** `null` for a read, a value for `write` and `append`, or a pair for `cas`. */
 export type Argument = Value | readonly [expected: Value, replacement: Value];
 
 /**
- * What an operation answered. Of a read the value; of a `cas` whether it replaced; of an `append` the value that it made, or
- * `undefined` if it did not say; of a `write` `undefined`.
+ * The value read, whether a `cas` succeeded, or the value after an `append`. It is `undefined` for
+ * a `write` and for an `append` that did not report its value.
  */
 export type Result = Value | boolean | undefined;
 
@@ -46,15 +46,13 @@ export type Result = Value | boolean | undefined;
 export interface Operation {
   /** Position of the invocation in the history: unique. */
   readonly id: number;
-  /** Who invoked it. A process has at most one operation at a time. */
+  /** The calling process, which has at most one operation in progress. */
   readonly process: number;
-  /** What it does. */
   readonly kind: OperationKind;
   /** The register. */
   readonly key: string;
-  /** What it was given. */
   readonly argument: Argument;
-  /** What it answered; of no meaning while `returned` is infinite. */
+  /** Meaningless while `returned` is infinite. */
   readonly result: Result;
   /** Position of the invocation in the history. */
   readonly invoked: number;

@@ -4,13 +4,13 @@ import { settle } from "./settle.ts";
 /** Stands for a value that no operation of the key mentions. What is appended to it is such a value again. */
 export const unseen: unique symbol = Symbol("unseen");
 
-/** What a register holds before the first operation. */
+/** A register's value before the first operation. */
 export type Initial = Value | typeof unseen;
 
 /** The interned value that matches nothing. */
 export const UNSEEN = 0;
 
-/** What an operation is to the search. */
+/** The operation codes used by the search. */
 export const Code = Object.freeze(
   {
     /** Needs the state `a`, changes nothing. */
@@ -47,7 +47,7 @@ export interface Problem {
   /** Whether nothing appends: then a value comes from nowhere but the operations that make it. */
   readonly plain: boolean;
   readonly initial: number;
-  /** How many different values there are. */
+  /** Number of distinct values. */
   readonly values: number;
   /** The interned value that appending `text` to `state` makes; −1 if no read allows it. */
   append(state: number, text: number): number;
@@ -150,8 +150,8 @@ function staleChainsOf(operations: readonly Operation[]): readonly Int32Array[] 
 }
 
 /**
- * Where every change is an append, the states of a run are prefixes of one another. So a state is a prefix of the longest text that
- * anybody saw, or longer than it and seen by nobody.
+ * When all writes are appends, each state is a prefix of the next. A state is therefore either a
+ * prefix of the longest observed string, or longer and unobserved.
  */
 function appender(
   operations: readonly Operation[],

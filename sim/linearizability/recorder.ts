@@ -9,7 +9,9 @@ export interface Recording {
   ok(time: number, result?: Result): void;
   /** It certainly did not and will not take effect. */
   fail(time: number): void;
-  /** Nobody knows (timeout, lost leadership): its client goes on as a new process. */
+  /**
+   * Records an unknown outcome (timeout, lost leadership). The client continues as a new process.
+   */
   unknown(time: number): void;
 }
 

@@ -4,15 +4,15 @@ import { Code, type Initial, type Problem, problemOf } from "./problem.ts";
 
 /** Options of {@link searchKey}. */
 export interface SearchOptions {
-  /** What the register holds at the beginning. */
+  /** The register's initial value. */
   readonly initial: Initial;
-  /** How many times an operation may be tried or a configuration looked at before the answer is `unknown`. */
+  /** Maximum operations tried and configurations visited before the result is `unknown`. */
   readonly maxSteps: number;
   /** Whether configurations that were seen are not entered again (Lowe). @default true */
   readonly memoise?: boolean;
 }
 
-/** What {@link searchKey} found. */
+/** The result of {@link searchKey}. */
 export interface SearchResult {
   /** Whether there is an order of the operations that explains every answer; `unknown` when the steps ran out. */
   readonly verdict: "linearizable" | "violation" | "unknown";
@@ -23,17 +23,20 @@ export interface SearchResult {
 }
 
 /**
- * Looks for a linearization of the operations of one key: the search of Wing and Gong (Testing and Verifying Concurrent Objects, 1993),
- * which repeatedly takes an operation that no remaining operation precedes, with the memory of Lowe (Testing for Linearizability,
- * 2017), which never enters the same pair of linearized operations and state twice.
+ * Searches for a linearization of one key's operations. The algorithm of Wing and Gong (Testing and
+ * Verifying Concurrent Objects, 1993) repeatedly picks an operation that no remaining one precedes.
+ * Lowe's memoization (Testing for Linearizability, 2017) avoids revisiting a pair of linearized
+ * operations and state.
  *
- * What precedes the first return that is not yet passed is linearized, and what was invoked after it is not, so a configuration is that
- * return, the state, and one bit for each operation under way. Two rules cut the search without changing its answer: an operation that
- * changes nothing and fits the state is taken at once, and a value that somebody still has to see is not overwritten when nobody is left
- * to make it again.
+ * Operations that precede the first pending response are linearized, and those invoked after it are
+ * not. A configuration is therefore that response, the state, and one bit per concurrent operation.
  *
- * A stale read may come before its invocation, though neither before the same process's previous one nor after its return. Leave stale
- * reads out to judge the others alone.
+ * Two pruning rules preserve the result: a read-only operation that matches the state is taken
+ * immediately, and a value that must still be observed is not overwritten unless a remaining
+ * operation can restore it.
+ *
+ * A stale read may be ordered before its invocation, but not before its process's previous stale
+ * read or after its response. Omit stale reads to check the other operations alone.
  */
 export function searchKey(operations: readonly Operation[], options: SearchOptions): SearchResult {
   return new Search(problemOf(operations, options.initial), options).run();

@@ -2,16 +2,16 @@ import { isRead, type Operation, type Value } from "./operation.ts";
 import type { Initial } from "./problem.ts";
 
 /**
- * Decides operations of unknown outcome where the answers of others do, without changing whether the key is linearizable. Each one
- * left doubles what the search may have to look at.
+ * Resolves unknown outcomes from the results of other operations, without changing whether the key
+ * is linearizable. Each unresolved operation can double the search space.
  *
- * - A read without answer says nothing: left out. So is a change that changes nothing.
- * - A value that nobody saw: the change that would have made it may as well never have happened. In any order that includes it, what
- *   follows it before the next change to see the state is a blind write, so it can be taken out; and without outcome it need not
- *   occur. This holds while nothing appends and no `cas` was refused, which sees any state.
- * - A value that somebody saw and only one operation can have made: that operation took effect, before the first return of who
- *   saw it.
- * - Where something appends the same holds for a text that occurs in no value that was seen.
+ * - A read without a response is dropped, as is a write that changes nothing.
+ * - A write whose value was never observed is dropped: in any order that includes it, a blind write
+ *   follows before the state is next observed. This holds only without appends and failed `cas`
+ *   operations, which observe any state.
+ * - If only one operation can have written an observed value, it took effect before the first
+ *   observer returned.
+ * - With appends, an operation is dropped if its string occurs in no observed value.
  */
 export function settle(given: readonly Operation[], initial: Initial): readonly Operation[] {
   let operations = given.filter(({ kind, argument, returned }) =>

@@ -15,7 +15,6 @@ export class Client {
   closedWith: readonly [code: number, reason: string] | undefined;
   response!: Response;
   onMessage: (data: string | Uint8Array) => void = (data) => this.received.push(data);
-  /** What it was sent and has not read. */
   unreadBytes: number = 0;
   #listener: SocketListener | undefined;
 

@@ -15,7 +15,7 @@ export interface Ledger extends Handlers {
   read(): { readonly entries: readonly Entry[]; readonly clients: readonly unknown[] };
 }
 
-/** What a ledger needs of its process. */
+/** The process that hosts a ledger. */
 export interface LedgerHost {
   sleep(ms: number): Promise<void>;
   wallMs(): number;

@@ -10,7 +10,7 @@ import type { Audit, Subscriber } from "./audit.ts";
 import { Client } from "./client.ts";
 import { type Ledger, type LedgerHost, ledgerOf } from "./ledger.ts";
 
-/** What the users of one world share. */
+/** State shared by all users in a run. */
 export interface SharedState {
   readonly world: ClusterWorld;
   readonly audits: readonly Audit[];

@@ -10,7 +10,7 @@ const MOST_NODES = 20;
 export interface HuntOptions {
   /** The first seed of the first round. */
   readonly from: number;
-  /** How often one starts anew, each time with other seeds. @default {5} */
+  /** Number of independent searches, each with different seeds. @default {5} */
   readonly rounds?: number;
   /**
    * Seeds of one round at most. Whatever changes in the protocol shifts what seeds do, and a hunt must not end in vain by chance: this is
@@ -21,7 +21,7 @@ export interface HuntOptions {
   readonly maxSeeds?: number;
 }
 
-/** How a planted bug was found. */
+/** The result of searching for a planted bug. */
 export interface Caught {
   readonly bug: string;
   /** Seeds that each round took; `undefined`: it was not found. */

@@ -4,7 +4,7 @@ export interface Patch {
   readonly file: string;
   /** Text that occurs there exactly once. */
   readonly search: string;
-  /** What takes its place. */
+  /** The replacement text. */
   readonly replace: string;
 }
 
@@ -12,11 +12,10 @@ export interface Patch {
 export interface PlantedBug {
   /** Its name, kebab-case. */
   readonly name: string;
-  /** What is wrong, one sentence. */
+  /** A one-sentence description of the bug. */
   readonly what: string;
   /** The invariant expected to tell; others may be first. */
   readonly caughtBy: readonly string[];
-  /** How it is planted. */
   readonly patches: readonly Patch[];
 }
 

@@ -19,7 +19,7 @@ export interface JoiningLoopOptions {
   readonly join: (addresses: readonly Address[], ended: (joined: boolean) => void) => void;
 }
 
-/** How a node joins at its start, and goes on looking for missing members: the decisions of `membership/`, without its promises. */
+/** Drives the join and rejoin logic of `membership/` synchronously. */
 export class JoiningLoop {
   readonly #options: JoiningLoopOptions;
   #aloneRounds = 0;

@@ -27,7 +27,6 @@ import { Wakefulness } from "./wakefulness.ts";
 /** As `NodeLimits`. */
 const LEAVE_TIMEOUT_MS = 5_000;
 
-/** What one {@link MemberProcess} is made of. */
 export interface MemberProcessOptions {
   readonly simulation: Simulation;
   readonly network: Network;
@@ -72,7 +71,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   readonly #exchanges: ProcessExchanges;
   readonly #wakefulness: Wakefulness;
 
-  /** Starts the process; it joins nobody yet. */
+  /** Starts the process without joining a cluster. */
   constructor(options: MemberProcessOptions) {
     const { simulation, network, hub, settings } = options;
     this.#options = options;
@@ -161,7 +160,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   get peers(): readonly Peer[] {
     return this.#view.peers;
   }
-  /** What it runs, to be asked by those who watch a protocol. */
+  /** The protocol core, exposed for watchers. */
   get core(): GossipCore {
     return this.#core;
   }

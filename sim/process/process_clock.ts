@@ -3,10 +3,9 @@ import type { Scheduled, Task } from "../../kit/pure/event_heap.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Wakefulness } from "./wakefulness.ts";
 
-/** What a {@link ProcessClock} needs. */
 export interface ProcessClockOptions {
   readonly simulation: Simulation;
-  /** What the clock reads at first. */
+  /** The initial clock reading. */
   readonly startMs: number;
   /** Local milliseconds a real one. */
   readonly rate: number;

@@ -23,7 +23,6 @@ interface Open {
   readonly cancel: () => void;
 }
 
-/** What {@link ProcessExchanges} needs. */
 export interface ProcessExchangesOptions {
   readonly simulation: Simulation;
   readonly network: Network;
@@ -32,9 +31,8 @@ export interface ProcessExchangesOptions {
   readonly clock: Clock;
   readonly wakefulness: Wakefulness;
   readonly core: GossipCore;
-  /** Whose they are. */
   readonly owner: StreamEndpoint & Life;
-  /** Who listens at an address. */
+  /** Returns the listener at an address. */
   readonly listener: (address: Address) => StreamEndpoint | undefined;
   /** Takes what came of them. */
   readonly feed: (input: GossipInput) => void;

@@ -4,15 +4,13 @@ import { DeadlineTimer } from "../../kit/deadline.ts";
 import { ViolationError } from "../violation.ts";
 import type { Wakefulness } from "./wakefulness.ts";
 
-/** How an operation ended. */
 export type Outcome = Extract<GossipEffect, { readonly type: "done" | "failed" }>;
 
-/** What a {@link SteppedCore} needs of its process. */
 export interface SteppedCoreOptions {
   readonly core: GossipCore;
   readonly clock: Clock;
   readonly wakefulness: Wakefulness;
-  /** Whose it is. */
+  /** The node's name. */
   readonly name: string;
   /** Whether the process lives. */
   readonly lives: () => boolean;

@@ -22,7 +22,7 @@ export class Wakefulness {
     this.#woke = woke;
   }
 
-  /** Packets that wait; counted by whoever puts them off. */
+  /** Number of queued packets, maintained by the caller that defers them. */
   waitingPackets = 0;
 
   /** Whether it sleeps. */

@@ -19,7 +19,7 @@ import { suspectedFirst } from "./swim/suspected_first.ts";
 import { viewsGrow } from "./swim/views_grow.ts";
 import { Wiretap } from "./swim/wiretap.ts";
 
-/** How long the faults last, milliseconds, by how fast the protocol reacts. */
+/** Duration of the fault phase for each preset. */
 const RUN_MS: Readonly<Record<SwimPreset, number>> = {
   fast: 90_000,
   lan: 180_000,
@@ -81,8 +81,8 @@ export const swim: Protocol = Object.freeze(
 );
 
 /**
- * After the faults a death takes a probe at the worst local health and a suspicion that nobody confirms; a return takes a rejoin
- * round of each side; what both leave undone takes two push/pulls.
+ * After the faults, detecting a death takes a probe at the worst local health plus an unconfirmed
+ * suspicion. A return takes a rejoin round on each side. Two push/pulls repair the remainder.
  */
 function boundsOf(settings: SwimSettings): Bounds {
   const slowestProbesMs = 3 * settings.awarenessMaxMultiplier * settings.probeIntervalMs;

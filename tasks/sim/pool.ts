@@ -14,15 +14,13 @@ import type { Told } from "./worker.ts";
 export interface DoAllOptions {
   /** Number of threads. @default {one per core} */
   readonly workers?: number;
-  /** Receives the jobs' output, in job order. @default {nobody} */
+  /** Receives the jobs' output, in job order. */
   readonly say?: (line: string) => void;
   /**
    * Jobs with a greater weight start first. By default they start in order.
-   *
-   * @default {in their order}
    */
   readonly weight?: (job: Job) => number;
-  /** Called with each result as soon as its job ends. @default {nobody} */
+  /** Called with each result as soon as its job ends. */
   readonly done?: (job: Job, result: Timed) => void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What happened to each task of a simulated queue, and the guarantees that every start of an attempt must keep.
+ * Records each task's history in a simulated queue, and checks the guarantees at each attempt.
  *
  * @module
  */

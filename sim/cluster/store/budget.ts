@@ -34,9 +34,8 @@ export class Budget implements Workload {
   readonly #losses: Losses;
   /** Acknowledged keys without a TTL. */
   readonly #kept = new Set<string>();
-  /** How often each partition was lost. */
   readonly #lossCounts: number[] = Array(PARTITIONS).fill(0);
-  /** How many bytes each running process may hold. */
+  /** The budget of each running process, in bytes. */
   readonly #running = new Map<Process, number>();
   #serial = 0;
   #isCalm = false;

@@ -3,12 +3,11 @@ import type { RaftEffect } from "../../../raft/core/contract.ts";
 import { ViolationError } from "../../violation.ts";
 import type { Answer, KeyValue } from "./key_value.ts";
 
-/** What became of a command or a read. */
+/** The outcome of a command or a read. */
 export type Reply =
   | { readonly type: "done"; readonly answer: Answer; readonly at: number }
   /** It did not and will not take effect. */
   | { readonly type: "refused"; readonly leader: NodeId | undefined; readonly reason: string }
-  /** Nobody knows. */
   | { readonly type: "unknown" };
 
 type Effect<T extends RaftEffect["type"]> = Extract<RaftEffect, { readonly type: T }>;
@@ -20,12 +19,12 @@ interface Waiting {
 
 interface Reading {
   readonly key: string;
-  /** What was committed anywhere when it was asked for. */
+  /** The global commit index when the read was requested. */
   readonly commit: Index;
   readonly reply: (reply: Reply) => void;
 }
 
-/** Who waits at one life for what becomes of a command or a read. */
+/** The pending proposals and reads of one process. */
 export class Callers {
   readonly #id: NodeId;
   readonly #registers: KeyValue;
@@ -35,19 +34,18 @@ export class Callers {
   readonly #reads = new Map<number, Reading>();
   #ready: { readonly index: Index; readonly reading: Reading }[] = [];
 
-  /** Begins with nobody. */
   constructor(id: NodeId, registers: KeyValue, leader: () => NodeId | undefined) {
     this.#id = id;
     this.#registers = registers;
     this.#leader = leader;
   }
 
-  /** Somebody proposes. */
+  /** Registers a pending proposal. */
   proposes(proposal: number, reply: (reply: Reply) => void): void {
     this.#proposals.set(proposal, reply);
   }
 
-  /** Somebody reads. */
+  /** Registers a pending read. */
   reads(read: number, reading: Reading): void {
     this.#reads.set(read, reading);
   }
@@ -88,7 +86,7 @@ export class Callers {
     this.#reads.delete(read);
   }
 
-  /** An entry was applied. @returns Whether somebody waited there for another one. */
+  /** Handles an applied entry. Returns whether it displaced a pending proposal at its index. */
   applied({ index, term }: Entry, done: { readonly answer: Answer } | undefined): boolean {
     const waiting = this.#waiting.get(index);
     if (waiting === undefined) return false;
@@ -121,7 +119,7 @@ export class Callers {
     }
   }
 
-  /** The process died: nobody knows. */
+  /** Reports an unknown outcome to pending callers after a crash. */
   end(): void {
     for (const reply of this.#proposals.values()) reply({ type: "unknown" });
     for (const { reply } of this.#waiting.values()) reply({ type: "unknown" });

@@ -42,7 +42,7 @@ export class Changes {
   }
 }
 
-/** What a change of the group is, as situations. */
+/** Returns the coverage situations that a configuration change reaches. */
 function changeSituations({ id, isParted, before, after }: AppendedChange): string[] {
   const votes = (config: ClusterConfig, node: NodeId): boolean => config.voters.includes(node);
   const gone = before.voters.filter((node) => !votes(after, node));

@@ -9,10 +9,10 @@ import type { Reply } from "./callers.ts";
 import { slotOf } from "./mail.ts";
 import { numberIn } from "./settings.ts";
 
-/** What a client waits for an answer, milliseconds, before it asks again or gives up. */
+/** Time that a client waits for a response before it retries or gives up. */
 const PATIENCE_MS = 2000;
 const ATTEMPTS = 4;
-/** Who cancels does so within this time. */
+/** Maximum delay between a request and its cancellation. */
 const CANCELLED_WITHIN_US = 30_000;
 
 /** Clients of a group: each asks one thing at a time, and writes down what came of it. */
@@ -44,13 +44,16 @@ export class Clients {
     }
   }
 
-  /** New clients ask one thing each, first of all whoever leads: those who are no members know of nobody, however often they are asked. */
+  /**
+   * Sends one request from each new client, starting at the leader, since non-members cannot
+   * redirect.
+   */
   askOnceMore(): void {
     const slot = this.#group.leader?.slot;
     for (let client = 100; client < 104; client++) this.#ask(client, 1, slot);
   }
 
-  /** Counts what took effect though nobody waited for it any more. */
+  /** Counts the cancelled requests that took effect anyway. */
   countCancelled(): void {
     for (const { operation } of this.#group.ledger.applied) {
       if (this.#cancelled.has(operation)) this.#group.count("cancelled command took effect");

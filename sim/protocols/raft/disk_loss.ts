@@ -43,7 +43,7 @@ export const diskLoss: GroupFault = {
   },
 };
 
-/** What the operator does: the lost member goes, and one with another name comes. */
+/** Replaces the lost member with one of another name, as an operator would. */
 function replaceLost(cluster: Group): void {
   const { leader } = cluster;
   if (leader === undefined || leader.isPaused) return;

@@ -26,7 +26,7 @@ export class Group {
   readonly ledger: Ledger = new Ledger();
   readonly network: Mail;
   readonly machines: readonly Machine[];
-  /** How often what occurred. */
+  /** Occurrences of each situation. */
   readonly situations = new Map<string, number>();
   /** Founding machines: slots 0 and up. */
   readonly founders: number;
@@ -103,12 +103,11 @@ export class Group {
     return this.simulation.now;
   }
 
-  /** Whoever runs. */
   get running(): readonly RaftProcess[] {
     return this.#processes.filter((process) => process !== undefined);
   }
 
-  /** Whoever runs and believes that it leads, of the latest term. */
+  /** The running leader with the highest term. */
   get leader(): RaftProcess | undefined {
     let leader: RaftProcess | undefined;
     for (const process of this.running) {
@@ -118,7 +117,7 @@ export class Group {
     return leader;
   }
 
-  /** Who runs on a machine. */
+  /** Returns the process on a machine. */
   at(slot: number): RaftProcess | undefined {
     return this.#processes[slot];
   }
@@ -203,7 +202,7 @@ export class Group {
     throw new ViolationError("rot-refused", `${machine.id} starts with a damaged log`);
   }
 
-  /** A founder loses its disk, and is started under its old name on an empty one. */
+  /** Restarts an initial voter under its old name on an empty disk. */
   wipe(slot: number): void {
     const machine = this.machines[slot]!;
     this.crash(slot);
@@ -216,15 +215,15 @@ export class Group {
     });
   }
 
-  /** Whoever came with an empty disk is stopped. */
+  /** Stops the wiped node. */
   stopStray(): void {
     this.#stray?.process.kill();
     this.#stray = undefined;
   }
 
   /**
-   * Who runs on the empty disk of a machine. Only as long as it is a member: once it is out, whoever took it out, its name is free, and the
-   * others would tell it of the removal, and with that of the whole log.
+   * Returns the wiped node on a machine, but only while it is a member. After its removal the name
+   * is free, and peers would send it the whole log to announce the removal.
    */
   #strayAt(slot: number): RaftProcess | undefined {
     const stray = this.#stray;
@@ -242,7 +241,10 @@ export class Group {
     });
   }
 
-  /** What leases bear they bear at any time: whose clock is the slowest changes with every few leaders. */
+  /**
+   * Varies clock rates within the lease's drift bound, so the slowest clock changes every few
+   * terms.
+   */
   #wander(drift: number, random: Prng): void {
     this.setRates(drawRates(random, drift, this.machines.length));
     const electionUs = 1000 * numberIn(this.#plan.settings, "electionTimeoutMs");

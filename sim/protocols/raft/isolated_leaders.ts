@@ -3,7 +3,7 @@ import { numberOf } from "../../fault.ts";
 import { type GroupFault, type GroupSite, repeated } from "./group_site.ts";
 import { clockRates } from "./machine_clock.ts";
 
-/** Whoever leads is cut off, and the next one, and the next: it goes on believing that it leads, and is asked. */
+/** Isolates successive leaders, which keep receiving requests while they still act as leader. */
 export const isolatedLeaders: GroupFault = {
   name: "isolatedLeaders",
   weight: 6,
@@ -43,8 +43,9 @@ export const isolatedLeaders: GroupFault = {
 };
 
 /**
- * All that could make a leader read for too long by its lease, as it is cut off: its clock is the slowest there may be and the others' the
- * fastest, one of them campaigns until somebody lets it, now and then at the leader's own wish, and the leader is asked all the while.
+ * Creates the worst case for lease reads on an isolated leader: its clock runs as slowly as allowed
+ * and the others as fast, a peer keeps campaigning (sometimes after a leadership transfer), and
+ * clients keep reading from the old leader.
  */
 function temptLease(site: GroupSite, slot: number, leaseDrift: number): void {
   const { cluster, random, later, electionMs } = site;

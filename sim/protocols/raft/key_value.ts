@@ -7,7 +7,7 @@ import {
 
 /** A command of a session. */
 export interface Command {
-  /** Whose session. */
+  /** Identifies the client session. */
   readonly client: number;
   /** Its number within the session: a command may come twice. */
   readonly sequence: number;
@@ -18,7 +18,7 @@ export interface Command {
   readonly argument: Argument;
 }
 
-/** What a command answered: whether it replaced, or what it made. */
+/** A command's result: whether a compare-and-set succeeded, or the new value. */
 export type Answer = string | boolean | null;
 
 interface Session {

@@ -97,8 +97,6 @@ export class Ledger {
 
   /**
    * State Machine Safety: all nodes commit the same entry at an index. Returns whether it is new.
-   *
-   * @returns Whether nobody knew.
    */
   commits(node: NodeId, entry: Entry, inTerm: Term): boolean {
     const { index, term } = entry;

@@ -10,7 +10,10 @@ import type {
 } from "../../../raft/core/entry.ts";
 import type { Recovered } from "../../../raft/core/contract.ts";
 
-/** What a log means after some writes: one of those that were issued, one of those that are durable. Shares entries with the core. */
+/**
+ * An in-memory model of a log, kept for both issued and durable writes. Shares entries with the
+ * core.
+ */
 export class LogModel {
   /** Term, vote, commit. */
   hard: HardState;
@@ -101,7 +104,9 @@ export class LogModel {
     return copy;
   }
 
-  /** What tells two logs apart, but for what compaction may leave or take, and the commit index, which is a hint. */
+  /**
+   * A fingerprint of the log that ignores compaction and the commit index, which is only a hint.
+   */
   get signature(): string {
     const { term, votedFor } = this.hard;
     return [term, votedFor ?? "–", this.last, this.lastTerm].join(" ");

@@ -17,14 +17,14 @@ export interface StoredSnapshot {
   readonly state: string;
 }
 
-/** What a node keeps when its process dies. */
+/** The state that survives a process crash. */
 export interface Machine {
   readonly id: NodeId;
   readonly slot: number;
   readonly disk: SimDisk;
   /** Oldest first. */
   snapshots: StoredSnapshot[];
-  /** What was promised to be on the disk; `undefined` before the first start. */
+  /** The log acknowledged as durable, or `undefined` before the first start. */
   durable: LogModel | undefined;
   /** Where its log was cut, the last times. */
   readonly cuts: { readonly atUs: number; readonly from: Index }[];
@@ -33,14 +33,14 @@ export interface Machine {
   lives: number;
   /** Which disk it is. A wiped machine comes with another one. */
   readonly storage: string;
-  /** What it knows of the disks of others, durably. */
+  /** The persisted storage identities of its peers. */
   readonly storages: MemberStorages;
   /** Why it does not start any more: its disk is damaged, or gone. */
   lost: "rotten" | "wiped" | undefined;
-  /** What its election timeout and its heartbeats are multiplied by. */
+  /** Multipliers of the election timeout and heartbeat interval. */
   timing: { readonly election: number; readonly heartbeat: number };
   readonly clock: MachineClock;
-  /** What a step of its process takes, microseconds; 0: no time. */
+  /** Processing time of one step. */
   stepUs: number;
   /** Times of the disk, microseconds. */
   readonly diskUs: { write: number; sync: number; readonly usualSync: number };
@@ -55,7 +55,7 @@ export function noteCut({ cuts }: Machine, cut: Machine["cuts"][number]): void {
   if (cuts.length > CUTS) cuts.shift();
 }
 
-/** What a process asks of the world. */
+/** The services that the simulation provides to a process. */
 export interface Surroundings {
   readonly simulation: Simulation;
   readonly ledger: Ledger;

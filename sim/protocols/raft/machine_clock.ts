@@ -17,7 +17,7 @@ export class MachineClock {
     return this.#rate;
   }
 
-  /** What it shows, milliseconds. */
+  /** Returns the local clock reading. */
   localMs(nowUs: number): number {
     return this.#localMs + (nowUs - this.#atUs) / 1000 * this.#rate;
   }
@@ -36,7 +36,7 @@ export class MachineClock {
 }
 
 /**
- * How fast the clocks of a run may go. Where leases are read by, as differently as leases bear; elsewhere a fifth faster or slower.
+ * The permitted clock rates: within the drift bound with lease reads, and within 20 % otherwise.
  *
  * @param leaseDrift By how much clocks may run apart; `undefined` without leases.
  * @returns The rate of a clock, by the share of what is possible, from -1 to 1, that it is off.

@@ -26,11 +26,11 @@ export interface Sent {
   readonly lives: readonly [string, string | undefined];
 }
 
-/** Who is there. */
+/** Looks up message recipients. */
 export interface Addressees {
-  /** Who runs on a machine as what it is. */
+  /** Returns the legitimate process on a machine. */
   readonly at: (slot: number) => RaftProcess | undefined;
-  /** Who answers to its name. */
+  /** Returns the process that receives messages for the machine's name. */
   readonly hears: (slot: number) => RaftProcess | undefined;
   readonly count: (situation: string) => void;
 }
@@ -125,7 +125,7 @@ export class Mail {
     if (fate.echoUs > 0) this.#deliver(packet, fate.echoUs);
   }
 
-  /** How late an answer is, where answers are at times; 0: not at all. */
+  /** Returns the extra delay of a response, or 0 for none. */
   #lateUs({ type }: Message): number {
     const percent = this.#latePercent;
     if (percent === 0 || (type !== "heartbeatReply" && type !== "appendReply")) return 0;
@@ -146,7 +146,7 @@ export class Mail {
     else if (this.#hoarding() < 0.2) hoard[between(this.#hoarding, 0, HOARD - 1)] = packet;
   }
 
-  /** What was sent is heard once more. */
+  /** Redelivers an earlier packet. */
   repeat(packet: Sent): void {
     this.#arrives(packet);
   }

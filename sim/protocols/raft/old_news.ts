@@ -3,7 +3,7 @@ import { numberOf } from "../../fault.ts";
 import { type GroupFault, repeated } from "./group_site.ts";
 import { isolatedLeaders } from "./isolated_leaders.ts";
 
-/** What was sent at any time while it lasts is heard again at any later time, by whoever has the name of the receiver then. */
+/** Records messages and replays them later to the node that then has the recipient's name. */
 export const oldMessages: GroupFault = {
   name: "oldMessages",
   weight: 3,

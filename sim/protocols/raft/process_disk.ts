@@ -12,7 +12,7 @@ import type { Machine, StoredSnapshot, Surroundings } from "./machine.ts";
 type LogEffects = ReturnType<LogOnDisk["step"]>;
 type Lane = LogOnDisk["lanes"][number];
 
-/** What the disk of a process asks of the process. */
+/** Callbacks from a disk to its process. */
 export interface DiskOwner {
   /** Whether it has died. */
   readonly isDead: boolean;
@@ -26,7 +26,7 @@ export interface DiskOwner {
   readonly act: (effect: RaftEffect) => void;
   /** A write, and all that stood behind it, is done. */
   readonly persisted: (token: number) => void;
-  /** The disk failed for good. */
+  /** Called when the disk has failed permanently. */
   readonly poisoned: () => void;
 }
 
@@ -41,18 +41,18 @@ export function walOptionsOf({ slot }: Machine, segmentBytes: number): WalOption
  * promised to last.
  */
 export class ProcessDisk {
-  /** What a start found. */
+  /** The state recovered at startup. */
   readonly recovered: Recovered;
-  /** What was written. */
+  /** The log including all issued writes. */
   readonly issued: LogModel;
-  /** What of it is on the disk. */
+  /** The durable part of the log. */
   readonly durable: LogModel;
   readonly #machine: Machine;
   readonly #world: Surroundings;
   readonly #owner: DiskOwner;
   readonly #log: LogOnDisk;
   readonly #writes: { readonly effect: Persist; readonly then: RaftEffect[] }[] = [];
-  /** Answered, but nobody asked for their durability. */
+  /** Completed writes that did not require a sync. */
   #unsynced: Persist[] = [];
   readonly #lanes = new Set<Lane>();
   /** Those who send a snapshot that is not kept yet. */
@@ -141,7 +141,7 @@ export class ProcessDisk {
     machine.snapshots = all.slice(Math.max(0, named - 2));
   }
 
-  /** What the disk holds: all that was promised, and of the rest a beginning. */
+  /** Recovers the log, which must contain all durable writes and a prefix of the others. */
   #recover(): Recovered {
     const machine = this.#machine;
     const { opened, unmarked } = this.#log.recovery;

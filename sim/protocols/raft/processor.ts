@@ -5,10 +5,9 @@ const BACKLOG = 2000;
 /** So many inputs that wait for a slow process are more than it keeps up with. */
 const BEHIND = 10;
 
-/** What a {@link Processor} needs. */
 export interface ProcessorOptions<Sight> {
   readonly machine: { readonly stepUs: number };
-  /** What there is to see now. */
+  /** Captures the current state. */
   readonly look: () => Sight;
   readonly simulation: Simulation;
   /** Counts a situation. */
@@ -34,7 +33,7 @@ export class Processor<Sight> {
     return this.#isPaused;
   }
 
-  /** What there was to see when the current task began. */
+  /** The state captured when the current task began. */
   get sight(): Sight {
     return this.#sight ?? this.#options.look();
   }

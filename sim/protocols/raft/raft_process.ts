@@ -88,17 +88,17 @@ export class RaftProcess implements WatchedLife {
     this.#disk.perform();
   }
 
-  /** What it has written. */
+  /** The log including all issued writes. */
   get issued(): LogModel {
     return this.#disk.issued;
   }
 
-  /** What of it is on its disk. */
+  /** The durable part of the log. */
   get durable(): LogModel {
     return this.#disk.durable;
   }
 
-  /** What the core says of itself. A copy, made once a step. */
+  /** The core's status, copied once per step. */
   get status(): RaftStatus {
     return this.#status ??= this.#core.status;
   }
@@ -237,7 +237,9 @@ export class RaftProcess implements WatchedLife {
     simulation.at(simulation.now + Math.ceil(us), () => this.#processor.enter(task));
   }
 
-  /** What a step causes comes after its last effect: writes begin in the order of their tokens. */
+  /**
+   * Defers work triggered by a step until after its last effect, so writes start in token order.
+   */
   #run(task: () => void): void {
     this.#tasks.push(task);
     if (this.#isRunning) return;

@@ -53,7 +53,7 @@ export function rot(machine: Machine, segmentBytes: number, random: Prng): boole
   return false;
 }
 
-/** What a log recovers; `undefined`: it refuses to. */
+/** Returns the recovered state, or `undefined` if the log refuses to open. */
 function recovered(
   disk: SimDisk,
   { snapshots }: Machine,

@@ -1,4 +1,4 @@
-/** What must occur in a campaign of Raft. */
+/** The situations that a Raft campaign must reach. */
 export const RAFT_SITUATIONS: readonly string[] = Object.freeze([
   "crash",
   "leader crash",

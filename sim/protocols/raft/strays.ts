@@ -9,12 +9,12 @@ import type { Machine, Surroundings } from "./machine.ts";
 import { RaftProcess } from "./raft_process.ts";
 import { Rules } from "./rules.ts";
 
-/** The entry that a group of these founders begins with. */
+/** Returns the bootstrap entry for the given initial voters. */
 export function foundingEntry(founders: readonly NodeId[]): Entry {
   return bootstrapState(founders.map((id) => ({ id, address: `${id}:1` }))).entries[0]!;
 }
 
-/** What a machine knows of the disks of others: nothing yet. */
+/** Creates an empty table of peer storage identities. */
 export function storagesAmong(config: ClusterConfig): MemberStorages {
   return new MemberStorages({
     known: [],
@@ -26,8 +26,9 @@ export function storagesAmong(config: ClusterConfig): MemberStorages {
 }
 
 /**
- * A founder whose disk is gone, started under its old name on an empty one, with the settings that it was founded with: it has forgotten its
- * votes and what it acknowledged. It is nobody's member: what it does is held against a ledger of its own.
+ * An initial voter restarted on an empty disk with its original name and bootstrap settings. It has
+ * lost its votes and acknowledged entries, so it is not a valid member and is checked against a
+ * separate ledger.
  */
 export class Stray {
   readonly process: RaftProcess;

@@ -2,10 +2,10 @@ import type { MemberProcess } from "../../process/member_process.ts";
 import type { Life } from "../../observation.ts";
 import { coreOf } from "./core_of.ts";
 
-/** What a program wrote through one life, as a plain map. */
+/** The application's writes to each process. */
 const written = new WeakMap<Life, Map<string, string>>();
 
-/** What the keys of a life have to be. */
+/** Returns the expected keys of a process. */
 export function ledgerOf(life: Life): ReadonlyMap<string, string> {
   return written.get(life) ?? NOTHING;
 }

@@ -2,7 +2,7 @@ import type { GossipEffect } from "../../../gossip/strategy.ts";
 import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/state/model.ts";
 import type { Life, Watcher } from "../../observation.ts";
 
-/** Who had which generation of which name: mostly one life, which then is the truth about it. */
+/** Maps each name and generation to its processes. Usually there is one, which is authoritative. */
 export class Owners implements Watcher {
   /** By cluster, name and generation. */
   readonly #owners = new Map<string, Map<string, Map<number, Set<Life>>>>();

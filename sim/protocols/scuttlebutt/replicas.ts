@@ -14,7 +14,7 @@ import type { Owners } from "./owners.ts";
 /** Below so many records a process is looked at after each step, with more after every so many. */
 const RECORDS_PER_STEP = 16;
 
-/** What the events that one life emitted tell of another node. */
+/** A peer's state, reconstructed from the events that one process emitted. */
 interface Replica {
   readonly generation: number;
   version: number;
@@ -26,7 +26,6 @@ interface Replica {
   readonly keys: Map<string, string>;
 }
 
-/** What {@link Replicas} works on. */
 export interface ReplicasOptions {
   readonly facts: Facts;
   readonly owners: Owners;
@@ -34,8 +33,8 @@ export interface ReplicasOptions {
 }
 
 /**
- * What each life holds of the others, against the truth of the owner and against the events that it emitted. Four invariants: `prefix`,
- * `versions-grow`, `events-replay` and `no-ghosts`.
+ * Compares each process's replicas with their owners and with the events that it emitted. Checks
+ * `prefix`, `versions-grow`, `events-replay` and `no-ghosts`.
  */
 export class Replicas implements Watcher {
   readonly #options: ReplicasOptions;

@@ -8,7 +8,7 @@ import type { SituationCounter } from "../../campaign/situations.ts";
 import { coreOf } from "./core_of.ts";
 import type { Listener } from "./wiretap.ts";
 
-/** What must happen in a campaign of Scuttlebutt, besides what must in any. */
+/** The additional situations that a Scuttlebutt campaign must reach. */
 export const SCUTTLEBUTT_SITUATIONS: readonly string[] = Object.freeze([
   "node down, then up again",
   "node removed after its expiry",

@@ -15,7 +15,7 @@ const EVERY = 4;
 const SHORT = 2048;
 const LONG_EVERY = 16;
 
-/** What a {@link Wiretap} tells of all that is said. */
+/** Receives the messages that a {@link Wiretap} decodes. */
 export interface Listener {
   /** A packet, as its sender means it. */
   packet?(said: Said, packet: Packet): void;

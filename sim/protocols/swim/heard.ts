@@ -4,7 +4,7 @@ import { decodeMessage } from "../../../gossip/swim/wire/messages_codec.ts";
 
 /** Slots: a power of two. Two messages of one slot push each other out. */
 const SLOTS = 8192;
-/** What news is told in; the rest is said once. */
+/** The message types that are retransmitted as gossip. Others are sent once. */
 const NEWS: ReadonlySet<number> = new Set([
   MessageType.alive,
   MessageType.suspect,

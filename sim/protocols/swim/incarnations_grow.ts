@@ -17,8 +17,8 @@ interface Highest {
 }
 
 /**
- * Only a node itself raises its incarnation, and it never goes back: whoever else names an incarnation of a (name, generation) names
- * one that the node announced.
+ * Only a node itself raises its incarnation, and it never decreases. Peers report only incarnations
+ * that the node announced for that name and generation.
  */
 export function incarnationsGrow({ tap, settings }: Tapped): Watcher {
   const issued = new Map<Life, Map<number, Issued>>();

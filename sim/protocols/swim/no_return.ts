@@ -5,12 +5,12 @@ import { gained, lost } from "../../view_change.ts";
 import { ofEachName } from "./of_each_name.ts";
 import { ViolationError } from "../../violation.ts";
 
-/** How long an answer of a node that was alive may travel, through sleepers and slow networks. */
+/** Maximum delay of a response, allowing for paused processes and slow networks. */
 const GRACE_MS = 90_000;
 
 const UNSAID = -1;
 
-/** What one life believes of a name, and since when it does without it. */
+/** One process's view of a peer, and the time at which it removed that peer. */
 interface Belief {
   /** As it said last; {@link UNSAID}: nothing yet. */
   generation: number;
@@ -23,9 +23,9 @@ interface Belief {
 }
 
 /**
- * A life that somebody holds to be dead or gone is not believed alive by the same one again at the same generation and an incarnation
- * that was known, however late or from whomever the news comes: never while its record is held, then only after it was heard itself, and
- * not at all once it is over.
+ * A stale update must not revive a dead or departed peer at a known generation and incarnation.
+ * Revival is forbidden while the record is kept, requires direct contact after that, and is
+ * forbidden once the peer's process has ended.
  */
 export function noReturn({ facts, tap, settings }: Tapped): Watcher {
   const { gossipToTheDeadMs, collectedMemoryMs } = settings;

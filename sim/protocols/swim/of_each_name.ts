@@ -1,6 +1,6 @@
 import type { Life } from "../../observation.ts";
 
-/** What is remembered of each name, for each life. A message is about many names, and all of it is of one life: that is found once. */
+/** Creates a map by peer name for each process, so a message needs only one process lookup. */
 export function ofEachName<T>(): (life: Life) => Map<string, T> {
   const ofLives = new WeakMap<Life, Map<string, T>>();
   let whose: Life | undefined;

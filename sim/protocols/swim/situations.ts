@@ -4,7 +4,7 @@ import type { Life, Packet, Watcher } from "../../observation.ts";
 import type { SituationCounter } from "../../campaign/situations.ts";
 import type { Wiretap } from "./wiretap.ts";
 
-/** What must happen in a campaign of SWIM, besides what must in any. */
+/** The additional situations that a SWIM campaign must reach. */
 export const SWIM_SITUATIONS: readonly string[] = Object.freeze([
   "refutation",
   "refutation during a partition",

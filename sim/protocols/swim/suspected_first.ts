@@ -5,12 +5,12 @@ import type { Tapped } from "./tapped.ts";
 
 /** Broadcasts among which a suspicion may wait for its turn until it is a death. */
 const CROWD = 50;
-/** What a verdict may be late besides, milliseconds. */
+/** Extra delay allowed before a node is declared dead. */
 const GRACE_MS = 10_000;
 
 /**
- * Nobody declares a node dead, by its own verdict, at an incarnation at which nobody suspected it: a suspicion that was refuted is over
- * (SWIM §4.2). Who slept in between may not have come to say what it suspected.
+ * A node is declared dead only at an incarnation at which it was suspected, because a refutation
+ * ends a suspicion (SWIM §4.2). A process that paused meanwhile may not have sent its suspicion.
  */
 export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
   const suspected = new Map<string, number>();

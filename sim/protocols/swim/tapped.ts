@@ -2,12 +2,10 @@ import type { SwimSettings } from "../../../gossip/swim/options.ts";
 import type { Facts } from "../../observation.ts";
 import type { Wiretap } from "./wiretap.ts";
 
-/** What an invariant of SWIM's messages may know. */
+/** The inputs of an invariant that inspects SWIM messages. */
 export interface Tapped {
   /** The truth. */
   readonly facts: Facts;
-  /** What is said. */
   readonly tap: Wiretap;
-  /** How the nodes are set. */
   readonly settings: SwimSettings;
 }

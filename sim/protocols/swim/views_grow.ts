@@ -19,7 +19,7 @@ function forget(entry: Entry): void {
   entry.incarnation = 0;
 }
 
-/** What one life holds of a name never goes back: neither the generation of a record nor, within one, the incarnation. */
+/** A member record's generation never decreases, nor does its incarnation within a generation. */
 export function viewsGrow({ tap, settings }: Tapped): Watcher {
   const viewOf = ofEachName<Entry>();
   const hold = (

@@ -11,7 +11,7 @@ import { StreamCodec } from "../../../gossip/swim/wire/stream.ts";
 import type { Message, Packet } from "../../observation.ts";
 import { HeardBefore } from "./heard.ts";
 
-/** What a checksum costs: its type byte and four more. */
+/** Checksum overhead: one type byte and four CRC bytes. */
 const CRC_BYTES = 5;
 
 interface Codecs {

@@ -6,7 +6,7 @@ import { keyWrites } from "./key_writes.ts";
 import { largeValues } from "./large_values.ts";
 import { tombstones } from "./tombstones.ts";
 
-/** What may befall Scuttlebutt: what befalls any protocol, and what its owners write. A new one goes to the end. */
+/** The common faults plus Scuttlebutt's write workloads. Add new ones at the end. */
 export const scuttlebuttFaults: readonly Fault[] = Object.freeze([
   ...faults,
   keyWrites,
