@@ -1,5 +1,5 @@
 /**
- * Handing committed entries to the state machine, a page at a time.
+ * Delivers committed entries to the state machine, one page at a time.
  *
  * @module
  */
@@ -9,8 +9,8 @@ import type { RaftState } from "./state.ts";
 const entryOverheadBytes = 16;
 
 /**
- * Hands out what is committed and durable here (L14), unless a snapshot is being restored (S6) or enough is being applied: a
- * durable state machine never is ahead of its log, and a slow one does not fill the memory.
+ * Emits committed, locally durable entries, so a durable state machine is never ahead of its log.
+ * Pauses during a snapshot restore, and at `maxApplyingBytes` to bound memory.
  */
 export function handOut(s: RaftState): void {
   if (s.restoring !== undefined) return;
@@ -37,7 +37,7 @@ export function handOut(s: RaftState): void {
   s.outbox.push({ type: "apply", entries: s.log.range(first, last) });
 }
 
-/** The state machine holds all up to `index`. */
+/** Records that the state machine has applied all entries through `index`. */
 export function applied(s: RaftState, index: Index): void {
   if (index > s.applying || s.restoring !== undefined) return;
   if (index > s.applied) s.applied = index;
@@ -45,7 +45,7 @@ export function applied(s: RaftState, index: Index): void {
   for (; count < s.pages.length && s.pages[count]!.last <= index; count++) {
     const page = s.pages[count]!;
     s.applyingBytes -= page.bytes;
-    // Entries of former reigns were not counted in: the sum saturates (L11).
+    // Entries from earlier terms were never counted, so clamp at zero.
     s.uncommittedBytes = Math.max(0, s.uncommittedBytes - page.commandBytes);
   }
   if (count === 1) s.pages.shift();

@@ -2,20 +2,20 @@ import type { Recovered } from "./contract.ts";
 import { encodeConfig, frozenConfig } from "./group/config.ts";
 import type { NodeId, SnapshotMeta } from "./entry.ts";
 
-/** Who begins a group. */
+/** An initial member of a Raft group. */
 export interface BootstrapMember {
-  /** Its name. */
+  /** The node ID. */
   readonly id: NodeId;
-  /** Where it is reached. */
+  /** The network address. */
   readonly address: string;
-  /** Whether it begins with a vote. @default {true} */
+  /** Whether the member starts as a voter. @default {true} */
   readonly voter?: boolean;
 }
 
 /**
- * The state that every founding member of a group starts with: its configuration as the entry at index 1 of term 1, committed.
- * The same on all of them, in whatever order the members are given (C13). To be used only where nothing is stored yet; who
- * joins later starts with {@link blankState}.
+ * Returns the state of every initial member: the configuration as a committed entry at index 1,
+ * term 1. The order of `members` does not affect the result. Use it only with empty storage; nodes
+ * that join later start with {@link blankState}.
  *
  * @example Usage
  * ```ts
@@ -27,10 +27,10 @@ export interface BootstrapMember {
  * assertEquals(a, b);
  * ```
  *
- * @throws {TypeError} When names are doubled or malformed, or nobody has a vote.
+ * @throws {TypeError} When an ID is duplicated or malformed, or there is no voter.
  */
 export function bootstrapState(members: Iterable<BootstrapMember>): Recovered {
-  const data = encodeConfig(foundingConfig(members));
+  const data = encodeConfig(initialConfig(members));
   return {
     hardState: { term: 1, votedFor: undefined, commit: 1 },
     snapshot: undefined,
@@ -39,8 +39,8 @@ export function bootstrapState(members: Iterable<BootstrapMember>): Recovered {
 }
 
 /**
- * The state of founding members whose state machines already hold `snapshot`'s state, such as an import or a rescue. Each must
- * have the same one under the same meta, at an index of 1 or more.
+ * Returns the state of initial members whose state machines already contain `snapshot`, as after an
+ * import or disaster recovery. All need the same snapshot and metadata, at index 1 or higher.
  *
  * @throws {TypeError} As {@link bootstrapState}.
  */
@@ -51,12 +51,12 @@ export function bootstrapFromSnapshot(
   const { index, term, id } = snapshot;
   return {
     hardState: { term, votedFor: undefined, commit: index },
-    snapshot: { index, term, id, config: foundingConfig(members), configIndex: 0 },
+    snapshot: { index, term, id, config: initialConfig(members), configIndex: 0 },
     entries: [],
   };
 }
 
-/** The state of a node that waits to be taken into a group: it cannot elect itself. */
+/** Returns the state of a node waiting to be added to a group. It cannot elect itself. */
 export function blankState(): Recovered {
   return {
     hardState: { term: 0, votedFor: undefined, commit: 0 },
@@ -65,7 +65,7 @@ export function blankState(): Recovered {
   };
 }
 
-function foundingConfig(members: Iterable<BootstrapMember>): SnapshotMeta["config"] {
+function initialConfig(members: Iterable<BootstrapMember>): SnapshotMeta["config"] {
   const sorted = [...members].sort((a, b) => a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
   if (!sorted.some(({ voter = true }) => voter)) {
     throw new TypeError("Cannot found a group as somebody must have a vote");

@@ -1,14 +1,15 @@
 /**
- * The contract between the core of Raft and what drives it.
+ * The contract between the Raft core and its driver.
  *
- * The core is a pure state machine: {@link RaftInput} and an instant in, {@link RaftEffect}s out. It holds the whole log that is not yet
- * compacted in memory, so it reads nothing; what it writes are `persist` effects.
+ * The core is a pure state machine that maps a {@link RaftInput} and a timestamp to
+ * {@link RaftEffect}s. It keeps the uncompacted log in memory, so it never reads storage. It writes
+ * through `persist` effects.
  *
- * **Order is the safety contract.** Within one step's effects, nothing that stands after a `persist` may begin before that `persist`, and
- * every earlier one, is durable. What stands before it may overlap the write: a leader replicates in parallel with its own disk. Effects of
- * a later step do not wait for a `persist` of an earlier one, unless a `persist` stands before them in their own step:
- * heartbeats never wait for a disk. Writes are durable in the order of their tokens, and are acknowledged in that order with
- * `persisted`.
+ * **Safety depends on effect order.** Within a step, an effect after a `persist` must wait until
+ * that write and all earlier ones are durable. Effects before it may overlap the write, so a leader
+ * replicates in parallel with its disk. Effects of a later step wait only if a `persist` precedes
+ * them in that step, so heartbeats never wait for the disk. Writes become durable, and are
+ * acknowledged with `persisted`, in token order.
  *
  * @module
  */
@@ -23,13 +24,13 @@ import type {
 } from "./entry.ts";
 import type { Message, SnapshotMessage } from "./message.ts";
 
-/** One wish in a change of the configuration. */
+/** One operation in a configuration change. */
 export type MemberChange =
-  /** Gives a vote to a new member or to a learner; an address replaces the known one. */
+  /** Adds a voter or promotes a learner. The address replaces any previous one. */
   | { readonly type: "addVoter"; readonly id: NodeId; readonly address: string }
-  /** Adds a member without a vote, or takes a voter's vote. */
+  /** Adds a learner or demotes a voter. */
   | { readonly type: "addLearner"; readonly id: NodeId; readonly address: string }
-  /** Takes a member out. Taking out who is not in changes nothing. */
+  /** Removes a member. Removing a non-member has no effect. */
   | { readonly type: "remove"; readonly id: NodeId };
 
 /** A change of the configuration. */
@@ -46,11 +47,11 @@ export type ConfigChange =
   /** Ends a joint phase. */
   | { readonly type: "leaveJoint" };
 
-/** What a core is told. Tokens are numbers of the caller's, unique while pending. */
+/** An input to the core. The caller chooses request IDs, which must be unique while pending. */
 export type RaftInput =
-  /** The instant is at or after {@link RaftCoreContract.deadline}. Before it, a no-op. */
+  /** Signals that {@link RaftCoreContract.deadline} has been reached. A no-op before then. */
   | { readonly type: "timeout" }
-  /** A member said something; `snapshot` messages come as `snapshotReceived` instead. */
+  /** A message from a peer. `snapshot` messages arrive as `snapshotReceived` instead. */
   | { readonly type: "message"; readonly message: Message }
   /** Appends commands, in order, as one batch. Answered by `proposed` or `rejected`. */
   | {
@@ -60,7 +61,10 @@ export type RaftInput =
     /** @deprecated Accepted, without effect. */
     readonly askers?: readonly NodeId[];
   }
-  /** Changes the group. With `expectedConfigIndex` only if the latest config stands there. Answered by `proposed` or `rejected`. */
+  /**
+   * Changes the configuration, provided that the latest one is at `expectedConfigIndex` if that is
+   * set. Results in `proposed` or `rejected`.
+   */
   | {
     readonly type: "changeConfig";
     readonly proposal: number;
@@ -76,7 +80,7 @@ export type RaftInput =
   | { readonly type: "transferLeadership"; readonly to?: NodeId }
   /** Begins an election now, as if the election timeout had passed. */
   | { readonly type: "campaign" }
-  /** A failure detector says that the leader is gone: lets pre-votes be granted early. */
+  /** A failure detector reports the leader as down, so pre-votes may be granted early. */
   | { readonly type: "forgetLeader" }
   /** A `persist` and all before it are durable. */
   | { readonly type: "persisted"; readonly token: number }
@@ -86,14 +90,14 @@ export type RaftInput =
   | { readonly type: "snapshotReceived"; readonly message: SnapshotMessage }
   /** The state machine was replaced by the snapshot of a `restore`. */
   | { readonly type: "restored"; readonly index: Index }
-  /** A snapshot of the own state machine is durable in the store. */
+  /** A snapshot of the local state machine is durable in the store. */
   | { readonly type: "snapshotTaken"; readonly meta: SnapshotMeta }
   /** The transport could not reach a member. */
   | { readonly type: "unreachable"; readonly node: NodeId }
-  /** Sending a snapshot ended; `ok` only when the receiver has taken all of it. */
+  /** A snapshot transfer ended. `ok` means that the receiver accepted all of it. */
   | { readonly type: "snapshotSent"; readonly node: NodeId; readonly ok: boolean };
 
-/** Why a proposal was not appended: nothing happened, and nothing will. */
+/** The reason a proposal was not appended. A rejected proposal never takes effect. */
 export type RejectReason =
   | "notLeader"
   | "transferring"
@@ -112,14 +116,15 @@ export type RejectReason =
 /** Roles of §5. A `preCandidate` asks whether it would win, without a new term. */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** What the core asks of the world, in this order. */
+/** An action that the driver must perform, in order. */
 export type RaftEffect =
   /** Send; loss is fine. `append`s to one member may be merged or dropped, never reordered on purpose. */
   | { readonly type: "send"; readonly message: Message }
   /**
-   * Write, as one atom, in this order: drop the log at and after `truncateFrom`; append `entries`; set `hardState`; mark
-   * `snapshot`, which with `resetLog` replaces the whole log. With none of them a barrier for earlier ones. `sync: false`:
-   * durability not required (only the commit hint changed). Answer with `persisted` all the same.
+   * Write atomically, in this order: truncate the log from `truncateFrom`, append `entries`, set
+   * `hardState`, and record `snapshot`, which replaces the log if `resetLog` is set. An empty write
+   * is a barrier for earlier ones. `sync: false` means that only the commit hint changed and
+   * durability is not required. Always respond with `persisted`.
    */
   | {
     readonly type: "persist";
@@ -144,7 +149,10 @@ export type RaftEffect =
   }
   /** The log up to and including `through` is no longer needed on disk. */
   | { readonly type: "compact"; readonly through: Index }
-  /** The commands of a proposal stand at `firstIndex` and after, in `term`. Committed only once applied there in that term. */
+  /**
+   * The commands were appended from `firstIndex` in `term`. The proposal succeeds only once those
+   * indexes are applied with that term.
+   */
   | {
     readonly type: "proposed";
     readonly proposal: number;
@@ -161,7 +169,7 @@ export type RaftEffect =
   }
   /** Serve the read once applied reaches `index`. */
   | { readonly type: "readReady"; readonly read: number; readonly index: Index }
-  /** The read can be asked again: leadership moved, or too many wait. */
+  /** The read may be retried: leadership changed, or too many reads are pending. */
   | {
     readonly type: "readFailed";
     readonly read: number;
@@ -174,38 +182,38 @@ export type RaftEffect =
     readonly term: Term;
     readonly leader: NodeId | undefined;
   }
-  /** Another configuration is in force (on append, C-rules), or the one in force became committed, or was rolled back. */
+  /** A configuration took effect (on append), was committed, or was rolled back. */
   | {
     readonly type: "config";
     readonly config: ClusterConfig;
     readonly index: Index;
     readonly committed: boolean;
   }
-  /** A transfer ended: `ok` when another leads. */
+  /** A leadership transfer ended. `ok` means that another node is the leader. */
   | {
     readonly type: "transferEnded";
     readonly ok: boolean;
     readonly reason: "" | "timeout" | "notLeader" | "noTarget" | "replaced" | "steppedDown";
   }
-  /** Something a peer sent was refused; no state changed. */
+  /** A peer's message was rejected without changing state. */
   | { readonly type: "refused"; readonly reason: string; readonly detail: string }
-  /** The state contradicts itself (a conflict at or below the commit index): stop the node, tell a human. */
+  /** A log conflict at or below the commit index. Stop the node and alert an operator. */
   | { readonly type: "halt"; readonly detail: string };
 
-/** What a store gave back at start. */
+/** The state recovered from storage at startup. */
 export interface Recovered {
   /** Term, vote and commit index. */
   readonly hardState: HardState;
   /** The latest snapshot that the log connects to. */
   readonly snapshot: SnapshotMeta | undefined;
-  /** Contiguous; the first stands at most one after the snapshot. */
+  /** Contiguous entries, starting no later than the index after the snapshot. */
   readonly entries: readonly Entry[];
 }
 
-/** What every implementation of the core offers its driver. */
+/** The interface between a core and its driver. */
 export interface RaftCoreContract {
   /** Instant, in monotonic milliseconds, at which to step with `timeout`. `Infinity` when there is none. Re-read after every step. */
   readonly deadline: number;
-  /** Takes one input at one instant. `now` never goes back. */
+  /** Processes one input. `now` must be monotonic. */
   step(input: RaftInput, now: number): readonly RaftEffect[];
 }

@@ -40,11 +40,14 @@ import { receiveSnapshot, restored, snapshotTaken } from "./snapshots.ts";
 import { hardState, type RaftState } from "./state.ts";
 import { type RaftStatus, statusOf } from "./status.ts";
 
-/** What a core is made of. */
+/** Constructor options of {@link RaftCore}. */
 export interface RaftCoreInit extends RaftOptions {
-  /** The own name. */
+  /** The local node ID. */
   readonly id: NodeId;
-  /** What the store gave back, or what `bootstrapState` or `blankState` made. The state machine holds `recovered.snapshot` already. */
+  /**
+   * State from storage, `bootstrapState` or `blankState`. The state machine must already contain
+   * `recovered.snapshot`.
+   */
   readonly recovered: Recovered;
   /**
    * The last index that the state machine holds: for one that is itself durable. From the snapshot's index to the commit index.
@@ -52,19 +55,21 @@ export interface RaftCoreInit extends RaftOptions {
    * @default {the snapshot's index, or 0}
    */
   readonly applied?: Index;
-  /** Draws from [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: Prng;
-  /** The instant of the start, in monotonic milliseconds. */
+  /** The start time, in monotonic milliseconds. */
   readonly now: number;
 }
 
 /**
- * One member of a group that agrees on a log (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm";
- * Ongaro's thesis): elections with pre-vote and quorum checks, replication in parallel with the own disk, joint configurations
- * in force from their append on, reads, transfers, snapshots. Pure: see {@link RaftCoreContract} for the order of its effects.
- * Equal inputs, instants and draws yield equal effects.
+ * One member of a Raft group (Ongaro and Ousterhout, "In Search of an Understandable Consensus
+ * Algorithm"; Ongaro's thesis). Implements PreVote, CheckQuorum, replication in parallel with local
+ * writes, joint consensus effective on append, linearizable reads, leadership transfer and
+ * snapshots. The core is pure: the same inputs, timestamps and random numbers yield the same
+ * effects. See {@link RaftCoreContract} for effect order.
  *
- * Safety does not rest on `now`, but for lease reads. What a peer sends never throws: it is answered, ignored or `refused`.
+ * Only lease reads depend on `now` for safety. A peer's message never causes an exception: it is
+ * answered, ignored or `refused`.
  *
  * @example A group of one
  * ```ts
@@ -73,7 +78,7 @@ export interface RaftCoreInit extends RaftOptions {
  *
  * const recovered = bootstrapState([{ id: "a", address: "a:1" }]);
  * const core = new RaftCore({ id: "a", recovered, random: () => 0, now: 0 });
- * core.step({ type: "campaign" }, 0); // persists term 2 and the own vote
+ * core.step({ type: "campaign" }, 0); // persists term 2 and the local vote
  * core.step({ type: "persisted", token: 1 }, 0); // leads, persists its first entry
  * core.step({ type: "persisted", token: 2 }, 0);
  * assertEquals(core.status.role, "leader");
@@ -88,7 +93,7 @@ export class RaftCore implements RaftCoreContract {
   /**
    * Begins as a follower that knows no leader.
    *
-   * @throws {RecoveredStateError} When what was recovered contradicts itself.
+   * @throws {RecoveredStateError} When the recovered state is inconsistent.
    * @throws {TypeError | RangeError} When the id or a setting is out of its range.
    */
   constructor(init: RaftCoreInit) {
@@ -160,19 +165,19 @@ export class RaftCore implements RaftCoreContract {
     return Math.min(base, election, s.reads.deadline);
   }
 
-  /** What this node is and knows. A copy. */
+  /** A copy of this node's status. */
   get status(): RaftStatus {
     return statusOf(this.#state);
   }
 
-  /** What happened that no effect tells. A copy. */
+  /** A copy of the counters for events that produce no effect. */
   get counts(): RaftCoreCounts {
     return this.#state.counts.copy;
   }
 
   /**
-   * What a snapshot of the state machine at `index` stands for, under the name `id`: with the configuration as of that index,
-   * not the latest (S1).
+   * Returns the metadata for snapshot `id` at `index`. It contains the configuration as of that
+   * index, which may not be the latest.
    *
    * @throws {RangeError} When the index is not applied, or compacted away.
    */
@@ -189,9 +194,10 @@ export class RaftCore implements RaftCoreContract {
   }
 
   /**
-   * Takes one input at one instant. `now` never goes back.
+   * Processes one input. `now` must be monotonic.
    *
-   * @throws {RangeError} When the driver acknowledges what was not asked for, or offers a snapshot of what is not applied. Nothing changed.
+   * @throws {RangeError} When the driver acknowledges an unrequested write or reports a snapshot
+   * of unapplied entries. The state is unchanged.
    */
   step(input: RaftInput, now: number): readonly RaftEffect[] {
     const s = this.#state;
@@ -229,7 +235,7 @@ export class RaftCore implements RaftCoreContract {
         beginTransfer(s, input.to);
         break;
       case "campaign":
-        // A leader's lease rests on its voters' patience (R5).
+        // The leader's lease depends on voters waiting out the election timeout.
         if (!s.settings.leaseReads || (!isInLease(s) && s.now >= s.noVoteBefore)) campaign(s);
         break;
       case "forgetLeader":
@@ -280,8 +286,8 @@ export class RaftCore implements RaftCoreContract {
     }
     expireReads(s);
     if (!isPromotable(s) || s.now < s.electionSince + s.electionAfterMs) return;
-    // A candidacy that is not on the disk was told to nobody. With a term each timeout, a disk that takes longer than that
-    // would never elect.
+    // Vote requests wait for the candidacy to be durable. Starting a new term on each timeout would
+    // prevent any election on a disk slower than the timeout.
     if (s.candidacyToken > 0) resetElectionTimer(s);
     else campaign(s);
   }
@@ -301,7 +307,7 @@ export class RaftCore implements RaftCoreContract {
     this.#receiveCurrent(m);
   }
 
-  /** E5: a later term is adopted, but by a pre-vote, which is only a question, and its answer. */
+  /** Adopts a higher term, except the hypothetical term of a pre-vote or its grant. */
   #receiveNewer(m: Message): void {
     if ((m.type === "vote" && m.preVote) || (m.type === "voteReply" && m.preVote && m.granted)) {
       return;
@@ -310,9 +316,10 @@ export class RaftCore implements RaftCoreContract {
   }
 
   /**
-   * E6: an old leader learns of the term (Figure 2 of the paper): a node that is stuck in a later one could never come back, and
-   * a learner there never asks for votes, which would tell as well. So does an old candidate: without pre-votes one that cannot
-   * win may raise its own term for ever, and the one that can would never reach it.
+   * Reports the current term to a stale sender (Figure 2). A stale leader must learn it, or a node
+   * in a higher term could never rejoin, especially a learner, which sends no vote requests. So
+   * must a stale candidate: without PreVote, an unelectable node could keep its term ahead of the
+   * electable one forever.
    */
   #receiveOlder(m: Message): void {
     const s = this.#state;
@@ -362,7 +369,7 @@ export class RaftCore implements RaftCoreContract {
     }
   }
 
-  /** Says what changed of role and configuration. */
+  /** Emits role and configuration changes. */
   #tell(): void {
     const s = this.#state;
     if (s.role !== s.toldRole || s.term !== s.toldTerm || s.leader !== s.toldLeader) {
@@ -379,7 +386,7 @@ export class RaftCore implements RaftCoreContract {
     s.outbox.push({ type: "config", config: latest.config, index: latest.index, committed });
   }
 
-  /** The node stopped: callers are told, everything else is lost on it. */
+  /** Rejects local requests after a halt and ignores all other input. */
   #stepHalted(input: RaftInput): void {
     const { outbox } = this.#state;
     if (input.type === "propose" || input.type === "changeConfig") {

@@ -1,19 +1,23 @@
 /**
- * Why a pre-vote was refused. `leaderAlive`: this node leads, or heard the leader within the election timeout. `lease`: it promised a lease,
- * or may have before it started. `olderTerm`: the candidate is behind this node's term. `termTaken`: the term that it wants has a leader, or
- * another candidate has the vote. `olderLog`: it lacks entries that this node holds.
+ * The reason a pre-vote was rejected.
+ *
+ * - `leaderAlive`: this node is the leader, or had leader contact within the election timeout.
+ * - `lease`: this node granted a lease, or may have before it started.
+ * - `olderTerm`: the candidate's term is stale.
+ * - `termTaken`: the term has a leader, or this node voted for another candidate.
+ * - `olderLog`: the candidate's log is less up to date.
  */
 export type PreVoteRefusal = "leaderAlive" | "lease" | "olderTerm" | "termTaken" | "olderLog";
 
-/** What a core counts since it was created. */
+/** Counters since the core was created. */
 export interface RaftCoreCounts {
-  /** Times that it led, heard no majority for an election timeout, and stepped down. */
+  /** Step-downs after an election timeout without quorum contact. */
   readonly quorumsLost: number;
-  /** Pre-votes that it did not give, by reason. */
+  /** Rejected pre-votes, by reason. */
   readonly preVotesRefused: Readonly<Record<PreVoteRefusal, number>>;
 }
 
-/** The counts while they grow. */
+/** The mutable counters. */
 export class CoreCounts implements RaftCoreCounts {
   quorumsLost = 0;
   readonly preVotesRefused: Record<PreVoteRefusal, number> = {
@@ -24,7 +28,7 @@ export class CoreCounts implements RaftCoreCounts {
     olderLog: 0,
   };
 
-  /** The counts now. A copy, frozen. */
+  /** A frozen copy. */
   get copy(): RaftCoreCounts {
     return Object.freeze({
       quorumsLost: this.quorumsLost,

@@ -1,5 +1,5 @@
 /**
- * Elections: campaigns, votes, terms (§5.2, §5.4; thesis §9.6). Rules E1 to E16.
+ * Leader election and PreVote (§5.2, §5.4; thesis §9.6).
  *
  * @module
  */
@@ -16,25 +16,26 @@ import { appendToLog, type RaftState } from "./state.ts";
 const noData = new Uint8Array(0);
 
 /**
- * Whether this node may campaign (E11): a voter with its state machine in place. One that the latest configuration takes out
- * may as well, until it knows that to be committed (thesis §4.2.2): it may hold the only copy, and then nobody else can win.
+ * Whether this node may campaign: it must be a voter and not be restoring a snapshot. A removed
+ * voter may campaign until it knows that its removal is committed (thesis §4.2.2), because it may
+ * have the only copy of that entry, in which case no other node can win.
  */
 export function isPromotable(s: RaftState): boolean {
-  // In the last term there is, another could only be refused.
+  // Peers reject terms above `maxTerm`.
   if (s.restoring !== undefined || s.term >= maxTerm) return false;
   const { latest } = s.configs;
   if (isVoter(latest.config, s.id)) return true;
   return latest.index > s.commit && isVoter(s.configs.at(s.commit).config, s.id);
 }
 
-/** Whether a leader is known to be alive, so that nobody needs a vote (E7). A leader holds itself to it. */
+/** Whether a leader, possibly this node, is known to be alive (thesis §4.2.3). */
 export function isInLease(s: RaftState): boolean {
   if (!s.settings.checkQuorum) return false;
   if (s.role === "leader") return s.now < s.quorumCheckAt;
   return s.leader !== undefined && s.now - s.electionSince < s.settings.electionTimeoutMs;
 }
 
-/** The election timeout passed, or the user asks: asks for pre-votes first, if so set. A leader stays one. */
+/** Starts an election, with a pre-vote if enabled. A no-op on the leader. */
 export function campaign(s: RaftState): void {
   if (s.role === "leader" || !isPromotable(s)) return;
   if (s.settings.preVote) preCampaign(s);
@@ -48,11 +49,11 @@ function preCampaign(s: RaftState): void {
   resetElectionTimer(s);
   s.votes = new Map();
   askForVotes(s, true, false);
-  // A pre-vote asserts nothing, the own one neither: no write precedes it.
+  // A pre-vote is not binding, so the local one needs no write.
   countVote(s, s.id, true);
 }
 
-/** The leader of this term asks this node to succeed it (E16): no pre-vote, no lease stands in the way. */
+/** Campaigns at the leader's request, bypassing PreVote and leases (thesis §3.10). */
 export function receiveTimeoutNow(s: RaftState, m: TimeoutNowMessage): void {
   if (s.role === "leader" || !isPromotable(s)) return;
   if (s.leader !== undefined && s.leader !== m.from) {
@@ -62,7 +63,7 @@ export function receiveTimeoutNow(s: RaftState, m: TimeoutNowMessage): void {
   runForLeader(s, true);
 }
 
-/** Begins a term as its candidate. `transfer`: at the leader's wish, so that leases do not stand in the way. */
+/** Starts a term as candidate. `transfer` tells voters to disregard leases. */
 function runForLeader(s: RaftState, transfer: boolean): void {
   s.role = "candidate";
   s.term = nextTerm(s);
@@ -70,7 +71,7 @@ function runForLeader(s: RaftState, transfer: boolean): void {
   followLeader(s, undefined);
   resetElectionTimer(s);
   s.votes = new Map();
-  // The write of this step; the own vote counts once it is durable (E13).
+  // The local vote counts only once this step's write is durable.
   s.candidacyToken = s.log.token + 1;
   askForVotes(s, false, transfer);
 }
@@ -96,24 +97,24 @@ function askForVotes(s: RaftState, preVote: boolean, transfer: boolean): void {
       preVote,
       transfer,
     };
-    // E2: were the candidacy not durable first, a crash would let this node lead the same term twice.
+    // Persist the candidacy first, or a crash could let this node lead the same term twice.
     if (preVote) s.outbox.send(message);
     else s.outbox.sendDurable(message);
   }
 }
 
-/** A write was acknowledged; perhaps the one that holds the own candidacy. */
+/** Counts the local vote if the acknowledged write contains it. */
 export function candidacyDurable(s: RaftState, token: number): void {
   if (s.candidacyToken === 0 || s.candidacyToken > token || s.role !== "candidate") return;
   s.candidacyToken = 0;
   countVote(s, s.id, true);
 }
 
-/** Whether a request for a vote is not even answered. One that the leader asked for is. */
+/** Whether to ignore a vote request. Leadership transfers are never ignored. */
 export function isVoteWithheld(s: RaftState, m: VoteMessage): boolean {
   if (m.transfer) return false;
   const { preVotesRefused } = s.counts;
-  // E7: whoever hears a leader helps nobody to depose it.
+  // A node in contact with a leader must not help depose it (thesis §4.2.3).
   if (m.term > s.term && isInLease(s)) {
     if (m.preVote) preVotesRefused.leaderAlive++;
     return true;
@@ -123,9 +124,9 @@ export function isVoteWithheld(s: RaftState, m: VoteMessage): boolean {
   return true;
 }
 
-/** Answers a request for a vote. The term was looked at before. */
+/** Responds to a vote request whose term has already been checked. */
 export function answerVote(s: RaftState, m: VoteMessage): void {
-  // For a term to come nothing is given away, so whoever could win may have it (E8).
+  // A pre-vote for a future term is not binding, so any up-to-date candidate may have it.
   const free = (m.preVote && m.term > s.term) || s.votedFor === m.from ||
     (s.votedFor === undefined && s.leader === undefined);
   const granted = free && s.log.isUpToDate(m.lastIndex, m.lastTerm);
@@ -146,22 +147,24 @@ export function answerVote(s: RaftState, m: VoteMessage): void {
 }
 
 /**
- * Somebody with an older log asks for votes: the leader is missed there as well, and who holds more has better prospects. Having heard
- * nobody for the shortest timeout there is, the node waits no longer than it might have drawn: at once in a group of three, else for up
- * to a heartbeat for each voter that may do the same.
+ * Shortens the election timeout after rejecting a candidate with a stale log: that node has also
+ * lost the leader, and this one is more likely to win. Applies only after the minimum timeout. The
+ * node campaigns immediately in a group of three, and otherwise within one heartbeat interval per
+ * competing voter.
  */
 function campaignSooner(s: RaftState): void {
   const silentMs = s.now - s.electionSince;
   if (s.role !== "follower" || silentMs < s.settings.electionTimeoutMs) return;
-  // All but the lost leader, the one that asks, and this node.
+  // Excludes the lost leader, the candidate and this node.
   const others = Math.max(0, s.configs.latest.config.voters.length - 3);
   const afterMs = silentMs + s.random() * others * s.settings.heartbeatMs;
   s.electionAfterMs = Math.min(s.electionAfterMs, afterMs);
 }
 
 /**
- * Counts a vote that was asked for in this role; others came too late. But a grant of an earlier pre-vote for the same term: it carries no
- * round. That costs at most one candidacy that finds no votes, and each grant does so once; who leads is for real votes to say.
+ * Counts a response to the current campaign and ignores stale ones. Pre-votes carry no round
+ * number, so an earlier grant for the same term also counts. Each such grant costs at most one
+ * failed candidacy, since only real votes elect a leader.
  */
 export function receiveVote(s: RaftState, m: VoteReplyMessage): void {
   if (m.preVote) {
@@ -191,17 +194,17 @@ function becomeLeader(s: RaftState): void {
   s.heartbeatAt = s.now + s.settings.heartbeatMs;
   s.quorumCheckAt = s.now + s.settings.electionTimeoutMs;
   s.tracker.begin(s.configs.latest.config, s.log.last + 1, s.now);
-  s.reads.lease.beginReign(s.reads.round);
+  s.reads.lease.beginTerm(s.reads.round);
   const own = s.tracker.of(s.id);
   if (own !== undefined) {
     own.becomeReplicate();
     own.match = s.log.durable;
     own.next = s.log.last + 1;
-    // It always hears itself.
+    // The leader is always in contact with itself.
     own.ackedRound = Infinity;
     own.contactAt = Infinity;
   }
-  // E15: with an entry of its own term it commits what earlier leaders left behind (§8).
+  // A no-op in the new term commits the entries of earlier terms (§8).
   appendToLog(s, [{ index: s.log.last + 1, term: s.term, kind: "noop", data: noData }]);
   broadcastAppend(s);
   advanceCommit(s);

@@ -4,33 +4,36 @@
  * @module
  */
 
-/** A member's unique name: 1 to 255 bytes of UTF-8. Never reused: a member that lost its disk comes back under another one. */
+/**
+ * A unique node ID of 1 to 255 UTF-8 bytes. A member that loses its storage must rejoin under a new
+ * ID.
+ */
 export type NodeId = string;
 
-/** A leader's reign, counted from 1; 0 is "before any". A safe integer. */
+/** A Raft term: a safe integer starting at 1. Zero precedes the first term. */
 export type Term = number;
 
 /** A position in the log, counted from 1; 0 is "before the log". A safe integer. */
 export type Index = number;
 
-/** What an entry holds: a `command` for the state machine, the `noop` that begins a reign, or a `config` of the group. */
+/** The entry type: a state machine `command`, a new leader's `noop`, or a `config`. */
 export type EntryKind = "command" | "noop" | "config";
 
 /** One position of the log. Immutable, and so are its bytes: the log, the disk and the network share them. */
 export interface Entry {
-  /** Where it stands. */
+  /** The log index. */
   readonly index: Index;
-  /** The reign in which a leader appended it. */
+  /** The term in which a leader appended the entry. */
   readonly term: Term;
-  /** What `data` is. */
+  /** The type of `data`. */
   readonly kind: EntryKind;
   /** A command as proposed, an encoded {@link ClusterConfig}, or nothing. */
   readonly data: Uint8Array;
 }
 
-/** What must survive a crash besides the log. */
+/** The state that must be persisted in addition to the log. */
 export interface HardState {
-  /** The latest reign seen. Only grows. */
+  /** The highest term seen. Never decreases. */
   readonly term: Term;
   /** Whom this node voted for in `term`. Cleared only when the term grows (§5.2). */
   readonly votedFor: NodeId | undefined;
@@ -38,7 +41,7 @@ export interface HardState {
   readonly commit: Index;
 }
 
-/** Who belongs to the group, and how. All lists are sorted by code unit and hold no doubles. */
+/** The group's membership. All lists are sorted by code unit and have no duplicates. */
 export interface ClusterConfig {
   /** Members with a vote. While joint: those of the incoming half. */
   readonly voters: readonly NodeId[];
@@ -48,19 +51,19 @@ export interface ClusterConfig {
   readonly learners: readonly NodeId[];
   /** Voters of the outgoing half that become learners when the joint phase ends. */
   readonly learnersNext: readonly NodeId[];
-  /** Whether whoever leads ends the joint phase by itself once the joint config is committed. */
+  /** Whether the leader leaves the joint configuration automatically once it is committed. */
   readonly autoLeave: boolean;
   /** Where each member is reached (`host:port`), sorted by id. */
   readonly addresses: readonly (readonly [id: NodeId, address: string])[];
 }
 
-/** What a snapshot stands for. The bytes of the state machine travel beside it, never through a core. */
+/** Snapshot metadata. The snapshot's data never passes through the core. */
 export interface SnapshotMeta {
   /** The last index that the state includes. */
   readonly index: Index;
   /** The term of that entry. */
   readonly term: Term;
-  /** The configuration in force at `index` — not the latest (S1). */
+  /** The configuration as of `index`, which may not be the latest. */
   readonly config: ClusterConfig;
   /** The index of the entry that made `config`; 0 for a bootstrap. */
   readonly configIndex: Index;

@@ -1,5 +1,5 @@
 /**
- * A follower's side of replication (§5.3): what it takes over from a leader, and what it answers.
+ * The follower's side of log replication (§5.3).
  *
  * @module
  */
@@ -8,12 +8,12 @@ import type { Index, Term } from "./entry.ts";
 import type { AppendMessage, HeartbeatMessage } from "./message.ts";
 import { appendToLog, halt, type RaftState } from "./state.ts";
 
-/** Takes over entries after the first that differs, or says where the logs may match. */
+/** Appends from the first new or conflicting entry, or rejects with a conflict hint. */
 export function receiveAppend(s: RaftState, m: AppendMessage): void {
   s.electionSince = s.now;
   const { log } = s;
   if (m.prevIndex <= s.commit && contradictsCommitted(s, m)) return;
-  // L3: all up to the commit index matches every leader's log; what is committed is not touched.
+  // Committed entries match every later leader's log and are never overwritten (§5.4).
   if (m.prevIndex < s.commit) {
     acknowledge(s, m.from, s.commit);
     return;
@@ -33,7 +33,7 @@ export function receiveAppend(s: RaftState, m: AppendMessage): void {
     return;
   }
   const { entries } = m;
-  // A duplicate or an older append must not cut what followed it: only a difference does.
+  // Truncate only on conflict: a duplicate or delayed append must not remove later entries.
   let fresh = 0;
   if (m.prevIndex < log.last) {
     while (fresh < entries.length && log.term(entries[fresh]!.index) === entries[fresh]!.term) {
@@ -55,15 +55,15 @@ export function receiveAppend(s: RaftState, m: AppendMessage): void {
       }
     }
   }
-  // L4: only what this message compared; what follows it in the own log may be an older leader's.
+  // Commit only entries that this message verified. Later ones may be from an older leader.
   const verified = m.prevIndex + entries.length;
   commitThrough(s, Math.min(m.commit, verified));
   acknowledge(s, m.from, verified);
 }
 
 /**
- * L3: every later leader holds what is committed. One that does not proves that a log was lost or forged, or that two groups
- * met: the node stops.
+ * Halts on a violation of Leader Completeness (§5.4), which proves that a log was lost or forged,
+ * or that two groups were mixed.
  */
 function contradictsCommitted(s: RaftState, m: AppendMessage): boolean {
   const differs = (index: Index, term: Term) => {
@@ -80,14 +80,14 @@ function contradictsCommitted(s: RaftState, m: AppendMessage): boolean {
   return false;
 }
 
-/** The leader lives, and this much is known to match. */
+/** Resets the election timer and advances the commit index. */
 export function receiveHeartbeat(s: RaftState, m: HeartbeatMessage): void {
   s.electionSince = s.now;
   if (m.commit > s.log.last) {
     s.outbox.refuse("beyondLog", `${m.from} commits ${m.commit} of ${s.log.last}`);
     return;
   }
-  // The answer may give the leader a lease: it is kept whatever else is heard, of a later term as well (R5).
+  // The response may grant a lease, which must be honored even after seeing a higher term.
   if (s.settings.leaseReads) s.noVoteBefore = s.now + s.settings.electionTimeoutMs;
   commitThrough(s, m.commit);
   s.outbox.hintCommit();
@@ -100,7 +100,7 @@ export function receiveHeartbeat(s: RaftState, m: HeartbeatMessage): void {
   });
 }
 
-/** Says that all up to `index` matches, once that is durable. */
+/** Acknowledges the log through `index` once it is durable. */
 export function acknowledge(s: RaftState, to: string, index: Index): void {
   s.outbox.sendDurable({
     type: "appendReply",
@@ -114,7 +114,7 @@ export function acknowledge(s: RaftState, to: string, index: Index): void {
   });
 }
 
-/** The commit index never falls (L5). */
+/** Advances the commit index, which never decreases. */
 export function commitThrough(s: RaftState, index: Index): void {
   if (index > s.commit) s.commit = index;
 }

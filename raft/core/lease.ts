@@ -1,13 +1,15 @@
 import { leaseMs, type RaftSettings } from "./options.ts";
 
 /**
- * For how long a leader may answer reads without asking anybody (thesis §6.4.1). Rule R5.
+ * The period in which a leader may serve reads without contacting a quorum (thesis §6.4.1).
  *
- * A voter that answers a heartbeat promises to vote for nobody for T by its own clock, and keeps that through restarts. A round that a
- * quorum answered began before any of these promises, so nobody else leads for T after it began. Clocks that run apart by a share of
- * `maxClockDrift` at most leave of that, on the slowest leader beside the fastest voter, `T × (1 − drift)`.
+ * A voter that acknowledges a heartbeat promises not to vote for one election timeout T on its
+ * clock, even across restarts. The round started before those promises, so once a quorum
+ * acknowledges it, no other leader exists for T from its start. Allowing for `maxClockDrift`
+ * between the slowest leader and the fastest voter leaves `T × (1 − drift)`.
  *
- * A pause is harmless: the instant that the lease is compared with is read after the question came, and what was true then is an answer.
+ * Process pauses are safe: the clock is read after the request arrives, and that moment is a valid
+ * linearization point.
  */
 export class Lease {
   readonly #isUsed: boolean;
@@ -15,18 +17,17 @@ export class Lease {
   /** When the rounds from `#firstRound` on began. */
   #beganAt: number[] = [];
   #firstRound = 1;
-  /** When the latest round began that a quorum answered. */
+  /** The start time of the latest round acknowledged by a quorum. */
   #from = -Infinity;
   #isEnded = false;
 
-  /** Begins with none. */
   constructor(settings: RaftSettings) {
     this.#isUsed = settings.leaseReads;
     this.#lastsMs = leaseMs(settings);
   }
 
-  /** A reign begins. @param round The latest round of those before. */
-  beginReign(round: number): void {
+  /** Resets for a new term. @param round The last round of earlier terms. */
+  beginTerm(round: number): void {
     this.#from = -Infinity;
     this.#isEnded = false;
     this.#beganAt = [];
@@ -46,17 +47,17 @@ export class Lease {
     this.#firstRound = round + 1;
   }
 
-  /** Another quorum decides: what the former one gave is over. */
+  /** Invalidates the lease when the quorum changes. */
   drop(): void {
     this.#from = -Infinity;
   }
 
-  /** A successor was told to campaign, and nobody refuses it: there are no more in this reign. */
+  /** Disables leases for this term, because a transfer target's campaign bypasses them. */
   end(): void {
     this.#isEnded = true;
   }
 
-  /** Whether one holds. */
+  /** Whether the lease is valid. */
   holds(now: number): boolean {
     return this.#isUsed && !this.#isEnded && now < this.#from + this.#lastsMs;
   }

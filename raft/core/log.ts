@@ -16,11 +16,11 @@ export interface EntryId {
 }
 
 /**
- * The log since the last compaction, in memory, and how much of it is durable.
+ * The in-memory log since the last compaction, and its durable index.
  *
- * An index is durable only when the *latest* write that covers it is acknowledged (L9): cutting the log also shortens what the
- * writes under way can still prove. Say an entry is written, overwritten, and written again, equal to the first: the first
- * acknowledgement proves nothing about the third.
+ * An index is durable only when the *latest* write covering it is acknowledged, so truncation also
+ * shortens in-flight writes. If an entry is written, overwritten and written again, the first
+ * acknowledgement proves nothing about the third write.
  */
 export class RaftLog {
   #entries: Entry[];
@@ -69,7 +69,7 @@ export class RaftLog {
     return this.#token;
   }
 
-  /** Whether a write is under way whose durability was asked for. */
+  /** Whether a write that requires durability is in flight. */
   get isWriting(): boolean {
     return this.#writes.some((write) => write.sync);
   }
@@ -86,7 +86,7 @@ export class RaftLog {
     return this.#entries[index - this.#offset - 1];
   }
 
-  /** Appends an entry that stands at `last + 1`. */
+  /** Appends the entry at `last + 1`. */
   push(entry: Entry): void {
     this.#entries.push(entry);
   }
@@ -98,7 +98,7 @@ export class RaftLog {
     this.#slice = [];
   }
 
-  /** Replaces the whole log by a snapshot. What was durable below it stays known, up to `kept`. */
+  /** Replaces the log with a snapshot, capping the durable index at `kept`. */
   reset(snapshot: EntryId, kept: Index): void {
     this.#entries = [];
     this.#offset = snapshot.index;
@@ -151,8 +151,9 @@ export class RaftLog {
   }
 
   /**
-   * The largest index at or below `index` whose term is at or below `term` (L6). With it a follower and a leader skip a term with each
-   * probe. Terms do not fall along a log, so this is a binary search. Below what is held the term is unknown, given as 0: it may match.
+   * Returns the highest index at or below `index` whose term is at most `term`, so each probe can
+   * skip a whole term. Terms never decrease, which permits binary search. A compacted index may
+   * match, and is returned with term 0.
    */
   lastAtOrBelow(index: Index, term: Term): EntryId {
     if (index < this.#offset) return { index, term: 0 };

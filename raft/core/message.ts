@@ -1,5 +1,5 @@
 /**
- * What members tell each other.
+ * Raft protocol messages.
  *
  * ```txt
  * candidate ── vote ──► all voters        leader ── append ──────► each member
@@ -32,13 +32,13 @@ export interface AppendMessage extends Envelope {
   readonly prevIndex: Index;
   /** Its term. */
   readonly prevTerm: Term;
-  /** The leader's commit index. The receiver clips it to what this message verified (L4). */
+  /** The leader's commit index. The receiver caps it at the last index this message verifies. */
   readonly commit: Index;
-  /** Contiguous from `prevIndex + 1`, terms not falling. */
+  /** Contiguous from `prevIndex + 1`, with non-decreasing terms. */
   readonly entries: readonly Entry[];
 }
 
-/** What became of an append, or of a snapshot. */
+/** The response to an append or snapshot. */
 export interface AppendReplyMessage extends Envelope {
   /** Always `"appendReply"`. */
   readonly type: "appendReply";
@@ -46,19 +46,22 @@ export interface AppendReplyMessage extends Envelope {
   readonly rejected: boolean;
   /** Accepted: the last index known to match, durable there. Rejected: the `prevIndex` that did not match. */
   readonly index: Index;
-  /** Rejected: the receiver's largest index at or below `index` with a term at or below the refused `prevTerm` (L6); 0 otherwise. */
+  /**
+   * On rejection, the follower's highest index at or below `index` whose term is at most
+   * `prevTerm`. Otherwise 0.
+   */
   readonly hintIndex: Index;
   /** The term at `hintIndex`. */
   readonly hintTerm: Term;
 }
 
-/** Keeps followers, carries the commit index as far as it is known to match, and the read round. */
+/** Maintains leadership and carries the commit index and read round. */
 export interface HeartbeatMessage extends Envelope {
   /** Always `"heartbeat"`. */
   readonly type: "heartbeat";
   /** `min(match of the receiver, commit)`: may be applied without looking at the log. */
   readonly commit: Index;
-  /** A counter that grows with every heartbeat to all; the reply repeats it (R2). */
+  /** Increases with each heartbeat broadcast. The response echoes it. */
   readonly round: number;
 }
 
@@ -66,7 +69,7 @@ export interface HeartbeatMessage extends Envelope {
 export interface HeartbeatReplyMessage extends Envelope {
   /** Always `"heartbeatReply"`. */
   readonly type: "heartbeatReply";
-  /** The heartbeat's. */
+  /** The round being acknowledged. */
   readonly round: number;
 }
 
@@ -74,13 +77,13 @@ export interface HeartbeatReplyMessage extends Envelope {
 export interface VoteMessage extends Envelope {
   /** Always `"vote"`. */
   readonly type: "vote";
-  /** Where the candidate's log ends. */
+  /** The index of the candidate's last entry. */
   readonly lastIndex: Index;
-  /** In which term. */
+  /** The term of the candidate's last entry. */
   readonly lastTerm: Term;
   /** Whether it only asks if it would win. */
   readonly preVote: boolean;
-  /** The leader asked for this election: leases do not stand in its way (E7). */
+  /** Whether this election is a leadership transfer, which bypasses leases. */
   readonly transfer: boolean;
 }
 
@@ -104,7 +107,7 @@ export interface TimeoutNowMessage extends Envelope {
 export interface SnapshotMessage extends Envelope {
   /** Always `"snapshot"`. */
   readonly type: "snapshot";
-  /** What the snapshot stands for. */
+  /** The snapshot's metadata. */
   readonly meta: SnapshotMeta;
 }
 
@@ -112,15 +115,15 @@ export interface SnapshotMessage extends Envelope {
 export interface ReadIndexMessage extends Envelope {
   /** Always `"readIndex"`. */
   readonly type: "readIndex";
-  /** A number of the asker's. */
+  /** A request ID chosen by the sender. */
   readonly read: number;
 }
 
-/** Answers it; 0 means "not now": not the leader, or too many reads wait. */
+/** The ReadIndex response. Index 0 means that the node is not the leader or is overloaded. */
 export interface ReadIndexReplyMessage extends Envelope {
   /** Always `"readIndexReply"`. */
   readonly type: "readIndexReply";
-  /** The asker's number. */
+  /** The request ID. */
   readonly read: number;
   /** Where the read may be served, or 0. */
   readonly index: Index;

@@ -1,5 +1,5 @@
 /**
- * What is checked of a peer's message before a rule sees it (L12). A codec has checked the shape; this holds for messages from any source.
+ * Validates messages from any source before the core processes them. Codecs check only the shape.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import type { Entry, NodeId, SnapshotMeta } from "./entry.ts";
 import type { AppendMessage, Message } from "./message.ts";
 import { hardMaxEntryBytes } from "./options.ts";
 
-/** Terms beyond are refused: one more than the largest number is the same number, and the group could elect nobody any more. */
+/** The highest accepted term. Elections would stop if incrementing a term lost precision. */
 export const maxTerm = 2 ** 52;
 
-/** Says what is wrong with a message to `self`; `undefined` when nothing is. Never throws. */
+/** Returns the reason a message to `self` is invalid, or `undefined`. Never throws. */
 export function messageFault(m: Message, self: NodeId): string | undefined {
   if (m.to !== self) return `it is for ${m.to}`;
   if (idFault(m.from) !== undefined || m.from === self) return "its sender is impossible";
@@ -51,7 +51,7 @@ export function messageFault(m: Message, self: NodeId): string | undefined {
   }
 }
 
-/** Says what is wrong with a snapshot that a leader of `term` sends. */
+/** Returns the reason a snapshot from the leader of `term` is invalid, or `undefined`. */
 export function snapshotFault(meta: SnapshotMeta, term: number): string | undefined {
   if (typeof meta !== "object" || meta === null) return "it has no snapshot";
   if (!isCount(meta.index) || meta.index === 0) return "the snapshot's index is out of range";
@@ -80,7 +80,7 @@ function appendFault(m: AppendMessage): string | undefined {
   return entriesFault(m.entries, m.prevIndex, m.prevTerm, m.term);
 }
 
-/** Says what is wrong with entries that follow a position: contiguous, terms not falling and at most `maxTerm`, kinds and sizes. */
+/** Validates contiguity, kinds, sizes, and non-decreasing terms up to `lastTerm`. */
 export function entriesFault(
   entries: readonly Entry[],
   prevIndex: number,

@@ -1,45 +1,48 @@
-/** Draws from [0, 1). Only the election timeout is drawn. */
+/** Returns a random number in [0, 1). */
 export type Prng = () => number;
 
 /** Settings of {@link RaftCore}. Durations in milliseconds, sizes in bytes. Members of a group should agree on all of them. */
 export interface RaftOptions {
-  /** A leader tells its followers each time that it lives. 1 or more. @default {100} */
+  /** The interval between heartbeats. 1 or more. @default {100} */
   readonly heartbeatMs?: number;
-  /** A learner that has everything gets no heartbeat for so long after it answered one. 0 or more. @default {0} */
+  /** The heartbeat pause after a caught-up learner responds. 0 or more. @default {0} */
   readonly learnerHeartbeatMs?: number;
   /**
-   * T: a follower that hears nothing campaigns after a time drawn from [T, 2T), and a leader that does not hear a quorum for T steps down.
-   * More than `heartbeatMs`; ten times that, and ten times the 99.9th percentile of the event loop's lag, is sound. @default {1000}
+   * The election timeout T. A follower campaigns after a random time in [T, 2T) without leader
+   * contact, and a leader steps down after T without quorum contact. Must exceed `heartbeatMs`.
+   * Use ten times that, and ten times the 99.9th percentile of event loop lag. @default {1000}
    */
   readonly electionTimeoutMs?: number;
   /** The lowest term in which this node campaigns. 0 or more. @default {0} */
   readonly minTerm?: number;
-  /** Whether a node asks if it would win before it begins a term (thesis §9.6): a node that comes back deposes nobody. @default {true} */
+  /** Enables PreVote (thesis §9.6), so a rejoining node deposes no leader. @default {true} */
   readonly preVote?: boolean;
   /** Whether a leader without a quorum steps down, and voters that hear a leader refuse to vote (thesis §6.2). @default {true} */
   readonly checkQuorum?: boolean;
   /**
-   * Whether a leader answers reads without a round while a quorum's heartbeats are fresh (thesis §6.4.1). Needs `checkQuorum`. Rests on
-   * clocks, see `maxClockDrift`, and on promises of the voters: every member must have it on, with the same T. They then vote for nobody
-   * within T of a heartbeat or of their start, and neither `campaign` nor `forgetLeader` shortens that; only a transfer does.
+   * Whether the leader serves reads under a lease, without a heartbeat round (thesis §6.4.1).
+   * Requires `checkQuorum` and clocks within `maxClockDrift`. Every member must enable it with the
+   * same T. Voters then grant no vote within T of a heartbeat or of startup. Only a leadership
+   * transfer bypasses that wait; `campaign` and `forgetLeader` do not.
    *
    * @default {false}
    */
   readonly leaseReads?: boolean;
   /**
-   * With `leaseReads`: by how much the clocks of two members may run apart, as a share of time: while the faster one counts T, the slower
-   * one counts more than `T × (1 − drift)`. That is how long a lease lasts; it must outlast a heartbeat. 0 to below 1. @default {0.1}
+   * The maximum relative clock drift for `leaseReads`: while the fastest clock advances by T, the
+   * slowest advances by more than `T × (1 − drift)`. That is the lease duration, which must exceed
+   * `heartbeatMs`. 0 to below 1. @default {0.1}
    */
   readonly maxClockDrift?: number;
   /** The largest command. 1 to 64 MiB. @default {1048576} */
   readonly maxEntryBytes?: number;
-  /** An append message is filled up to this; one entry always goes. 1 or more. @default {1048576} */
+  /** Maximum bytes per append; a single entry may exceed it. 1 or more. @default {1048576} */
   readonly maxAppendBytes?: number;
-  /** And up to this many entries. 1 or more. @default {4096} */
+  /** Maximum entries per append. 1 or more. @default {4096} */
   readonly maxAppendEntries?: number;
-  /** Appends that a follower has not acknowledged. Few: more only queue before its disk. 1 or more. @default {4} */
+  /** Maximum in-flight appends per follower; more only queue on disk. 1 or more. @default {4} */
   readonly maxInflightMessages?: number;
-  /** Their bytes; one message may exceed it. 1 or more. @default {4194304} */
+  /** Maximum in-flight bytes; one message may exceed it. 1 or more. @default {4194304} */
   readonly maxInflightBytes?: number;
   /**
    * @deprecated Accepted, without effect.
@@ -47,24 +50,28 @@ export interface RaftOptions {
    */
   readonly thriftyMs?: number;
   /**
-   * Bytes of commands that a leader has appended and not seen applied. One batch always goes when there are none. 1 or more.
+   * Maximum bytes of unapplied commands on the leader. A single batch may exceed it. 1 or more.
+   *
    * @default {67108864}
    */
   readonly maxUncommittedBytes?: number;
-  /** Bytes of entries that are being applied at a time, 16 for each entry included; one entry always goes. 1 or more. @default {4194304} */
+  /**
+   * Maximum bytes being applied, including 16 per entry. A single entry may exceed it. 1 or more.
+   * @default {4194304}
+   */
   readonly maxApplyingBytes?: number;
-  /** Reads that wait at a time. 1 or more. @default {65536} */
+  /** Maximum pending reads. 1 or more. @default {65536} */
   readonly maxPendingReads?: number;
-  /** Entries before a snapshot that stay, so that a slow follower needs none. 0 or more. @default {8192} */
+  /** Entries retained behind a snapshot for slow followers. 0 or more. @default {8192} */
   readonly trailingEntries?: number;
-  /** Bound of their bytes. 0 or more. @default {16777216} */
+  /** Maximum bytes of trailing entries. 0 or more. @default {16777216} */
   readonly trailingBytes?: number;
 }
 
 /** Complete, checked settings. */
 export type RaftSettings = Required<RaftOptions>;
 
-/** The largest entry that a peer's message may hold, whatever the own `maxEntryBytes`: 64 MiB. */
+/** The largest entry accepted from a peer, regardless of `maxEntryBytes`: 64 MiB. */
 export const hardMaxEntryBytes = 64 * 1024 * 1024;
 
 /** The defaults of {@link RaftOptions}. */
@@ -145,7 +152,7 @@ export function raftSettings(options: RaftOptions = {}): RaftSettings {
   return Object.freeze(settings);
 }
 
-/** How long a lease lasts, by the clock of the leader, from when the round began that gave it (thesis §6.4.1). */
+/** Returns the lease duration on the leader's clock, from the start of a round (thesis §6.4.1). */
 export function leaseMs(
   { electionTimeoutMs, maxClockDrift }: Pick<RaftSettings, "electionTimeoutMs" | "maxClockDrift">,
 ): number {

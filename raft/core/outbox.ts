@@ -4,9 +4,10 @@ import type { RaftLog } from "./log.ts";
 import type { Message } from "./message.ts";
 
 /**
- * The effects of one step, in their order: what may overlap the disk, the write, what must follow it.
+ * Orders a step's effects: those that may overlap the write, the write, then those that need it.
  *
- * Replies and votes always are behind the write; when nothing is written but an earlier write is under way, behind a barrier (E1, E2).
+ * Votes and append responses always follow the write (Figure 2). If the step writes nothing while
+ * an earlier write is in flight, they follow a barrier.
  */
 export class Outbox {
   #now: RaftEffect[] = [];
@@ -16,30 +17,29 @@ export class Outbox {
   #snapshot: SnapshotMeta | undefined;
   #resetLog = false;
   #hint = false;
-  // What the disk was last told.
+  // The hard state last submitted to storage.
   #hard: HardState;
 
-  /** Begins with what the disk holds. */
   constructor(hard: HardState) {
     this.#hard = hard;
   }
 
-  /** Something that may begin at once. */
+  /** Queues an effect that need not wait for the write. */
   push(effect: RaftEffect): void {
     this.#now.push(effect);
   }
 
-  /** A message that may leave at once. */
+  /** Queues a message that need not wait for the write. */
   send(message: Message): void {
     this.#now.push({ type: "send", message });
   }
 
-  /** A message that asserts something durable. */
+  /** Queues a message that must follow the write. */
   sendDurable(message: Message): void {
     this.#after.push({ type: "send", message });
   }
 
-  /** Something else that must follow the write. */
+  /** Queues an effect that must follow the write. */
   pushDurable(effect: RaftEffect): void {
     this.#after.push(effect);
   }
@@ -64,7 +64,7 @@ export class Outbox {
     this.#entries = this.#entries.length === 0 ? entries : [...this.#entries, ...entries];
   }
 
-  /** Writes that the log is cut. Comes before {@link write} in a step. */
+  /** Records a truncation. Must precede {@link write} in a step. */
   truncate(from: Index): void {
     this.#truncateFrom = from;
   }

@@ -2,7 +2,7 @@ import type { Index, NodeId } from "./entry.ts";
 import { Lease } from "./lease.ts";
 import type { RaftSettings } from "./options.ts";
 
-/** Reads at a leader that one round confirms: own ones, and those that members sent. */
+/** Local and forwarded reads that one heartbeat round confirms. */
 export interface ReadBatch {
   /** 0 until the round begins. */
   round: number;
@@ -12,7 +12,7 @@ export interface ReadBatch {
   readonly remote: { readonly to: NodeId; readonly read: number }[];
 }
 
-/** Own reads that a follower asked its leader about, together. */
+/** Local reads that a follower forwarded in one request. */
 export interface ForwardedReads {
   readonly number: number;
   readonly to: NodeId;
@@ -21,35 +21,31 @@ export interface ForwardedReads {
   readonly failAt: number;
 }
 
-/** A batch with nothing in it. */
 export function emptyBatch(): ReadBatch {
   return { round: 0, index: 0, own: [], remote: [] };
 }
 
 /** The reads that wait at one node. The rules are in `leader/read_index.ts` and `reads.ts`. */
 export class PendingReads {
-  /** A leader's: the latest round that began. */
+  /** Leader: the latest round started. */
   round = 0;
-  /** Those whose round is under way. */
+  /** Batches whose round is in flight. */
   sent: ReadBatch[] = [];
-  /** Those that wait for the next round. */
+  /** The batch waiting for the next round. */
   open: ReadBatch = emptyBatch();
-  /** How many there are in `sent` and `open`. */
+  /** The number of reads in `sent` and `open`. */
   count = 0;
-  /** What answers without a round. */
   readonly lease: Lease;
-  /** A follower's: the number of what it forwarded last. */
+  /** Follower: the ID of the last forwarded request. */
   number: number;
-  /** What the leader was asked. */
+  /** The in-flight request to the leader. */
   forwarded: ForwardedReads | undefined;
-  /** What it is asked next. */
+  /** Reads queued for the next request. */
   waiting: number[] = [];
 
   /**
-   * Begins with nothing.
-   *
-   * @param firstNumber Where the numbers of forwarded reads begin. Random: an answer to what this node asked before a crash must not look
-   * like one to what it asks now.
+   * @param firstNumber The initial request ID. It is random so that a response to a request from
+   * before a crash cannot match a new request.
    */
   constructor(firstNumber: number, settings: RaftSettings) {
     this.number = firstNumber;

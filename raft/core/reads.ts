@@ -1,6 +1,6 @@
 /**
- * Reads of those who do not lead (thesis §6.4): a follower asks its leader for an index, for all that came meanwhile together; a leader
- * that steps down fails what it did not confirm.
+ * Follower reads (thesis §6.4). A follower batches its reads into one ReadIndex request. A leader
+ * that steps down fails its unconfirmed reads.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { RaftState } from "./state.ts";
 
 type FailReason = Extract<RaftEffect, { type: "readFailed" }>["reason"];
 
-/** Says that a read can be asked again. */
+/** Fails a read with a retryable reason. */
 export function failRead(s: RaftState, read: number, reason: FailReason): void {
   s.outbox.push({ type: "readFailed", read, reason });
 }
@@ -22,7 +22,7 @@ export function replyToRead(s: RaftState, to: NodeId, read: number, index: Index
   s.outbox.send({ type: "readIndexReply", from: s.id, to, term: 0, read, index });
 }
 
-/** A reign ended: its reads were not confirmed, and will not be. */
+/** Fails unconfirmed reads when the leader steps down. */
 export function failUnconfirmed(s: RaftState): void {
   const { reads } = s;
   for (const batch of [...reads.sent, reads.open]) {
@@ -34,13 +34,13 @@ export function failUnconfirmed(s: RaftState): void {
   reads.count = 0;
 }
 
-/** Asks the leader about a read, with the next ones if it is being asked. */
+/** Forwards a read, or queues it if a request is in flight. */
 export function forwardRead(s: RaftState, read: number): void {
   s.reads.waiting.push(read);
   forward(s);
 }
 
-/** The leader answered what was forwarded. */
+/** Handles the leader's ReadIndex response. */
 export function receiveReadReply(s: RaftState, m: ReadIndexReplyMessage): void {
   const { forwarded } = s.reads;
   if (forwarded?.number !== m.read || forwarded.to !== m.from) return;
@@ -52,7 +52,7 @@ export function receiveReadReply(s: RaftState, m: ReadIndexReplyMessage): void {
   forward(s);
 }
 
-/** Asks again for what was lost, or gives up. */
+/** Retries or times out the forwarded request. */
 export function expireReads(s: RaftState): void {
   const { forwarded } = s.reads;
   if (forwarded === undefined) return;
@@ -63,7 +63,7 @@ export function expireReads(s: RaftState): void {
   }
 }
 
-/** Another leads, or nobody: what was forwarded is to be asked anew. */
+/** Fails forwarded and queued reads when the leader changes or is lost. */
 export function failForwarded(s: RaftState, reason: FailReason): void {
   const { reads } = s;
   const failed = [...reads.forwarded?.reads ?? [], ...reads.waiting];

@@ -5,17 +5,20 @@ import type { EntryId } from "./log.ts";
 import { RaftLog } from "./log.ts";
 import { entriesFault, maxTerm, snapshotFault } from "./message_check.ts";
 
-/** What a store gave back contradicts itself: acknowledged entries are lost, or are not what they were. The node must not start. */
+/**
+ * The recovered state is inconsistent: acknowledged entries are missing or altered. The node must
+ * not start.
+ */
 export class RecoveredStateError extends Error {
   /** Always `"RecoveredStateError"`. */
   override readonly name = "RecoveredStateError";
 }
 
 /**
- * The log and the configurations of what a store gave back.
+ * Rebuilds the log and configuration history from recovered state.
  *
- * @throws {RecoveredStateError} When it contradicts itself, such as a log that ends before its commit index (L5): the cheapest
- * sign of a lost end.
+ * @throws {RecoveredStateError} When the state is inconsistent. For example, a log that ends
+ * before its commit index has lost its tail.
  */
 export function recoverLog(recovered: Recovered): { log: RaftLog; configs: ConfigHistory } {
   const { hardState, snapshot } = recovered;
@@ -40,7 +43,7 @@ export function recoverLog(recovered: Recovered): { log: RaftLog; configs: Confi
     if (fault !== undefined) fail(fault);
     if (first.index === 1) offset = { index: 0, term: 0 };
     else if (first.index <= base.index) {
-      // The term before the first is not known: it stands in for what comes before.
+      // The preceding term is unknown, so the first entry becomes the log's offset.
       offset = first;
       entries = entries.slice(1);
     } else {

@@ -1,5 +1,5 @@
 /**
- * Which term it is, who leads it, and what ends when that changes (§5.1, §5.2).
+ * Term, role and leader transitions (§5.1, §5.2).
  *
  * @module
  */
@@ -11,15 +11,13 @@ import type { RaftState } from "./state.ts";
 /** Why a transfer ended. */
 export type TransferEndReason = Extract<RaftEffect, { type: "transferEnded" }>["reason"];
 
-/** Begins the time until the next campaign (E14). */
+/** Restarts the election timer with a new random timeout. */
 export function resetElectionTimer(s: RaftState): void {
   s.electionSince = s.now;
   s.electionAfterMs = s.settings.electionTimeoutMs * (1 + s.random());
 }
 
-/**
- * Follows, in this term or a later one. The vote is forgotten only with a later term (E3). Whatever the node did in its old role ends.
- */
+/** Becomes a follower and ends the previous role's work. Only a higher term clears the vote. */
 export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefined): void {
   const wasLeader = s.role === "leader";
   if (term > s.term) {
@@ -29,7 +27,8 @@ export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefi
   if (wasLeader && s.transfer !== undefined && leader === undefined && !s.transfer.told) {
     endTransfer(s, false, "steppedDown");
   }
-  // Who only hears of a later term goes on waiting: else a candidate that cannot win, and tries more often, would keep away one that can.
+  // A higher term alone does not reset a follower's timer. Otherwise an unelectable candidate with
+  // a shorter timeout could starve an electable one.
   if (s.role !== "follower" || leader !== undefined) resetElectionTimer(s);
   s.role = "follower";
   s.candidacyToken = 0;

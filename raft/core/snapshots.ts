@@ -1,5 +1,5 @@
 /**
- * Taking over a leader's snapshot, and compacting the log behind an own one (§7). Rules S1 to S9.
+ * Snapshot installation and log compaction (§7).
  *
  * @module
  */
@@ -9,11 +9,11 @@ import type { SnapshotMessage } from "./message.ts";
 import type { RaftState } from "./state.ts";
 
 /**
- * A whole snapshot is durable in the store: takes it over, unless it is old, or only says what the log knows (S2).
+ * Installs a durably received snapshot, unless it is stale or the log already covers it.
  *
- * Its configuration may lack this node (S3), which then learns that it cannot campaign (S4). A leader sends snapshots to
- * members only, so the entry that takes this node in, or takes it in again, follows; were the snapshot refused, the node could
- * never get there.
+ * Its configuration may omit this node, which then cannot campaign. Leaders send snapshots only to
+ * members, so a later entry adds the node. Rejecting the snapshot would keep the node from ever
+ * reaching that entry.
  */
 export function receiveSnapshot(s: RaftState, m: SnapshotMessage): void {
   const { meta } = m;
@@ -47,7 +47,7 @@ export function restored(s: RaftState, index: Index): void {
 }
 
 /**
- * A snapshot of the own state machine is durable: what it covers is dropped, but for some entries that slow followers may still want (S8).
+ * Compacts the log behind a durable local snapshot, keeping trailing entries for slow followers.
  *
  * @throws {RangeError} When it covers what is not applied, or names another term. Nothing changed.
  */

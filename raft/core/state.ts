@@ -11,17 +11,18 @@ import type { Tracker } from "./group/tracker.ts";
 /** A page of entries that the state machine is applying. */
 export interface ApplyingPage {
   readonly last: Index;
-  /** Of data, and 16 for each entry. */
+  /** Data bytes, plus 16 per entry. */
   readonly bytes: number;
-  /** Of commands. */
   readonly commandBytes: number;
 }
 
-/** A transfer under way. At a leader it blocks proposals; once deposed it waits to see whether another leads. */
+/**
+ * A leadership transfer. It blocks proposals, and outlasts the step-down until a leader is known.
+ */
 export interface Transfer {
   readonly to: NodeId;
   readonly deadline: number;
-  /** Whether the successor was told. */
+  /** Whether TimeoutNow was sent. */
   told: boolean;
 }
 
@@ -50,19 +51,22 @@ export interface RaftState {
   leader: NodeId | undefined;
   commit: Index;
 
-  /** When the election timer was last set back. */
+  /** The time of the last election timer reset. */
   electionSince: number;
-  /** T to below 2T; drawn anew with each change of role and each campaign (E14). */
+  /** The timeout in [T, 2T), randomized on each role change and campaign. */
   electionAfterMs: number;
-  /** With lease reads: no vote is given before, for the node has promised a lease, or may have before it started. */
+  /**
+   * With lease reads, no vote is granted before this time: a lease may be outstanding, even from
+   * before a restart.
+   */
   noVoteBefore: number;
   votes: Map<NodeId, boolean>;
-  /** The write that holds the own candidacy; 0 when none is under way (E13). */
+  /** The token of the in-flight write of the local vote, or 0. */
   candidacyToken: number;
 
   heartbeatAt: number;
   quorumCheckAt: number;
-  /** Bytes of commands that were appended in this reign and not seen applied. */
+  /** Bytes of commands appended in this term and not yet applied. */
   uncommittedBytes: number;
   transfer: Transfer | undefined;
 
@@ -76,7 +80,7 @@ export interface RaftState {
   pages: ApplyingPage[];
   applyingBytes: number;
 
-  /** What the effects last told. */
+  /** The values last reported through effects. */
   toldRole: Role;
   toldTerm: Term;
   toldLeader: NodeId | undefined;
@@ -84,24 +88,26 @@ export interface RaftState {
   toldConfigCommitted: boolean;
 }
 
-/** What is to survive a crash. */
 export function hardState(s: RaftState): HardState {
   return { term: s.term, votedFor: s.votedFor, commit: s.commit };
 }
 
-/** Puts entries at the end of the own log and into this step's write. A leader only ever appends (L10). */
+/** Appends entries to the local log and to this step's write. */
 export function appendToLog(s: RaftState, entries: readonly Entry[]): void {
   for (let i = 0; i < entries.length; i++) s.log.push(entries[i]!);
   s.outbox.write(entries);
 }
 
-/** Stops for good: the state contradicts itself. */
+/** Stops the node permanently because its state is inconsistent. */
 export function halt(s: RaftState, detail: string): void {
   s.halted = true;
   s.outbox.push({ type: "halt", detail });
 }
 
-/** Whether this leader has committed an entry of its own reign: only then is its commit index the group's (R1, C2). */
+/**
+ * Whether the leader has committed in its term. Until then its commit index may be stale, so reads
+ * and configuration changes are unsafe (§8).
+ */
 export function hasCommittedInTerm(s: RaftState): boolean {
   return s.log.term(s.commit) === s.term;
 }

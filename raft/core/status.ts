@@ -4,75 +4,75 @@ import type { ClusterConfig, Index, NodeId, Term } from "./entry.ts";
 import type { ProgressState } from "./group/progress.ts";
 import type { RaftState } from "./state.ts";
 
-/** What a leader knows of one member. */
+/** The leader's view of one member's replication progress. */
 export interface MemberProgress {
-  /** Whose. */
+  /** The member's ID. */
   readonly id: NodeId;
-  /** Up to where its log is known to match, durably. */
+  /** The highest index known to be durably replicated. */
   readonly match: Index;
-  /** What is sent next. */
+  /** The next index to send. */
   readonly next: Index;
-  /** How it is fed. */
+  /** The replication state. */
   readonly state: ProgressState;
-  /** Appends on their way. */
+  /** The number of in-flight appends. */
   readonly inflightMessages: number;
-  /** Their bytes. */
+  /** The bytes in those appends. */
   readonly inflightBytes: number;
-  /** Milliseconds since it was heard last. */
+  /** Milliseconds since the last contact. */
   readonly silentMs: number;
-  /** Appends of entries until it has them on its disk; one at a time is timed. */
+  /** Append round-trip times, including the member's disk write. Sampled one at a time. */
   readonly appendTimes: AnswerTimes;
-  /** Heartbeats until their answers; one at a time is timed. */
+  /** Heartbeat round-trip times, sampled one at a time. */
   readonly heartbeatTimes: AnswerTimes;
-  /** Whether it was taken out of the group, and is only told so. */
+  /** Whether the member was removed and is tracked only to notify it. */
   readonly isDeparting: boolean;
 }
 
 /** One node's view of its group. A copy. */
 export interface RaftStatus {
-  /** The own name. */
+  /** The local node ID. */
   readonly id: NodeId;
-  /** What it is. */
+  /** The current role. */
   readonly role: Role;
-  /** The reign it is in. */
+  /** The current term. */
   readonly term: Term;
-  /** Who leads it, if known. */
+  /** The current leader, if known. */
   readonly leader: NodeId | undefined;
-  /** Whom it voted for. */
+  /** The candidate that this node voted for in this term. */
   readonly votedFor: NodeId | undefined;
   /** The first index that the log still holds. */
   readonly firstIndex: Index;
-  /** The last one. */
+  /** The last log index. */
   readonly lastIndex: Index;
   /** The term of that entry. */
   readonly lastTerm: Term;
-  /** The last one that is on the disk. */
+  /** The last durable index. */
   readonly durableIndex: Index;
-  /** The last one known to be committed. */
+  /** The last index known to be committed. */
   readonly commitIndex: Index;
-  /** The last one that the state machine holds. */
+  /** The last index applied to the state machine. */
   readonly appliedIndex: Index;
   /** The index of the latest snapshot; 0 for none. */
   readonly snapshotIndex: Index;
   /** The configuration in force. */
   readonly config: ClusterConfig;
-  /** Where it stands in the log. */
+  /** The log index of `config`. */
   readonly configIndex: Index;
   /** Whether it is known to be committed. */
   readonly isConfigCommitted: boolean;
-  /** All others, of a leader; ascending by id. */
+  /** On the leader, the progress of every other member, in ID order. */
   readonly progress: readonly MemberProgress[];
   /** Bytes of commands that this leader appended and has not seen applied. */
   readonly uncommittedBytes: number;
-  /** Reads that wait. */
+  /** The number of pending reads. */
   readonly pendingReads: number;
-  /** To whom leadership is being handed. */
+  /** The target of the leadership transfer in progress. */
   readonly transferTo: NodeId | undefined;
-  /** Whether it stopped for good. */
+  /** Whether the node has stopped permanently. */
   readonly isHalted: boolean;
 }
 
-/** Copies what is told of a state. */
+/** Returns a copy of the node's status. */
 export function statusOf(s: RaftState): RaftStatus {
   const { latest } = s.configs;
   return {

@@ -1,15 +1,16 @@
-/** How long a member took to answer, since this node leads. */
+/** A member's response times since this node became leader. */
 export interface AnswerTimes {
-  /** Answers that were timed. */
+  /** The number of sampled responses. */
   readonly count: number;
-  /** Milliseconds of all together, from sending to the answer. */
+  /** The sum of their round-trip times, in milliseconds. */
   readonly sumMs: number;
 }
 
 /**
- * Times one message to a member at a time, however many are under way: three numbers, nothing for each message. What is sent carries marks
- * that grow, from 1 on. A message that was lost is not timed: what its repetition took says nothing about the first one (Karn and Partridge,
- * "Improving Round-Trip Time Estimates in Reliable Transport Protocols").
+ * Samples one in-flight message at a time, in constant space. Marks are increasing sequence numbers
+ * from 1. Lost messages are not sampled, because the round-trip time of a retransmission is
+ * ambiguous (Karn and Partridge, "Improving Round-Trip Time Estimates in Reliable Transport
+ * Protocols").
  */
 export class AnswerTimer {
   #count = 0;
@@ -18,20 +19,20 @@ export class AnswerTimer {
   #mark = 0;
   #sentAt = 0;
 
-  /** A message left. */
+  /** Starts a sample unless one is in progress. */
   sent(mark: number, now: number): void {
     if (this.#mark > 0) return;
     this.#mark = mark;
     this.#sentAt = now;
   }
 
-  /** This very message was answered. Answers keep their order, so one to a later message means that the timed one was lost. */
+  /** Records a response. Responses are ordered, so a later mark means that the sample was lost. */
   answered(mark: number, now: number): void {
     if (mark === this.#mark) this.answeredThrough(mark, now);
     else if (mark > this.#mark) this.forget();
   }
 
-  /** All messages up to this one were answered, by one answer. */
+  /** Records a cumulative acknowledgement. */
   answeredThrough(mark: number, now: number): void {
     if (this.#mark === 0 || mark < this.#mark) return;
     this.#count++;
@@ -39,12 +40,12 @@ export class AnswerTimer {
     this.#mark = 0;
   }
 
-  /** What is under way may be lost. */
+  /** Discards the current sample, whose message may be lost. */
   forget(): void {
     this.#mark = 0;
   }
 
-  /** What was timed so far. A copy. */
+  /** A copy of the totals. */
   get times(): AnswerTimes {
     return { count: this.#count, sumMs: this.#sumMs };
   }

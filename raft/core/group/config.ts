@@ -8,7 +8,7 @@
  * each, ascending: u8 length · id · u16 length · address · u8 roles (1 voter, 2 outgoing, 4 learner, 8 learner next)
  * ```
  *
- * Numbers are little-endian, texts UTF-8.
+ * Numbers are little-endian and strings are UTF-8.
  *
  * @module
  */
@@ -27,13 +27,13 @@ const maxAddressBytes = 65_535;
 
 const encoder = new TextEncoder();
 
-/** Thrown for bytes that are no configuration. */
+/** Thrown when bytes are not a valid configuration. */
 export class ConfigDecodeError extends SyntaxError {
   /** Always `"ConfigDecodeError"`. */
   override readonly name = "ConfigDecodeError";
 }
 
-/** Nobody: what a node knows that waits to be taken in. */
+/** The configuration of a node waiting to be added to a group. */
 export const emptyConfig: ClusterConfig = Object.freeze({
   voters: Object.freeze([]),
   votersOutgoing: Object.freeze([]),
@@ -63,19 +63,19 @@ export function membersOf(config: ClusterConfig): readonly NodeId[] {
   return [...new Set([...config.voters, ...config.votersOutgoing, ...config.learners])].sort();
 }
 
-/** Says what is wrong with a node's name; `undefined` when nothing is. */
+/** Returns the reason a node ID is invalid, or `undefined`. */
 export function idFault(id: unknown): string | undefined {
   if (typeof id !== "string" || id.length === 0) return "an id must be a text of 1 to 255 bytes";
   return textFault(id, maxIdBytes, "an id");
 }
 
-/** Says what is wrong with an address; `undefined` when nothing is. */
+/** Returns the reason an address is invalid, or `undefined`. */
 export function addressFault(address: unknown): string | undefined {
   if (typeof address !== "string") return "an address must be a text";
   return textFault(address, maxAddressBytes, "an address");
 }
 
-/** Says what is wrong with a configuration; `undefined` when nothing is. Never throws, whatever it is given. */
+/** Returns the reason a configuration is invalid, or `undefined`. Never throws. */
 export function configFault(config: ClusterConfig): string | undefined {
   if (typeof config !== "object" || config === null) return "it must be an object";
   const { voters, votersOutgoing, learners, learnersNext, addresses, autoLeave } = config;
@@ -161,7 +161,7 @@ export function encodeConfig(config: ClusterConfig): Uint8Array {
 /**
  * Decodes a configuration, strictly: whatever decodes would encode to the same bytes.
  *
- * @throws {ConfigDecodeError} When the bytes are no configuration.
+ * @throws {ConfigDecodeError} When the bytes are not a valid configuration.
  */
 export function decodeConfig(bytes: Uint8Array): ClusterConfig {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -217,7 +217,7 @@ export function decodeConfig(bytes: Uint8Array): ClusterConfig {
   return config;
 }
 
-/** Freezes a configuration and its lists, which it takes over. */
+/** Freezes a configuration, taking ownership of its lists. */
 export function frozenConfig(config: ClusterConfig): ClusterConfig {
   return Object.freeze({
     voters: Object.freeze(config.voters),
@@ -230,11 +230,11 @@ export function frozenConfig(config: ClusterConfig): ClusterConfig {
 }
 
 function textFault(text: string, maxBytes: number, what: string): string | undefined {
-  // A lone surrogate has no UTF-8: it would come back as another text.
+  // A lone surrogate does not round-trip through UTF-8.
   if (/[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/.test(text)) {
     return `${what} must be well-formed`;
   }
-  // A code unit takes three bytes at most: names of messages' senders, mostly short, are not encoded to see it.
+  // A code unit takes at most three bytes, so short strings need not be encoded.
   if (
     text.length * 3 > maxBytes &&
     (text.length > maxBytes || encoder.encode(text).length > maxBytes)

@@ -8,12 +8,12 @@ export type ConfigResult =
   | { readonly ok: false; readonly detail: string };
 
 /**
- * What a change makes of a configuration (C3, C5, C7).
+ * Returns the configuration that results from a membership change.
  *
- * - A simple change gives or takes one vote at most; learners and addresses are unrestricted.
- * - A joint change keeps the voters as the outgoing half. A voter of it that is to be a learner waits in `learnersNext`, for a
- *   node never is both.
- * - While joint only leaving is legal, and only then.
+ * - A simple change adds or removes at most one voter. Learners and addresses are unrestricted.
+ * - A joint change keeps the old voters as the outgoing half. A demoted voter waits in
+ *   `learnersNext`, because no node is both voter and learner.
+ * - `leaveJoint` is the only legal change while joint, and is illegal otherwise.
  */
 export function changedConfig(config: ClusterConfig, change: ConfigChange): ConfigResult {
   if (change.type === "leaveJoint") {
@@ -109,23 +109,23 @@ export interface PlacedConfig {
 }
 
 /**
- * The configurations of the log, ascending. The last one is in force from its append on, committed or not; cutting the log
- * brings back the one before (thesis §4.1). The first is the one that the log began with.
+ * The log's configurations in index order, starting with its base configuration. The latest takes
+ * effect on append, and truncation restores the previous one (thesis §4.1).
  */
 export class ConfigHistory {
   #placed: PlacedConfig[];
 
-  /** Begins with the configuration of a snapshot, or with nobody. */
+  /** `base` is the snapshot's configuration, or the empty one. */
   constructor(base: PlacedConfig) {
     this.#placed = [base];
   }
 
-  /** The one in force. */
+  /** The active configuration. */
   get latest(): PlacedConfig {
     return this.#placed[this.#placed.length - 1]!;
   }
 
-  /** The one that is in force once all up to `index` is applied, as far back as the history goes. */
+  /** Returns the configuration as of `index`, or the oldest one retained. */
   at(index: Index): PlacedConfig {
     for (let i = this.#placed.length - 1; i > 0; i--) {
       if (this.#placed[i]!.index <= index) return this.#placed[i]!;
@@ -133,7 +133,7 @@ export class ConfigHistory {
     return this.#placed[0]!;
   }
 
-  /** Puts one in force. */
+  /** Activates a configuration. */
   push(placed: PlacedConfig): void {
     this.#placed.push(placed);
   }
@@ -145,12 +145,12 @@ export class ConfigHistory {
     this.#placed.length = length;
   }
 
-  /** Forgets those that only mattered before `through`. */
+  /** Drops configurations superseded at or before `through`. */
   compact(through: Index): void {
     while (this.#placed.length > 1 && this.#placed[1]!.index <= through) this.#placed.shift();
   }
 
-  /** Begins anew from a snapshot. */
+  /** Restarts the history from a snapshot. */
   reset(base: PlacedConfig): void {
     this.#placed = [base];
   }

@@ -14,12 +14,10 @@ export class Inflights {
     this.#maxBytes = maxBytes;
   }
 
-  /** Messages. */
   get count(): number {
     return this.#count;
   }
 
-  /** Their bytes. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -29,7 +27,7 @@ export class Inflights {
     return this.#count >= this.#maxCount || this.#bytes >= this.#maxBytes;
   }
 
-  /** Notes a message whose last entry stands at `index`. Indexes do not fall. */
+  /** Records a message ending at `index`. Indexes must not decrease. */
   add(index: number, bytes: number): void {
     if (this.#count === this.#indexes.length) this.#grow();
     const at = (this.#start + this.#count) % this.#indexes.length;
@@ -48,7 +46,6 @@ export class Inflights {
     }
   }
 
-  /** Forgets all. */
   reset(): void {
     this.#start = 0;
     this.#count = 0;

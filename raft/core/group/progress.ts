@@ -3,44 +3,46 @@ import type { Index, NodeId } from "../entry.ts";
 import { Inflights } from "./inflights.ts";
 
 /**
- * How a leader feeds a follower (L7). `probe`: where the logs match is unknown, one append at a time. `replicate`: optimistic, up to the
- * window. `snapshot`: nothing until a snapshot was taken over.
+ * A follower's replication state. `probe`: the match index is unknown, so one append is sent at a
+ * time. `replicate`: appends are pipelined up to the window. `snapshot`: appends pause until a
+ * snapshot is installed.
  */
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
-/** What a leader knows of one member. Always `match < next`. */
+/** The leader's view of one member. Invariant: `match < next`. */
 export class Progress {
-  /** Whose. */
   readonly id: NodeId;
-  /** Appends under way, while replicating. */
+  /** In-flight appends in the `replicate` state. */
   readonly inflights: Inflights;
   /** Times appends that replicate entries, by their last index. */
   readonly appendTimer: AnswerTimer = new AnswerTimer();
   /** Times heartbeats, by their round. */
   readonly heartbeatTimer: AnswerTimer = new AnswerTimer();
-  /** The last index known to be durable there and equal to the own log. */
+  /** The highest index known to be durably replicated on the member. */
   match: Index = 0;
   /** The next index to send. */
   next: Index;
   /** See {@link ProgressState}. */
   state: ProgressState = "probe";
-  /** No more appends until a heartbeat's reply or news: the probe is out, or the window is full. */
+  /** A probe is in flight or the window is full. Cleared by progress or a heartbeat response. */
   paused = false;
   /** While in `snapshot`: the index that the snapshot at least reaches. */
   pendingSnapshot: Index = 0;
-  /** When it was last heard, or taken in. */
+  /** The time of the last response, or of the member's addition. */
   contactAt: number;
-  /** Until when it needs no heartbeat, if it is a learner that has everything. */
+  /** A caught-up learner needs no heartbeat before this time. */
   restsUntil: number = -Infinity;
-  /** Whether it was heard in this reign, or was taken in during it (L13). */
+  /** Whether the member responded or was added in this term. Required to send a snapshot. */
   heard = false;
-  /** The latest round of reads that it answered (R2). */
+  /** The latest heartbeat round acknowledged. */
   ackedRound = 0;
   /** The largest commit index that was sent to it. */
   sentCommit: Index = 0;
-  /** Not 0: it was taken out by the configuration at this index, and is served until it knows (C10). */
+  /**
+   * The index of the member's removal, or 0. Replication continues until it learns of the removal.
+   */
   departedAt: Index = 0;
-  /** When to give that up. */
+  /** The deadline for notifying a removed member. */
   departBy: number = Infinity;
 
   /** Begins as a probe at `next`. */
@@ -51,7 +53,7 @@ export class Progress {
     this.inflights = inflights;
   }
 
-  /** Probes from after `match`, or from after the snapshot that was just taken over. */
+  /** Probes from after `match`, or after the snapshot just installed. */
   becomeProbe(): void {
     const next = this.state === "snapshot"
       ? Math.max(this.match + 1, this.pendingSnapshot + 1)
@@ -85,12 +87,12 @@ export class Progress {
         this.next += count;
         this.inflights.add(this.next - 1, bytes);
       }
-      // A full window still lets one empty append through for each heartbeat's reply (L8).
+      // A full window still allows one empty append per heartbeat response.
       this.paused = this.inflights.full;
     } else if (count > 0) this.paused = true;
   }
 
-  /** Notes that all up to `index` match. @returns Whether that is news. */
+  /** Records a match through `index`. @returns Whether `match` advanced. */
   acknowledged(index: Index): boolean {
     if (this.next <= index) this.next = index + 1;
     if (index <= this.match) return false;
@@ -102,7 +104,7 @@ export class Progress {
   /**
    * Notes that an append after `rejected` did not match and that the follower may match at `hint`.
    *
-   * @returns Whether that is news: stale ones change nothing, and `next` never falls to `match` or below.
+   * @returns `false` for a stale rejection, which is ignored. `next` always stays above `match`.
    */
   rejected(rejected: Index, hint: Index): boolean {
     if (this.state === "replicate") {

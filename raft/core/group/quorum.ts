@@ -4,7 +4,7 @@
  * @module
  */
 
-/** What a vote has come to. */
+/** The outcome of an election. */
 export type VoteResult = "won" | "lost" | "pending";
 
 /**

@@ -5,10 +5,10 @@ import { isMember, membersOf } from "./config.ts";
 import type { ClusterConfig, Index, NodeId } from "../entry.ts";
 import type { RaftSettings } from "../options.ts";
 
-/** What a leader counts majorities of. */
+/** A progress field over which a quorum is computed. */
 export type Counted = "match" | "ackedRound" | "contactAt";
 
-/** What a leader knows of all members, visited in the order of their ids. */
+/** The leader's progress records for all members, in ID order. */
 export class Tracker {
   readonly #self: NodeId;
   readonly #settings: RaftSettings;
@@ -18,32 +18,31 @@ export class Tracker {
   #outgoing: Progress[] = [];
   #scratch: number[] = [];
 
-  /** Knows nobody until {@link adopt}. */
+  /** The tracker is empty until {@link adopt}. */
   constructor(self: NodeId, settings: RaftSettings) {
     this.#self = self;
     this.#settings = settings;
   }
 
-  /** All but the own one, those that depart included. */
+  /** All other members, including departing ones. */
   get peers(): readonly Progress[] {
     return this.#peers;
   }
 
-  /** A member's. */
   of(id: NodeId): Progress | undefined {
     return this.#byId.get(id);
   }
 
-  /** Whether there is nobody else with a vote: what the node itself says is decided. */
+  /** Whether this node is the only voter. */
   get isAlone(): boolean {
     return this.#incoming.every((p) => p.id === this.#self) &&
       this.#outgoing.every((p) => p.id === this.#self) && this.#incoming.length > 0;
   }
 
   /**
-   * Takes over a configuration. Who stays keeps what is known (C7). Who is new begins as a probe at `next`, and counts as just
-   * heard, lest the leader step down at once (C8). Who is gone is served until `departBy` at most (C10); who comes back is new,
-   * as its disk may be.
+   * Applies a configuration. Existing members keep their progress. New members are probed at `next`
+   * and count as recently active, so CheckQuorum does not depose the leader. Removed members are
+   * tracked until `departBy` at most. A re-added member starts over, since its storage may be new.
    */
   adopt(config: ClusterConfig, index: Index, next: Index, now: number, departBy: number): void {
     for (const id of membersOf(config)) {
@@ -67,20 +66,20 @@ export class Tracker {
     this.#outgoing = config.votersOutgoing.map((id) => this.#byId.get(id)!);
   }
 
-  /** Begins a reign: nothing is known of anybody. */
+  /** Resets all progress for a new term. */
   begin(config: ClusterConfig, next: Index, now: number): void {
     this.#byId.clear();
     this.adopt(config, 0, next, now, Infinity);
     for (const p of this.#byId.values()) p.heard = false;
   }
 
-  /** Drops one that departed. */
+  /** Stops tracking a removed member. */
   drop(id: NodeId): void {
     this.#byId.delete(id);
     this.#order();
   }
 
-  /** What a majority, of each half while joint, has reached. */
+  /** Returns the highest value reached by a majority (of each half while joint). */
   quorum(counted: Counted): number {
     const incoming = this.#majority(this.#incoming, counted);
     if (this.#outgoing.length === 0) return incoming;

@@ -1,6 +1,6 @@
 /**
- * What a leader commits, and what follows from it (§5.4.2; thesis §4): a configuration is in force from its append on, changes who counts,
- * and may so commit what stood before it.
+ * Advances the leader's commit index (§5.4.2; thesis §4). A configuration changes the quorum on
+ * append, and may therefore commit earlier entries.
  *
  * @module
  */
@@ -13,7 +13,8 @@ import { beginEarlyReads, confirmReads } from "./read_index.ts";
 import { broadcastAppend, broadcastCommit, sendAppend } from "./sending.ts";
 
 /**
- * Commits what a quorum holds durably (L2), counting only entries of the own term: those before are committed with them (L1, Figure 8).
+ * Commits entries that are durable on a quorum. Only entries of the current term are counted;
+ * earlier ones commit indirectly (§5.4.2, Figure 8).
  *
  * @returns Whether the commit index grew.
  */
@@ -25,7 +26,7 @@ export function advanceCommit(s: RaftState): boolean {
   beginEarlyReads(s);
   const { latest } = s.configs;
   if (latest.index <= index && !isVoter(latest.config, s.id)) {
-    // C10: the others learn that this is committed, then go on alone.
+    // The leader is no longer a voter: announce the commit, then step down (thesis §4.2.2).
     broadcastCommit(s);
     for (const p of s.tracker.peers) if (p.sentCommit < index) sendAppend(s, p, true);
     becomeFollower(s, s.term, undefined);
@@ -36,8 +37,8 @@ export function advanceCommit(s: RaftState): boolean {
 }
 
 /**
- * Ends a joint phase that ends by itself, once it is committed; whoever leads then does it (C6), after an entry of its own
- * (C2). Not during a transfer.
+ * Leaves a committed `autoLeave` configuration, once the leader has committed an entry in its term
+ * and no transfer is in progress.
  */
 export function leaveJointByItself(s: RaftState): void {
   const { latest } = s.configs;
@@ -53,11 +54,11 @@ export function appendConfig(s: RaftState, config: ClusterConfig, data: Uint8Arr
   appendToLog(s, [{ index, term: s.term, kind: "config", data }]);
   s.configs.push({ index, config });
   s.tracker.adopt(config, index, index, s.now, s.now + 10 * s.settings.electionTimeoutMs);
-  // Another quorum decides: what the former one gave is over (R5).
+  // The previous quorum's lease is no longer valid.
   s.reads.lease.drop();
   const { transfer } = s;
   if (transfer !== undefined && !isVoter(config, transfer.to)) endTransfer(s, false, "noTarget");
-  // C8: the quorum may have shrunk, and who is new waits for its first append.
+  // The quorum may have shrunk, and new members need their first append.
   const advanced = advanceCommit(s);
   if (s.role !== "leader") return;
   if (advanced) broadcastCommit(s);

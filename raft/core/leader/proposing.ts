@@ -19,7 +19,7 @@ export function propose(
     }
     bytes += length;
   }
-  // L11: what is alone or empty always goes, lest nothing ever could.
+  // Always admit an empty or sole batch, or one above the quota could never proceed.
   const { uncommittedBytes } = s;
   if (
     uncommittedBytes > 0 && bytes > 0 && uncommittedBytes + bytes > settings.maxUncommittedBytes

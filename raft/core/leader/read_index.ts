@@ -1,6 +1,6 @@
 /**
- * Linearizable reads (thesis §6.4): a leader answers with its commit index once a quorum has answered a round of heartbeats that began
- * after the read came, or at once while it has a lease. Rules R1 to R5.
+ * Linearizable reads (thesis §6.4). The leader returns its commit index once a quorum acknowledges
+ * a heartbeat round started after the request, or immediately under a lease.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { failRead, forwardRead, replyToRead } from "../reads.ts";
 import { hasCommittedInTerm, type RaftState } from "../state.ts";
 import { broadcastHeartbeat } from "./sending.ts";
 
-/** How a read came. */
+/** A read request. */
 interface Asked {
   readonly from: NodeId;
   readonly read: number;
@@ -20,7 +20,7 @@ interface Asked {
   readonly byRound: boolean;
 }
 
-/** The node wants to read. */
+/** Handles a local read request. */
 export function askToRead(s: RaftState, read: number, byRound: boolean): void {
   if (s.leader === undefined) failRead(s, read, "noLeader");
   else if (s.reads.total >= s.settings.maxPendingReads) failRead(s, read, "overloaded");
@@ -28,7 +28,7 @@ export function askToRead(s: RaftState, read: number, byRound: boolean): void {
   else forwardRead(s, read);
 }
 
-/** A member wants to read. */
+/** Handles a forwarded read request. */
 export function receiveReadIndex(s: RaftState, m: ReadIndexMessage): void {
   const isMine = s.role === "leader" && s.tracker.of(m.from) !== undefined;
   if (isMine && s.reads.total < s.settings.maxPendingReads) {
@@ -36,7 +36,7 @@ export function receiveReadIndex(s: RaftState, m: ReadIndexMessage): void {
   } else replyToRead(s, m.from, m.read, 0);
 }
 
-/** The commit index grew. The first of the own reign lets the reads begin that came before it (R1). */
+/** Starts the reads that were waiting for the first commit of this term. */
 export function beginEarlyReads(s: RaftState): void {
   const { open } = s.reads;
   if (open.index > 0 || sizeOf(open) === 0 || !hasCommittedInTerm(s)) return;
@@ -44,7 +44,7 @@ export function beginEarlyReads(s: RaftState): void {
   begin(s);
 }
 
-/** Begins the next round, at a heartbeat that is sent anyway: for reads that wait, to time a lease, and to tell the answers apart. */
+/** Starts a round on a periodic heartbeat, to confirm reads, time the lease and match responses. */
 export function beginRound(s: RaftState): void {
   if (s.reads.open.index > 0) begin(s);
   else {
@@ -55,13 +55,13 @@ export function beginRound(s: RaftState): void {
 
 /** A follower answered a round. */
 export function roundAnswered(s: RaftState, p: Progress, round: number): void {
-  // A larger one than was begun is a lie, or was meant for a former life.
+  // A future round is forged or was meant for a previous incarnation.
   if (round > s.reads.round || round <= p.ackedRound) return;
   p.ackedRound = round;
   confirmReads(s);
 }
 
-/** Answers what a quorum has confirmed. */
+/** Completes the reads that a quorum has confirmed. */
 export function confirmReads(s: RaftState): void {
   const { reads } = s;
   const round = Math.min(s.tracker.quorum("ackedRound"), reads.round);
@@ -78,7 +78,7 @@ export function confirmReads(s: RaftState): void {
 function register(s: RaftState, { from, read, byRound }: Asked): void {
   const { reads } = s;
   const ready = hasCommittedInTerm(s);
-  // R4: who decides alone knows; so does who holds a lease.
+  // A sole voter or a lease holder needs no heartbeat round.
   if (ready && (s.tracker.isAlone || (!byRound && reads.lease.holds(s.now)))) {
     if (from === s.id) s.outbox.push({ type: "readReady", read, index: s.commit });
     else replyToRead(s, from, read, s.commit);
@@ -88,9 +88,9 @@ function register(s: RaftState, { from, read, byRound }: Asked): void {
   if (from === s.id) reads.open.own.push(read);
   else reads.open.remote.push({ to: from, read });
   if (!ready) return;
-  // R3. One index serves the whole batch: the latest of them is at least each one's own.
+  // The latest commit index is valid for every read in the batch.
   reads.open.index = s.commit;
-  // R2: a round that is under way began before this read. It is let pass, and the next one serves all that came meanwhile.
+  // An in-flight round predates this read and cannot confirm it. The next round serves the batch.
   if (reads.sent.length === 0) begin(s);
 }
 

@@ -5,7 +5,7 @@ import { changedConfig } from "../group/config_change.ts";
 import { hasCommittedInTerm, type RaftState } from "../state.ts";
 import { appendConfig } from "./committing.ts";
 
-/** Appends a change of the group (§6; thesis §4), or says why not. Rules C1 to C10. */
+/** Appends or rejects a configuration change (§6; thesis §4). */
 export function changeConfig(
   s: RaftState,
   proposal: number,

@@ -1,5 +1,5 @@
 /**
- * A leader's side of replication (§5.3): what it makes of answers, and of silence.
+ * The leader's handling of replication responses and timeouts (§5.3).
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { beginRound, roundAnswered } from "./read_index.ts";
 import { broadcastCommit, sendAppend, sendCommit } from "./sending.ts";
 import { tellSuccessor } from "./transfer.ts";
 
-/** The own disk holds more: it counts like a follower's acknowledgement (L2, E13). */
+/** Counts a durable local write like a follower's acknowledgement (thesis §10.2.1). */
 export function ownLogDurable(s: RaftState): void {
   if (s.role !== "leader") return;
   const own = s.tracker.of(s.id);
@@ -21,13 +21,13 @@ export function ownLogDurable(s: RaftState): void {
   if (advanceCommit(s) && s.role === "leader") broadcastCommit(s);
 }
 
-/** A follower answered an append, or took over a snapshot. */
+/** Handles the response to an append or snapshot. */
 export function receiveAppendReply(s: RaftState, m: AppendReplyMessage): void {
   const p = s.tracker.of(m.from);
   if (p === undefined || p.id === s.id) return;
   hear(s, p);
   if (m.rejected) {
-    // L6: both sides skip what cannot match, a term at a time.
+    // Both sides skip conflicting entries one term at a time.
     const hint = m.hintTerm > 0 ? s.log.lastAtOrBelow(m.hintIndex, m.hintTerm).index : m.hintIndex;
     if (p.rejected(m.index, hint)) sendAppend(s, p, true);
     return;
@@ -40,7 +40,7 @@ export function receiveAppendReply(s: RaftState, m: AppendReplyMessage): void {
   if (!news && !(p.state === "probe" && p.match === m.index)) return;
   if (p.state === "probe") p.becomeReplicate();
   else if (p.state === "snapshot") {
-    // S7: whichever snapshot it was, what matters is that the log reaches it again.
+    // Any snapshot suffices if the leader's log continues from it.
     if (s.log.term(p.match) !== undefined) p.becomeReplicate();
   } else {
     p.inflights.freeThrough(m.index);
@@ -53,7 +53,7 @@ export function receiveAppendReply(s: RaftState, m: AppendReplyMessage): void {
   tellSuccessor(s);
 }
 
-/** A follower answered a heartbeat: it lives, and may have missed something. */
+/** Records contact and resumes replication to a lagging follower. */
 export function receiveHeartbeatReply(s: RaftState, m: HeartbeatReplyMessage): void {
   const p = s.tracker.of(m.from);
   if (p === undefined || p.id === s.id) return;
@@ -61,7 +61,7 @@ export function receiveHeartbeatReply(s: RaftState, m: HeartbeatReplyMessage): v
   p.restsUntil = s.now + s.settings.learnerHeartbeatMs;
   p.heartbeatTimer.answered(m.round, s.now);
   p.paused = false;
-  // An empty append through a full window, or behind what was lost, is answered; a silent wait is not (L8).
+  // Even with a full window, an empty append prompts a response that reveals lost messages.
   if (p.match < s.log.last || p.state === "probe") sendAppend(s, p, true);
   roundAnswered(s, p, m.round);
 }
@@ -76,7 +76,7 @@ export function leaderHeartbeat(s: RaftState): void {
   beginRound(s);
   for (const p of s.tracker.peers) {
     if (p.departedAt === 0) continue;
-    // C10: it holds its removal, and was told twice that it is committed.
+    // The member has its removal entry and was sent the commit index twice.
     const knows = p.match >= p.departedAt && s.commit >= p.departedAt;
     if (knows || s.now >= p.departBy) s.tracker.drop(p.id);
   }
@@ -84,7 +84,7 @@ export function leaderHeartbeat(s: RaftState): void {
   leaveJointByItself(s);
 }
 
-/** A leader that did not hear a quorum for T steps down (thesis §6.2). */
+/** Steps down after an election timeout without quorum contact (thesis §6.2). */
 export function checkQuorum(s: RaftState): void {
   const contact = s.tracker.quorum("contactAt") + s.settings.electionTimeoutMs;
   if (contact > s.now) s.quorumCheckAt = Math.min(contact, s.now + s.settings.electionTimeoutMs);
@@ -94,13 +94,13 @@ export function checkQuorum(s: RaftState): void {
   }
 }
 
-/** The transport could not reach a follower: what was sent on trust may be lost. */
+/** Falls back to probing, since pipelined appends may have been lost. */
 export function unreachable(s: RaftState, id: NodeId): void {
   const p = s.role === "leader" ? s.tracker.of(id) : undefined;
   if (p?.state === "replicate" && id !== s.id) p.becomeProbe();
 }
 
-/** Sending a snapshot ended. Either way the follower is asked where it stands after its next heartbeat's reply (S7). */
+/** Ends a snapshot transfer, successful or not. Probing resumes on the next heartbeat response. */
 export function snapshotSent(s: RaftState, id: NodeId, ok: boolean): void {
   const p = s.role === "leader" ? s.tracker.of(id) : undefined;
   if (p?.state !== "snapshot") return;

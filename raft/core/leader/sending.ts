@@ -1,5 +1,5 @@
 /**
- * What a leader sends (§5.3, §7): entries, the commit index, snapshots, heartbeats.
+ * Sends entries, commit indexes, snapshots and heartbeats (§5.3, §7).
  *
  * @module
  */
@@ -11,9 +11,9 @@ import type { RaftState } from "../state.ts";
 const none: readonly Entry[] = Object.freeze([]);
 
 /**
- * Sends a follower what it lacks.
+ * Sends a follower its next entries.
  *
- * @param allowEmpty Whether an append without entries is worth sending: it tells the commit index, and finds out what was lost.
+ * @param allowEmpty Whether to send an empty append, to carry the commit index or detect loss.
  * @returns Whether something was sent.
  */
 export function sendAppend(s: RaftState, p: Progress, allowEmpty: boolean): boolean {
@@ -43,7 +43,7 @@ export function sendAppend(s: RaftState, p: Progress, allowEmpty: boolean): bool
   return true;
 }
 
-/** Asks for the latest snapshot to be sent to a follower that needs what is compacted away. Not to one that is silent (L13). */
+/** Requests a snapshot transfer to a recently active follower that needs compacted entries. */
 function sendSnapshot(s: RaftState, p: Progress): boolean {
   const { snapshot } = s;
   if (snapshot === undefined || s.restoring !== undefined) return false;
@@ -53,7 +53,7 @@ function sendSnapshot(s: RaftState, p: Progress): boolean {
   return true;
 }
 
-/** Sends all what they lack, as far as their windows let it. */
+/** Replicates to all followers, up to their in-flight limits. */
 export function broadcastAppend(s: RaftState): void {
   for (const p of s.tracker.peers) sendEntries(s, p);
 }
@@ -63,9 +63,9 @@ function sendEntries(s: RaftState, p: Progress): void {
 }
 
 /**
- * Sends a follower what it lacks, and tells it of a new commit index: with the entries that are still to be sent, or with an empty append
- * once all is committed. While more is under way the next commit, which must follow, tells of this one as well; a message for each would
- * double the traffic under load.
+ * Sends the commit index with pending entries, or in an empty append once the whole log is
+ * committed. Until then a later commit will cover this one; a message per commit would double the
+ * traffic under load.
  */
 export function sendCommit(s: RaftState, p: Progress): void {
   sendEntries(s, p);
@@ -73,17 +73,17 @@ export function sendCommit(s: RaftState, p: Progress): void {
   if (settled && p.sentCommit < s.commit) sendAppend(s, p, true);
 }
 
-/** Tells all of a new commit index, see {@link sendCommit}. */
+/** Calls {@link sendCommit} for every follower. */
 export function broadcastCommit(s: RaftState): void {
   for (const p of s.tracker.peers) sendCommit(s, p);
 }
 
-/** Tells all that the leader lives. Carries what they may commit without looking at their logs, and the round of reads. */
+/** Sends heartbeats with the read round and a commit index capped at each follower's `match`. */
 export function broadcastHeartbeat(s: RaftState): void {
   s.heartbeatAt = s.now + s.settings.heartbeatMs;
   for (const p of s.tracker.peers) {
     if (rests(s, p)) {
-      p.contactAt = s.now; // who is not asked is not silent: it may count for the quorum soon
+      p.contactAt = s.now; // a skipped learner stays active: it may be promoted soon
       continue;
     }
     const commit = Math.min(p.match, s.commit);

@@ -1,5 +1,5 @@
 /**
- * Handing over leadership (thesis §3.10). Rule E16.
+ * Leadership transfer (thesis §3.10).
  *
  * @module
  */
@@ -10,15 +10,15 @@ import type { RaftState } from "../state.ts";
 import { leaveJointByItself } from "./committing.ts";
 import { sendAppend } from "./sending.ts";
 
-/** Begins to hand over, to a voter or to the voter that is most caught up. */
-export function beginTransfer(s: RaftState, wished: NodeId | undefined): void {
+/** Starts a transfer to the given voter, or by default the most up-to-date one. */
+export function beginTransfer(s: RaftState, target: NodeId | undefined): void {
   const ended = (ok: boolean, reason: TransferEndReason) =>
     s.outbox.push({ type: "transferEnded", ok, reason });
   if (s.role !== "leader") return ended(false, "notLeader");
-  if (wished === s.id) return ended(true, "");
-  const to = wished ?? mostCaughtUp(s);
+  if (target === s.id) return ended(true, "");
+  const to = target ?? mostCaughtUp(s);
   if (to === undefined || !isVoter(s.configs.latest.config, to)) return ended(false, "noTarget");
-  // The same wish again must not extend the time.
+  // A repeated request must not extend the deadline.
   if (s.transfer?.to === to) return;
   if (s.transfer !== undefined) endTransfer(s, false, "replaced");
   s.transfer = { to, deadline: s.now + s.settings.electionTimeoutMs, told: false };
@@ -50,12 +50,12 @@ export function tellSuccessor(s: RaftState): void {
   if (transfer === undefined || transfer.told || s.role !== "leader") return;
   if (s.tracker.of(transfer.to)?.match !== s.log.last) return;
   transfer.told = true;
-  // The word may arrive late: no lease can be relied on in this reign any more (R5).
+  // TimeoutNow may be delayed, so leases are unsafe for the rest of this term.
   s.reads.lease.end();
   s.outbox.send({ type: "timeoutNow", from: s.id, to: transfer.to, term: s.term });
 }
 
-/** It took too long: proposals are taken again. */
+/** Aborts a timed-out transfer, so that proposals are accepted again. */
 export function expireTransfer(s: RaftState): void {
   endTransfer(s, false, "timeout");
   leaveJointByItself(s);
