@@ -1,6 +1,7 @@
 /**
- * Keeps a group in shape without a human: gives votes to members that caught up, takes out those that are dead, spreads votes over zones.
- * A layer above the protocol: it looks at the leader's status and asks for changes of the configuration that it saw, nothing more.
+ * Manages membership automatically: promotes caught-up learners, removes dead members and spreads
+ * voters across zones. It runs above the protocol, reading the leader's status and proposing
+ * changes conditional on the configuration it saw.
  *
  * @module
  */
@@ -14,19 +15,19 @@ import type { MemberProgress } from "./core/status.ts";
 
 /** Options of {@link Autopilot}. All times in milliseconds. */
 export interface AutopilotOptions {
-  /** The node to look after. Every member may have an autopilot: only the leader's acts. */
+  /** The node to manage. Every member may run an autopilot; only the leader's acts. */
   readonly node: Pick<RaftNode, "status" | "changeMembership">;
-  /** How often to look. @default {1000} */
+  /** The interval between checks. @default {1000} */
   readonly intervalMs?: number;
-  /** How long a learner must have been healthy to get a vote. @default {10000} */
+  /** The time a learner must stay healthy before promotion. @default {10000} */
   readonly stabilizationMs?: number;
-  /** Silence up to which a member counts as healthy. @default {1000} */
+  /** The maximum time since last contact for a healthy member. @default {1000} */
   readonly maxSilenceMs?: number;
   /** Entries behind the commit index up to which a member counts as caught up. @default {1000} */
   readonly maxTrailingEntries?: number;
-  /** Silence after which a member is taken out; `Infinity`: never. @default {Infinity} */
+  /** The time without contact after which a member is removed. @default {Infinity} */
   readonly deadAfterMs?: number;
-  /** Voters that are never fallen below by taking dead ones out. @default {3} */
+  /** The minimum number of voters to keep when removing dead ones. @default {3} */
   readonly minVoters?: number;
   /**
    * The zone of a member: then each zone has one voter, and a healthy learner of the zone takes the place of a voter that is not.
@@ -35,9 +36,9 @@ export interface AutopilotOptions {
   readonly zoneOf?: (id: NodeId) => string | undefined;
   /** Which learners may get a vote at all. Default: all. */
   readonly mayVote?: (id: NodeId) => boolean;
-  /** Hears of every change that was made or failed. */
+  /** Called after each successful or failed change. */
   readonly onChange?: (changes: readonly MemberChange[], error: unknown) => void;
-  /** Where to complain about a callback that threw. @default {logtape()} */
+  /** Receives errors thrown by callbacks. @default {logtape()} */
   readonly logger?: Logger;
   /** Monotonic time. @default {systemClock()} */
   readonly clock?: Clock;
@@ -45,25 +46,25 @@ export interface AutopilotOptions {
 
 export type { Clock, LogFields, Logger };
 
-/** What an autopilot knows of a member. */
+/** A member's health as seen by the autopilot. */
 export interface MemberHealth {
-  /** Whether it is heard from and caught up. */
+  /** Whether the member is responsive and caught up. */
   readonly healthy: boolean;
-  /** Since which instant that is so. */
+  /** The time at which `healthy` last changed. */
   readonly since: number;
-  /** When it was last heard from. */
+  /** The time of the last contact. */
   readonly heardAt: number;
 }
 
-/** What {@link decide} needs to know. */
+/** The input of {@link decide}. */
 export interface AutopilotView {
   /** The leader. */
   readonly self: NodeId;
   /** The configuration in force. */
   readonly config: ClusterConfig;
-  /** What is known of the others. */
+  /** The health of the other members. */
   readonly health: ReadonlyMap<NodeId, MemberHealth>;
-  /** The instant. */
+  /** The current monotonic time, in milliseconds. */
   readonly now: number;
 }
 
@@ -73,12 +74,12 @@ export type AutopilotRules =
   & Pick<AutopilotOptions, "zoneOf" | "mayVote">;
 
 /**
- * Says what to change, one thing at a time: votes first, as they make the group safer, then the dead.
+ * Chooses the next membership change. Promotions precede removals because they add fault tolerance.
  *
- * A dead voter is taken out only as long as the voters that are left are a majority of the present ones by themselves and at least
- * `minVoters`: an autopilot never turns a partition into a smaller group.
+ * A dead voter is removed only if the live voters form a majority and at least `minVoters` voters
+ * remain, so a minority partition never becomes a smaller group.
  *
- * @returns The changes to ask for as one step; none when all is well, or a joint phase is under way.
+ * @returns One atomic change; empty if none is needed or the configuration is joint.
  */
 export function decide(view: AutopilotView, rules: AutopilotRules): readonly MemberChange[] {
   const { config, health, now } = view;
@@ -127,7 +128,7 @@ export function decide(view: AutopilotView, rules: AutopilotRules): readonly Mem
 }
 
 /**
- * Looks after a group. Close it with its node.
+ * Manages a group's membership. Close it with its node.
  *
  * @example Usage
  * ```ts
@@ -156,24 +157,24 @@ export class Autopilot implements AsyncDisposable {
   readonly #options: AutopilotOptions;
   readonly #clock: Clock;
   readonly #health = new Map<NodeId, MemberHealth>();
-  #reign = 0;
+  #term = 0;
   #cancel: () => void = () => {};
-  #looking: Promise<void> = Promise.resolve();
+  #checking: Promise<void> = Promise.resolve();
   #closed = false;
 
-  /** Begins to look. */
+  /** Starts the periodic checks. */
   constructor(options: AutopilotOptions) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock();
     this.#arm();
   }
 
-  /** What it knows of the members; empty where the node does not lead. */
+  /** The health of each member. Empty unless this node is the leader. */
   get health(): ReadonlyMap<NodeId, MemberHealth> {
     return this.#health;
   }
 
-  /** Looks once, and changes what has to be changed. Happens by itself. Rejects with what a callback throws. */
+  /** Runs one check and applies any change. Called automatically. Rejects if a callback throws. */
   async look(): Promise<void> {
     const { node, maxTrailingEntries = 1_000, onChange } = this.#options;
     const status = node.status;
@@ -181,10 +182,10 @@ export class Autopilot implements AsyncDisposable {
       this.#health.clear();
       return;
     }
-    // What another reign saw is stale: begin anew, so that nobody is dead before its time.
-    if (status.term !== this.#reign) {
+    // Observations from an earlier term could mark a member dead too soon.
+    if (status.term !== this.#term) {
       this.#health.clear();
-      this.#reign = status.term;
+      this.#term = status.term;
     }
     const now = this.#clock.now();
     const present = new Set<NodeId>();
@@ -212,16 +213,16 @@ export class Autopilot implements AsyncDisposable {
     try {
       await node.changeMembership(changes, { expectedConfigIndex: status.configIndex });
     } catch (error) {
-      failure = error; // the next look sees what became of it
+      failure = error; // the next check observes the outcome
     }
-    callGuarded(() => onChange?.(changes, failure), (error) => this.#complain(error));
+    callGuarded(() => onChange?.(changes, failure), (error) => this.#logError(error));
   }
 
-  /** Looks no more. A change under way goes on. Idempotent. */
+  /** Stops the checks. A change in progress continues. Idempotent. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancel();
-    await this.#looking;
+    await this.#checking;
   }
 
   /** The same as {@link Autopilot.close}. */
@@ -232,24 +233,24 @@ export class Autopilot implements AsyncDisposable {
   #arm(): void {
     if (this.#closed) return;
     this.#cancel = this.#clock.setTimer(this.#options.intervalMs ?? 1_000, () => {
-      // What throws is the caller's, `zoneOf` or `mayVote`; the group is looked after all the same.
-      this.#looking = this.look().catch((error) => this.#complain(error)).then(() => this.#arm());
+      // Keep running if `zoneOf` or `mayVote` throws.
+      this.#checking = this.look().catch((error) => this.#logError(error)).then(() => this.#arm());
     });
   }
 
-  #complain(error: unknown): void {
+  #logError(error: unknown): void {
     harmless(this.#options.logger ?? logtape()).error("the autopilot's callback threw", { error });
   }
 
   #note({ id, silentMs, match }: MemberProgress, caughtUp: Index, now: number): void {
-    // Who is new counts as just heard, and of a short log holds almost all: it has to have answered once.
+    // A new member appears active, and caught up if the log is short, so require one response.
     const healthy = match > 0 && match >= caughtUp &&
       silentMs <= (this.#options.maxSilenceMs ?? 1_000);
     const before = this.#health.get(id);
     this.#health.set(id, {
       healthy,
       since: before?.healthy === healthy ? before.since : now,
-      // A reign begins without having heard anybody: silence counts from there.
+      // A new leader has no contact history, so start counting now.
       heardAt: before === undefined ? now : Math.max(before.heardAt, now - silentMs),
     });
   }

@@ -1,12 +1,12 @@
 /**
- * What calls of a node fail with.
+ * Errors thrown by a node's methods.
  *
  * @module
  */
 import type { NodeId } from "./core/entry.ts";
 
 /**
- * What is known of a proposal that did not succeed.
+ * The outcome of a failed proposal.
  *
  * - `not-proposed`: it was not appended anywhere. Nothing happened; trying again is safe.
  * - `dropped`: it was appended, and another entry was committed in its place. Nothing happened; trying again is safe.
@@ -30,13 +30,13 @@ export type ProposalFailure =
   | "timeout"
   /** The caller's signal aborted. */
   | "aborted"
-  /** Another leader's entry stands in its place. */
+  /** Another leader's entry was committed at its index. */
   | "superseded"
-  /** A snapshot covers its place, so what was committed there is not known here. */
+  /** A snapshot covers its index, so this node cannot tell which entry was committed. */
   | "snapshot"
   /** Its session is unknown or older than what the group remembers. */
   | "sessionExpired"
-  /** Another change of the configuration is under way. */
+  /** Another configuration change is in progress. */
   | "configPending"
   /** The change of the configuration is illegal now. */
   | "configIllegal"
@@ -47,15 +47,15 @@ export type ProposalFailure =
   /** The node's storage or state machine failed. */
   | "halted";
 
-/** Where a call may succeed. */
+/** The leader to retry on. */
 export interface LeaderHint {
   /** The leader, as far as this node knows. */
   readonly id: NodeId;
-  /** Where it is reached; `undefined` when the configuration does not say. */
+  /** The leader's address, if the configuration has it. */
   readonly address: string | undefined;
 }
 
-/** What a message adds to a reason: where to ask instead, or what broke. */
+/** Returns the leader hint or underlying failure for an error message. */
 function explained(reason: string, leader: LeaderHint | undefined, cause: unknown): string {
   if (reason === "notLeader" || reason === "noLeader") {
     if (leader === undefined) return "no leader is known yet";
@@ -69,11 +69,11 @@ function explained(reason: string, leader: LeaderHint | undefined, cause: unknow
 export class ProposalError extends Error {
   /** For `switch` across realms. */
   override readonly name = "ProposalError";
-  /** What is known of it. */
+  /** Whether the proposal may have taken effect. */
   readonly outcome: ProposalOutcome;
-  /** Why. */
+  /** The cause of the failure. */
   readonly reason: ProposalFailure;
-  /** Who leads, when somebody else is known to. */
+  /** The leader, if known to be another node. */
   readonly leader: LeaderHint | undefined;
 
   /** Creates the error. */
@@ -100,7 +100,7 @@ export class ProposalError extends Error {
 export class ReadError extends Error {
   /** For `switch` across realms. */
   override readonly name = "ReadError";
-  /** Why. */
+  /** The cause of the failure. */
   readonly reason:
     | "noLeader"
     | "notLeader"
@@ -109,7 +109,7 @@ export class ReadError extends Error {
     | "overloaded"
     | "closed"
     | "halted";
-  /** Who leads, when somebody else is known to. */
+  /** The leader, if known to be another node. */
   readonly leader: LeaderHint | undefined;
 
   /** Creates the error. */
@@ -129,7 +129,7 @@ export class ReadError extends Error {
 export class TransferError extends Error {
   /** For `switch` across realms. */
   override readonly name = "TransferError";
-  /** Why. */
+  /** The cause of the failure. */
   readonly reason: string;
 
   /** Creates the error. */

@@ -1,5 +1,5 @@
 /**
- * Where a node's log, term, vote and snapshots live: the contract between the driver and what keeps them.
+ * The storage contract for a node's log, term, vote and snapshots.
  *
  * ```txt
  * start     log.open(() => snapshots.open()) ──► locked ──► metas ──► Recovered ──► the core
@@ -8,8 +8,8 @@
  *           ──► snapshots.retain(count, mark), compact effect ──► log.compact(through)
  * ```
  *
- * The order of the last line is the safety of snapshots (S8): the file is durable before the log names it, and the log is cut only after
- * that. A crash between any two steps leaves the old state or the new one.
+ * Snapshot safety depends on that order: the file is durable before the log refers to it, and
+ * compaction comes last. A crash between any two steps leaves the old state or the new one.
  *
  * @module
  */
@@ -19,7 +19,7 @@ import type { Index, NodeId, SnapshotMeta, Term } from "./core/entry.ts";
 /** The effect that a log store performs. */
 export type Persist = Extract<RaftEffect, { readonly type: "persist" }>;
 
-/** What a log was found to hold. */
+/** The contents of a recovered log. */
 export interface RecoveredLog extends Recovered {
   /** Bytes of an unfinished last write that were cut off. They were never acknowledged. */
   readonly tornBytes: number;
@@ -33,15 +33,18 @@ export interface LogOwner {
   readonly nodeId: NodeId;
 }
 
-/** What a log store found at start. */
+/** The result of opening a log store. */
 export interface OpenedLog extends RecoveredLog {
-  /** Drawn at random when the store began, at most 64 bytes: a store that was emptied is another one, and has forgotten its votes. */
+  /**
+   * A random ID of at most 64 bytes, assigned at creation. A wiped store has lost its votes and
+   * gets a new ID.
+   */
   readonly storageId: string;
-  /** What {@link LogStore.remember} was last given. */
+  /** The value last passed to {@link LogStore.remember}. */
   readonly knownStorages: readonly KnownStorage[];
 }
 
-/** Whose storage was seen. */
+/** The recorded storage identity of a member. */
 export interface KnownStorage {
   /** The member. */
   readonly id: NodeId;
@@ -49,11 +52,11 @@ export interface KnownStorage {
   readonly storageId: string;
   /** Index of the configuration in which it was seen. */
   readonly since: Index;
-  /** Where it is reached, if that is not where the configuration says. */
+  /** The member's address, if it differs from the configuration. */
   readonly address?: string;
 }
 
-/** Snapshots that a store verified, or what finds them: called when nobody else can change them any more. */
+/** Verified snapshots, or a function that lists them once the store is locked. */
 export type FoundSnapshots =
   | readonly SnapshotMeta[]
   | (() => Promise<readonly SnapshotMeta[]>);
@@ -66,11 +69,11 @@ export interface LogStoreStats {
   readonly entries: number;
   /** Bytes written to the log, with framing. */
   readonly bytesWritten: number;
-  /** Times that the disk was made durable for batches. `entries / syncs` is the gain of group commit. */
+  /** The number of syncs for batches. `entries / syncs` measures group commit. */
   readonly syncs: number;
-  /** Those of them that were done in line, on the event loop. */
+  /** Syncs performed synchronously on the event loop. */
   readonly inlineSyncs: number;
-  /** How long the last of them took, in milliseconds. */
+  /** The duration of the last sync, in milliseconds. */
   readonly lastSyncMs: number;
   /** Calls of `persist` that wait. */
   readonly pendingBatches: number;
@@ -85,13 +88,14 @@ export interface LogStoreStats {
 }
 
 /**
- * Keeps entries and hard state through crashes.
+ * Durable storage for entries and hard state.
  *
- * Any error of the medium is final: it rejects what waits with {@link StoragePoisonedError} and everything after. A write is never tried
- * again: Linux reports a failed `fsync` once, and a second one "succeeds" without the data.
+ * Any I/O error is fatal: pending and later writes reject with {@link StoragePoisonedError}. Writes
+ * are never retried, because Linux reports a failed `fsync` once and a second one "succeeds"
+ * without the data.
  */
 export interface LogStore {
-  /** Whose log it keeps, where it keeps nobody else's: a node that is another one does not open. */
+  /** The member that this store is bound to, if any. Other nodes cannot open it. */
   readonly owner?: LogOwner;
   /**
    * Recovers what was acknowledged. Once only.
@@ -102,25 +106,25 @@ export interface LogStore {
    */
   open(snapshots?: FoundSnapshots): Promise<OpenedLog>;
   /**
-   * Writes one effect as one atom. Call in the order of the effects, without waiting: what waits together becomes durable together.
-   * Resolves in the order of the calls, once it and all before it are durable; with `sync: false`, and without anything to write, once
-   * all before it are.
+   * Writes one effect atomically. Call it in effect order without awaiting, so pending writes share
+   * a sync. Calls resolve in order, once the write and all earlier ones are durable. Empty writes
+   * and those with `sync: false` wait only for earlier ones.
    *
    * @throws {StoragePoisonedError} It may or may not be on disk; nothing will ever be written again.
    */
   persist(effect: Persist): Promise<void>;
   /**
-   * Frees what holds only entries up to and including `through`. A snapshot at or after `through` must be marked. Entries before it may
-   * stay for long.
+   * Frees storage that contains only entries through `through`. A snapshot at or after that index
+   * must be marked. Deletion may be deferred.
    */
   compact(through: Index): Promise<void>;
   /**
-   * Keeps which storages the other members have, in place of what it kept before. Resolves once that is durable. One call at a time.
+   * Durably replaces the recorded storage identities of other members. Calls must not overlap.
    *
    * @throws {Error} When it cannot be kept. The log is as before.
    */
   remember(storages: readonly KnownStorage[]): Promise<void>;
-  /** Waits for what was handed over, marks a clean end and lets go. Safe to call twice. */
+  /** Waits for pending writes, records a clean shutdown and releases the store. Idempotent. */
   close(): Promise<void>;
   /** The same as {@link LogStore.close}. */
   [Symbol.asyncDispose](): Promise<void>;
@@ -130,26 +134,29 @@ export interface LogStore {
 
 /** A snapshot that is being written. Exactly one of `commit` and `abort` ends it. */
 export interface SnapshotSink {
-  /** What it will be. */
+  /** The snapshot's metadata. */
   readonly meta: SnapshotMeta;
-  /** Bytes of state written. When receiving, those of an earlier try included: go on from here. */
+  /** Bytes written, including those of an earlier transfer attempt. Resume from here. */
   readonly offset: number;
   /** Appends bytes of the state. One at a time: wait for the last. The bytes may be reused once it resolves. */
   write(chunk: Uint8Array): Promise<void>;
   /**
    * Makes it durable and visible, atomically.
    *
-   * @param expected What the sender says of the whole; a mismatch aborts.
+   * @param expected The sender's digest. A mismatch aborts the snapshot.
    * @throws {SnapshotCorruptError} It is not what was expected. The store is as before.
    */
   commit(expected?: SnapshotDigest): Promise<void>;
-  /** Drops it. After `commit`, nothing. */
+  /** Discards the snapshot. A no-op after `commit`. */
   abort(): Promise<void>;
-  /** Received only: stops and keeps the bytes, for {@link SnapshotStore.receive} to go on. One that is not received is dropped. */
+  /**
+   * Keeps a partial transfer for {@link SnapshotStore.receive} to resume. Discards a local
+   * snapshot.
+   */
   suspend(): Promise<void>;
 }
 
-/** What a whole state is checked against. */
+/** The size and checksum of a snapshot's data. */
 export interface SnapshotDigest {
   /** Bytes of state. */
   readonly sizeBytes: number;
@@ -159,11 +166,14 @@ export interface SnapshotDigest {
 
 /** A snapshot that is being read. */
 export interface SnapshotSource extends AsyncIterable<Uint8Array> {
-  /** What it is. */
+  /** The snapshot's metadata. */
   readonly meta: SnapshotMeta;
-  /** What the whole state is checked against. */
+  /** The digest of the complete data. */
   readonly digest: SnapshotDigest;
-  /** Lets go of it; ending the iteration does so too. It can be read to its end although its store has dropped it. */
+  /**
+   * Releases the source, as does ending the iteration. Until then it stays readable even if the
+   * store deletes the snapshot.
+   */
   close(): Promise<void>;
 }
 
@@ -181,11 +191,11 @@ export interface SnapshotStore {
   open(): Promise<readonly SnapshotMeta[]>;
   /** The newest one at or after `atLeast`. @param atLeast @default {0} */
   latest(atLeast?: Index): SnapshotMeta | undefined;
-  /** Begins one of the own state machine. */
+  /** Starts a snapshot of the local state machine. */
   create(meta: SnapshotMeta): Promise<SnapshotSink>;
   /**
-   * Begins or resumes one from a leader. Bytes are kept by leader, term and id together; anything else begins anew and drops what an
-   * earlier leader left.
+   * Starts or resumes a transfer. It resumes only if leader, term and ID all match; otherwise
+   * earlier partial data is discarded.
    */
   receive(meta: SnapshotMeta, origin: SnapshotOrigin): Promise<SnapshotSink>;
   /**
@@ -205,7 +215,9 @@ export interface SnapshotStore {
   retain(count: number, marked: Index): Promise<void>;
   /** Drops one; nothing if there is none. */
   remove(id: string): Promise<void>;
-  /** Lets go. Unfinished sinks are dropped; what a leader has sent in part may be kept for the next start. */
+  /**
+   * Closes the store and discards unfinished sinks. A partial transfer may be kept for resumption.
+   */
   close(): Promise<void>;
   /** The same as {@link SnapshotStore.close}. */
   [Symbol.asyncDispose](): Promise<void>;

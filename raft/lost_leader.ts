@@ -15,31 +15,32 @@ import type { RaftNode } from "./node/raft_node.ts";
 export interface ForgetLostLeadersOptions {
   /** The member of the group. */
   readonly raft: Pick<RaftNode, "id" | "status" | "forgetLeader" | "campaign">;
-  /** Who sees which members live: a `Node` of `@ck/cluster`. The leader has to gossip under its id in the group. */
+  /** The failure detector: a `Node` of `@ck/cluster`. Gossip names must equal Raft node IDs. */
   readonly gossip: Pick<TypedEventTarget<NodeEventMap>, "addEventListener"> & {
     readonly peers: readonly Pick<Peer, "name">[];
   };
-  /** Ends it. */
+  /** Stops watching when aborted. */
   readonly signal?: AbortSignal;
   /**
-   * Milliseconds within which a member campaigns once it was told, at an instant that is drawn: the others learn of it at about the same
-   * time. It tries again, each time after up to twice as long, five times in all.
+   * The maximum random delay before campaigning, in milliseconds, since all members detect the
+   * failure at about the same time. It doubles on each of up to five attempts.
    *
    * @default {100}
    */
   readonly withinMs?: number;
   /** Monotonic time. @default {systemClock()} */
   readonly clock?: Clock;
-  /** Draws the instants. @default {cryptoRandom()} */
+  /** Randomizes the delay. @default {cryptoRandom()} */
   readonly random?: Prng;
 }
 
 const TRIES = 5;
 
 /**
- * Elects another leader as soon as gossip gives the old one up, where that is sooner than the election timeout: with timeouts of many
- * seconds, as between continents. Every member should do this, as those that still hear of a leader vote for nobody. A leader that lives is
- * replaced only where a majority gave it up; else it is known again with its next heartbeat. With `leaseReads` it changes nothing.
+ * Starts an election as soon as gossip declares the leader dead. This helps with long election
+ * timeouts, as between continents. Run it on every member, since voters that still recognize a
+ * leader grant no votes. A live leader is replaced only if a majority declares it dead; otherwise
+ * its next heartbeat restores it. Has no effect with `leaseReads`.
  *
  * @example Usage
  * ```ts
@@ -69,7 +70,7 @@ export function forgetLostLeaders(options: ForgetLostLeadersOptions): void {
     const before = known;
     known = namesOf(detail);
     const leader = raft.status.leader?.id;
-    // Who never gossiped is not lost.
+    // A leader that never appeared in gossip has not failed.
     if (leader === undefined || !before.has(leader) || known.has(leader)) return;
     raft.forgetLeader();
     cancel();

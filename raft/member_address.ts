@@ -1,19 +1,19 @@
 /**
- * Which addresses a member can have. Those of a configuration are where all others look for it, so a wrong one costs a vote.
+ * Validates member addresses. Peers dial the configured address, so a wrong one loses a voter.
  *
  * @module
  */
 import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/ip.ts";
 import type { NodeId } from "./core/entry.ts";
 
-/** One spelling for all addresses that name the same place. */
+/** Returns the canonical form of an address. */
 export function placeOf(address: string): string {
   const { host, port } = splitHostPort(address) ?? {};
   if (host === undefined || port === undefined) return address;
   return hostPort(parseIp(host)?.text ?? host.toLowerCase().replace(/\.$/, ""), port);
 }
 
-/** Why other members cannot reach anybody at an address; `undefined`: nothing speaks against it. */
+/** Returns the reason an address cannot be dialed, or `undefined`. */
 export function addressFault(address: string): string | undefined {
   const { host, port } = (typeof address === "string" && splitHostPort(address)) || {};
   if (host === undefined || port === undefined) {
@@ -29,7 +29,7 @@ export function addressFault(address: string): string | undefined {
   return undefined;
 }
 
-/** Why these members cannot be at these addresses: one is none, or two are at the same. */
+/** Describes the first invalid or duplicate address, if any. */
 export function addressesFault(members: Iterable<readonly [NodeId, string]>): string | undefined {
   const taken = new Map<string, NodeId>();
   for (const [id, address] of members) {

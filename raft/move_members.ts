@@ -15,17 +15,17 @@ export interface MoveMembersOptions {
   readonly log: LogStore;
   /** Its snapshots; opened and closed here. */
   readonly snapshots: SnapshotStore;
-  /** Where members are reached now, `host:port` by id. Who is left out stays where it was. */
+  /** The new `host:port` of each member, by ID. Omitted members keep their address. */
   readonly addresses: Readonly<Record<NodeId, string>>;
 }
 
 /**
- * Writes down, offline, where the members of a group are reached now. Log, votes and snapshots stay as they are, so nothing is lost whatever
- * is written. Do it on each member, with the same addresses, then start them. Once one leads, write the addresses into the configuration
- * with `changeMembership`, for callers that are told who leads.
+ * Records new member addresses offline. The log, votes and snapshots are untouched, so a mistake
+ * loses no data. Run it on every member with the same addresses, then start them. Once there is a
+ * leader, update the configuration with `changeMembership` so that leader hints are correct.
  *
- * Not needed where at least one member is reached as before: who comes back says where it is. Nor for founders, whose `bootstrap` list may
- * have new addresses.
+ * It is unnecessary if at least one member keeps its address, because returning members announce
+ * theirs. Initial voters can instead list new addresses in `bootstrap`.
  *
  * @example Usage
  * ```ts
@@ -45,7 +45,7 @@ export interface MoveMembersOptions {
  * assertEquals(knownStorages.map(({ address }) => address), ["10.1.0.1:80", "10.1.0.2:80"]);
  * ```
  *
- * @throws {RangeError} When an address is none, two members share one, or somebody is no member. Nothing changed.
+ * @throws {RangeError} For an invalid or duplicate address, or an unknown ID. Nothing changed.
  * @throws {Error} When the stores refuse.
  */
 export async function moveMembers(options: MoveMembersOptions): Promise<void> {
@@ -68,6 +68,6 @@ export async function moveMembers(options: MoveMembersOptions): Promise<void> {
     for (const [id, address] of moved) known.set(id, locatedAt(id, address, known.get(id)));
     await log.remember([...known.values()]);
   } finally {
-    await snapshots.close().finally(() => log.close()); // whose lock covers them
+    await snapshots.close().finally(() => log.close()); // the log's lock covers both
   }
 }

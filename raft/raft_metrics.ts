@@ -17,13 +17,13 @@ import {
 } from "../metrics/_pulled.ts";
 import type { Registry } from "../metrics/registry.ts";
 
-/** What {@link raftMetrics} reads of a node. */
+/** The parts of a node that {@link raftMetrics} reads. */
 export interface RaftReading {
   /** The node as it is now. */
   readonly status: RaftNodeStatus;
   /** Counts and gauges. */
   readonly stats: RaftNodeStats;
-  /** Goes on until the node is closed, and the metrics with it. Without it they stay. */
+  /** Ends when the node closes, which unregisters the metrics. If absent, they stay registered. */
   watch?(): AsyncIterator<unknown>;
 }
 
@@ -61,7 +61,7 @@ const PEER_STATES = ["probe", "replicate", "snapshot"] as const;
  */
 export function raftMetrics(options: RaftMetricsOptions): Registry {
   const { node, clusterName } = options;
-  // Built apart first: a name that is taken leaves no half of a node in the registry.
+  // Use a separate registry first, so a name conflict leaves no partial registration.
   const own = new OwnRegistry();
   const registry = options.registry ?? new OwnRegistry();
   const failures = new FailedReads(registry, options.readFailed);
@@ -95,7 +95,7 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   many(
     "gauge",
     "role",
-    "1 for what the node is now, 0 for what it is not",
+    "1 for the node's current role, 0 for the others",
     "role",
     ({ status }) => ROLES.map((role) => [role, status.role === role ? 1 : 0]),
   );
@@ -103,14 +103,14 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   one(
     "gauge",
     "has_leader",
-    "Whether the node knows who leads",
+    "Whether a leader is known",
     ({ status }) => status.role === "leader" || status.leader !== undefined ? 1 : 0,
   );
   one("gauge", "last_index", "Last index of the log", ({ status }) => status.lastIndex);
   one(
     "gauge",
     "durable_index",
-    "Last index on the own disk",
+    "Last locally durable index",
     ({ status }) => status.durableIndex,
   );
   one("gauge", "commit_index", "Last index committed", ({ status }) => status.commitIndex);
@@ -127,25 +127,25 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
     ({ status }) => status.snapshot?.index ?? 0,
   );
   one("gauge", "voters", "Members with a vote", ({ status }) => status.config.voters.length);
-  one("gauge", "learners", "Members without one", ({ status }) => status.config.learners.length);
+  one("gauge", "learners", "Non-voting members", ({ status }) => status.config.learners.length);
   many(
     "gauge",
     "peer_match_index",
-    "Last index that a member is known to hold; only where the node leads",
+    "Highest index replicated to a peer (leader only)",
     "peer",
     ({ status }) => status.peers.map(({ id, match }) => [id, match]),
   );
   many(
     "gauge",
     "peer_inflight_bytes",
-    "Bytes of appends that a member has not acknowledged; only where the node leads",
+    "Unacknowledged append bytes for a peer (leader only)",
     "peer",
     ({ status }) => status.peers.map(({ id, inflightBytes }) => [id, inflightBytes]),
   );
   many(
     "gauge",
     "peer_silent_seconds",
-    "Time since a member was heard; only where the node leads",
+    "Seconds since the last contact with a peer (leader only)",
     "peer",
     ({ status }) => status.peers.map(({ id, silentMs }) => [id, silentMs / 1_000]),
   );
@@ -161,18 +161,18 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
     });
   answered(
     "peer_append_seconds",
-    "From sending entries until a member has them on its disk; only where the node leads",
+    "Append round-trip time, including the peer's disk write (leader only)",
     "appendTimes",
   );
   answered(
     "peer_heartbeat_seconds",
-    "From a heartbeat until a member's answer; only where the node leads",
+    "Heartbeat round-trip time (leader only)",
     "heartbeatTimes",
   );
   many(
     "gauge",
     "peers",
-    "Members by how entries are sent to them; only where the node leads",
+    "Peers by replication state (leader only)",
     "state",
     ({ status }) =>
       PEER_STATES.map((state) => [
@@ -184,20 +184,20 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   many(
     "counter",
     "role_changes_total",
-    "Times that the node became this",
+    "Role transitions, by new role",
     "role",
     ({ stats }) => Object.entries(stats.roles),
   );
   one(
     "counter",
     "quorums_lost_total",
-    "Times that the node led, heard no majority, and stepped down",
+    "Leader step-downs after losing quorum contact",
     ({ stats }) => stats.quorumsLost,
   );
   many(
     "counter",
     "pre_votes_refused_total",
-    "Members that asked whether they would be elected, and were refused, by reason",
+    "Rejected pre-votes, by reason",
     "reason",
     ({ stats }) => Object.entries(stats.preVotesRefused),
   );
@@ -223,10 +223,10 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   one(
     "gauge",
     "unapplied_bytes",
-    "Bytes of own proposals appended and not yet applied",
+    "Bytes of local proposals appended and not yet applied",
     ({ stats }) => stats.unappliedBytes,
   );
-  one("gauge", "reads_pending", "Linearizable reads under way", ({ stats }) => stats.readsPending);
+  one("gauge", "reads_pending", "Pending linearizable reads", ({ stats }) => stats.readsPending);
   one("counter", "applied_total", "Entries applied", ({ stats }) => stats.entriesApplied);
   one(
     "gauge",
@@ -238,20 +238,20 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   one(
     "gauge",
     "oldest_entry_age_seconds",
-    "Time since the oldest entry was applied that the newest snapshot lacks",
+    "Seconds since the oldest entry not in a snapshot was applied",
     ({ stats }) => stats.oldestEntryAgeMs / 1_000,
   );
   many(
     "counter",
     "snapshots_total",
-    "Snapshots, by what became of them",
+    "Snapshots, by outcome",
     "outcome",
     ({ stats }) => Object.entries(stats.snapshots),
   );
   many(
     "counter",
     "refused_total",
-    "What peers sent, or the own node met, that had no effect",
+    "Rejected inputs and non-fatal errors, by reason",
     "reason",
     ({ stats }) => Object.entries(stats.refused),
   );
@@ -263,12 +263,12 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
       labels: cluster,
       read: () => inSeconds(node.stats.durations[of]),
     });
-  timed("commit_seconds", "From appending a batch of own proposals until it is applied", "commit");
-  timed("persist_seconds", "From a write of the log until it is durable", "persist");
-  timed("apply_seconds", "What the state machine takes for a batch", "apply");
-  timed("snapshot_seconds", "What it takes to store a snapshot", "snapshot");
-  timed("snapshot_send_seconds", "What it takes to send a snapshot to a member", "snapshotSend");
-  timed("restore_seconds", "What it takes to replace the state machine by a snapshot", "restore");
+  timed("commit_seconds", "Time from append to apply for a batch of local proposals", "commit");
+  timed("persist_seconds", "Time for a log write to become durable", "persist");
+  timed("apply_seconds", "Time to apply a batch to the state machine", "apply");
+  timed("snapshot_seconds", "Time to store a snapshot", "snapshot");
+  timed("snapshot_send_seconds", "Time to send a snapshot to a peer", "snapshotSend");
+  timed("restore_seconds", "Time to restore the state machine from a snapshot", "restore");
 
   one("counter", "log_batches_total", "Writes of the log", ({ stats }) => stats.log.batches);
   one(
@@ -286,24 +286,24 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   one(
     "counter",
     "log_syncs_total",
-    "Times that the disk was made durable; entries / syncs is the gain of group commit",
+    "Log syncs; entries / syncs measures group commit",
     ({ stats }) => stats.log.syncs,
   );
   one(
     "gauge",
     "log_last_sync_seconds",
-    "How long the last of them took",
+    "Duration of the last log sync",
     ({ stats }) => stats.log.lastSyncMs / 1_000,
   );
   one(
     "gauge",
     "log_pending_bytes",
-    "Bytes that wait for the disk",
+    "Bytes waiting to be written to the log",
     ({ stats }) => stats.log.pendingBytes,
   );
   one("gauge", "log_segments", "Files of the log", ({ stats }) => stats.log.segments);
 
-  one("counter", "steps_total", "Inputs that the core took", ({ stats }) => stats.driver.steps);
+  one("counter", "steps_total", "Inputs processed by the core", ({ stats }) => stats.driver.steps);
   one(
     "counter",
     "late_timers_total",
@@ -313,7 +313,7 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   one(
     "gauge",
     "worst_timer_lateness_seconds",
-    "The latest of all timers so far",
+    "Maximum timer delay since startup",
     ({ stats }) => stats.driver.worstTimerLatenessMs / 1_000,
   );
 
@@ -323,7 +323,7 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
     "Frames sent to members",
     ({ stats }) => stats.transport.framesSent,
   );
-  one("counter", "bytes_sent_total", "Bytes of them", ({ stats }) => stats.transport.bytesSent);
+  one("counter", "bytes_sent_total", "Frame bytes sent", ({ stats }) => stats.transport.bytesSent);
   one(
     "counter",
     "frames_received_total",
@@ -333,7 +333,7 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   one(
     "counter",
     "appends_dropped_total",
-    "Appends that were dropped, as the own disk had enough to write",
+    "Appends dropped because of the local write backlog",
     ({ stats }) => stats.transport.appendsDropped,
   );
   one(

@@ -1,5 +1,5 @@
 /**
- * The last resort, when a majority of the disks is gone for good.
+ * Disaster recovery after the permanent loss of a majority.
  *
  * @module
  */
@@ -27,28 +27,29 @@ export interface RecoverClusterOptions {
   readonly logger?: Logger;
 }
 
-/** What {@link recoverCluster} did. */
+/** The result of {@link recoverCluster}. */
 export interface RecoveredCluster {
   /** The only voter now. */
   readonly voter: NodeId;
-  /** Members that belong to the group no more, those included that its log remembers from before. */
+  /** The removed members, including former members still recorded in the log. */
   readonly given: readonly NodeId[];
-  /** Where the new configuration stands: all before it counts as committed. */
+  /** The new configuration's index. All earlier entries count as committed. */
   readonly index: Index;
   /** Its term. */
   readonly term: Term;
 }
 
 /**
- * Makes one survivor the only voter of its group, offline, so that the group can go on without the majority that it lost.
+ * Makes a stopped survivor the sole voter, so that a group can continue after losing its majority.
  *
- * **It breaks the promise of Raft.** Whatever the survivor's log holds counts as committed from then on, even what was refused to its
- * proposer; whatever it lacks is lost, even what was acknowledged. Choose the survivor with the latest term in its log and, among those,
- * the longest log. Wipe every other member first, for good: those that come back with their old disks could go on as the old group, and
- * answer clients. The survivor does not hear them, nor anybody else under their ids. Then start it and add members under new ids.
+ * **This breaks Raft's guarantees.** Every entry in the survivor's log becomes committed, even if
+ * its proposal failed. Every entry it lacks is lost, even if acknowledged. Choose the survivor with
+ * the highest last log term, then the longest log. Wipe all other members first: with their old
+ * disks they could continue as the old group and serve clients. The survivor rejects their IDs.
+ * Then start it and add members under new IDs.
  *
- * @throws {TypeError} When the sentence is another.
- * @throws {RangeError} When nobody could be reached at the address.
+ * @throws {TypeError} When `iAcceptThat` is not the exact sentence.
+ * @throws {RangeError} When the address cannot be dialed.
  * @throws {Error} When the survivor was never a member with a log, or its stores refuse. What they held is as before, unless they fail while
  * they are written to: then do it again.
  */
@@ -75,15 +76,15 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
     }
     const index = (entries.at(-1)?.index ?? snapshot?.index ?? 0) + 1;
     const term = Math.max(hardState.term, entries.at(-1)?.term ?? 0, snapshot?.term ?? 0) + 1;
-    // Who was taken out need not know it, and the change that did so need not have been committed.
+    // A removed member may not know of its removal, which may not even have committed.
     const given = [...new Set(configs.flatMap(membersOf))].filter((member) => member !== id).sort();
     warn(
       logger,
       "RECOVERING A CLUSTER BY HAND: acknowledged writes that only the lost members held are gone; wipe every other member before this one starts",
       { id, index, term, given },
     );
-    // First of all: what is not wiped, though it was to be, must not be heard by a group that goes on without it.
-    const others = knownStorages.filter((known) => !given.includes(known.id)); // given up before, perhaps
+    // Fence the old members first, in case one was not wiped.
+    const others = knownStorages.filter((known) => !given.includes(known.id)); // may include earlier fences
     await log.remember([...others, ...given.map(givenUp)]);
     const entry: Entry = {
       index,
@@ -107,7 +108,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
     });
     return Object.freeze({ voter: id, given, index, term });
   } finally {
-    await snapshots.close().finally(() => log.close()); // whose lock covers them
+    await snapshots.close().finally(() => log.close()); // the log's lock covers both
   }
 }
 

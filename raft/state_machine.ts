@@ -1,5 +1,5 @@
 /**
- * What a group replicates: the application's half of the contract.
+ * The application's replicated state machine.
  *
  * @module
  */
@@ -7,11 +7,11 @@ import type { Index, Term } from "./core/entry.ts";
 
 /** A committed command. */
 export interface AppliedCommand {
-  /** Where it stands in the log. Grows from command to command, with gaps. */
+  /** The log index. It increases with each command, possibly with gaps. */
   readonly index: Index;
-  /** The reign in which it was appended. */
+  /** The term in which the command was appended. */
   readonly term: Term;
-  /** The bytes that were proposed. Immutable, and valid for good. */
+  /** The proposed bytes. They are immutable and may be retained. */
   readonly command: Uint8Array;
 }
 
@@ -26,8 +26,8 @@ export interface StateMachine<Result = unknown> {
   /**
    * Applies committed commands, in order.
    *
-   * @returns One result a command. A command that the application refuses is a result too: what it throws, or rejects with, ends the node,
-   * as its state then is not what the others have.
+   * @returns One result per command. Return application errors as results: throwing or rejecting
+   * halts the node, because its state may have diverged.
    */
   apply(commands: readonly AppliedCommand[]): readonly Result[] | Promise<readonly Result[]>;
   /**

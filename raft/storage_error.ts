@@ -1,5 +1,5 @@
 /**
- * What goes wrong with storage. Every class has a literal `name` to branch on.
+ * Storage errors. Each class has a literal `name` to branch on.
  *
  * @module
  */
@@ -7,17 +7,17 @@ import type { Index } from "./core/entry.ts";
 
 export { type DirectoryHolder, DirectoryLockedError } from "../kit/lock/directory_locked_error.ts";
 
-/** Where damage was found, and what it touches. */
+/** The location and extent of log corruption. */
 export interface LogDamage {
   /** The file. */
   readonly file: string;
-  /** Where in it. */
+  /** The byte offset in the file. */
   readonly offset: number;
   /** First index that may be lost; 0 when unknown. */
   readonly firstIndex: Index;
   /** Last index that may be lost; 0 when unknown. */
   readonly lastIndex: Index;
-  /** What was found. */
+  /** A description of the corruption. */
   readonly detail: string;
 }
 
@@ -26,25 +26,25 @@ export interface LogDamage {
  * entries. Nothing on disk was changed.
  */
 export class WalCorruptError extends Error implements LogDamage {
-  /** Says which class it is. */
+  /** The class name. */
   override readonly name = "WalCorruptError";
   /** The file. */
   readonly file: string;
-  /** Where in it. */
+  /** The byte offset in the file. */
   readonly offset: number;
   /** First index that may be lost; 0 when unknown. */
   readonly firstIndex: Index;
   /** Last index that may be lost; 0 when unknown. */
   readonly lastIndex: Index;
-  /** What was found. */
+  /** A description of the corruption. */
   readonly detail: string;
-  /** What a human can do. */
+  /** The action that an operator should take. */
   readonly remedy: string;
 
   /**
-   * Says what was found.
+   * Creates the error.
    *
-   * @param damage Where, and what.
+   * @param damage The location and extent of the corruption.
    */
   constructor(damage: LogDamage) {
     const remedy =
@@ -64,17 +64,20 @@ export class WalCorruptError extends Error implements LogDamage {
   }
 }
 
-/** The codes of POSIX that mean that there is no room: on the disk, in a quota, or for a file of that size. */
+/** POSIX codes for a full disk, an exceeded quota and an oversized file. */
 const FULL: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
 
-/** Whether what failed did so for want of room. */
+/** Whether an error was caused by lack of space. */
 export function isFull(error: unknown): boolean {
   return FULL.has((error as { readonly code?: unknown } | undefined)?.code);
 }
 
-/** The medium failed once, so nothing is written any more. `cause` is what it said. What waited may or may not be on disk. */
+/**
+ * The store accepts no more writes after the I/O error in `cause`. Pending writes may or may not be
+ * on disk.
+ */
 export class StoragePoisonedError extends Error {
-  /** Says which class it is. */
+  /** The class name. */
   override readonly name = "StoragePoisonedError";
   /** Whether the medium was full, or a quota used up. */
   readonly full: boolean;
@@ -82,7 +85,7 @@ export class StoragePoisonedError extends Error {
   /**
    * Wraps what failed first.
    *
-   * @param cause What the medium said.
+   * @param cause The underlying error.
    */
   constructor(cause: unknown) {
     super(
@@ -95,21 +98,21 @@ export class StoragePoisonedError extends Error {
 
 /** The directory belongs to another node or cluster, or was written by a later format. Nothing was changed. */
 export class ForeignStorageError extends Error {
-  /** Says which class it is. */
+  /** The class name. */
   override readonly name = "ForeignStorageError";
-  /** What differs: `nodeId`, `cluster`, `storageId` or `version`. */
+  /** The mismatched field. */
   readonly field: "nodeId" | "cluster" | "storageId" | "version";
-  /** What the directory says. */
+  /** The stored value. */
   readonly found: string;
-  /** What was wanted. */
+  /** The expected value. */
   readonly wanted: string;
 
   /**
-   * Says what was found.
+   * Creates the error.
    *
    * @param directory The directory or file.
-   * @param field What differs.
-   * @param values What was found and what was wanted.
+   * @param field The mismatched field.
+   * @param values The stored and expected values.
    */
   constructor(
     directory: string,
@@ -127,7 +130,7 @@ export class ForeignStorageError extends Error {
 
 /** The directory cannot be made, read or written. `cause` is what the system said. */
 export class StorageUnusableError extends Error {
-  /** Says which class it is. */
+  /** The class name. */
   override readonly name = "StorageUnusableError";
   /** The directory. */
   readonly directory: string;
@@ -135,10 +138,10 @@ export class StorageUnusableError extends Error {
   readonly code: string;
 
   /**
-   * Says what was found.
+   * Creates the error.
    *
    * @param directory The directory.
-   * @param cause What the system said.
+   * @param cause The underlying error.
    */
   constructor(directory: string, cause: unknown) {
     const code = (cause as { readonly code?: unknown } | undefined)?.code;
@@ -153,16 +156,16 @@ export class StorageUnusableError extends Error {
 
 /** A snapshot does not verify. */
 export class SnapshotCorruptError extends Error {
-  /** Says which class it is. */
+  /** The class name. */
   override readonly name = "SnapshotCorruptError";
   /** The snapshot. */
   readonly id: string;
 
   /**
-   * Says what was found.
+   * Creates the error.
    *
    * @param id The snapshot.
-   * @param detail What was found.
+   * @param detail A description of the corruption.
    */
   constructor(id: string, detail: string) {
     super(`Snapshot ${id} is damaged: ${detail}`);

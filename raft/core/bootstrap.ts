@@ -68,7 +68,7 @@ export function blankState(): Recovered {
 function initialConfig(members: Iterable<BootstrapMember>): SnapshotMeta["config"] {
   const sorted = [...members].sort((a, b) => a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
   if (!sorted.some(({ voter = true }) => voter)) {
-    throw new TypeError("Cannot found a group as somebody must have a vote");
+    throw new TypeError("Cannot bootstrap a Raft group as at least one voter is required");
   }
   return frozenConfig({
     voters: sorted.filter(({ voter = true }) => voter).map(({ id }) => id),

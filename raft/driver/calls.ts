@@ -16,7 +16,7 @@ import {
 import {
   type CallOptions,
   type ChangeOptions,
-  patienceMs,
+  resolveTimeoutMs,
   type ProposeOptions,
 } from "../node/call_options.ts";
 import { SESSION_EXPIRED } from "./applier.ts";
@@ -109,7 +109,7 @@ export class Calls<Result> {
     const { clock, timeoutMs } = engine.options;
     const { signal } = options;
     return new Promise((resolve, reject) => {
-      const waitMs = patienceMs("timeoutMs", options, timeoutMs);
+      const waitMs = resolveTimeoutMs("timeoutMs", options, timeoutMs);
       let cancel = () => {};
       const end = (settle: () => void) => {
         signal?.removeEventListener("abort", abort);
@@ -209,7 +209,7 @@ export class Calls<Result> {
       };
       const read: PendingRead = {
         ...kind,
-        doneBy: clock.now() + patienceMs("timeoutMs", options, timeoutMs),
+        doneBy: clock.now() + resolveTimeoutMs("timeoutMs", options, timeoutMs),
         settled: false,
         done: (index) => {
           signal?.removeEventListener("abort", abort);
@@ -239,8 +239,8 @@ export class Calls<Result> {
     const { clock, enqueueTimeoutMs, timeoutMs } = this.#engine.options;
     const now = clock.now();
     return {
-      enqueueBy: now + patienceMs("enqueueTimeoutMs", options, enqueueTimeoutMs),
-      doneBy: now + patienceMs("timeoutMs", options, timeoutMs),
+      enqueueBy: now + resolveTimeoutMs("enqueueTimeoutMs", options, enqueueTimeoutMs),
+      doneBy: now + resolveTimeoutMs("timeoutMs", options, timeoutMs),
     };
   }
 

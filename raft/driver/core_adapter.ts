@@ -60,14 +60,14 @@ export async function foundation(
   const { hardState, entries } = bootstrapState(bootstrap);
   if (isEmpty(opened)) {
     const fault = addressesFault(bootstrap.map(({ id, address }) => [id, address]));
-    if (fault !== undefined) throw new RangeError(`Cannot found a group as ${fault}`);
+    if (fault !== undefined) throw new RangeError(`Cannot bootstrap a Raft group as ${fault}`);
     await log.persist({ type: "persist", token: 0, entries, hardState, sync: true });
     return { ...opened, hardState, entries };
   }
   const first = opened.entries[0];
   if (first === undefined && opened.snapshot === undefined) {
     throw new AlreadyBootstrappedError(
-      `Cannot found a group of ${
+      `Cannot bootstrap a Raft group of ${
         names(bootstrap)
       } as the log has taken part in another group's elections: it waits to be added there`,
     );
@@ -75,7 +75,7 @@ export async function foundation(
   // Once the first entry is cut off there is nothing to compare with. Members may have moved since: whoever they are, they are the same.
   if (first?.index === 1 && !hasSameVoters(first, entries[0]!)) {
     throw new AlreadyBootstrappedError(
-      `Cannot found a group of ${
+      `Cannot bootstrap a Raft group of ${
         names(bootstrap)
       } as the log was founded with other members, or joined another group`,
     );

@@ -1,5 +1,5 @@
 /**
- * What calls of a node take beside what they are about.
+ * Per-call options of a node.
  *
  * @module
  */
@@ -8,15 +8,17 @@ import type { Index } from "../core/entry.ts";
 
 /** Options of every call that waits. */
 export interface CallOptions {
-  /** Ends the waiting. What was asked for may still happen. */
+  /** Aborts the wait. The operation may still take effect. */
   readonly signal?: AbortSignal;
-  /** How long it may take, 0 or more. Default: the node's `timeoutMs`. */
+  /** The timeout in milliseconds, 0 or more. Defaults to the node's `timeoutMs`. */
   readonly timeoutMs?: number;
 }
 
 /** Options of `RaftNode.propose`. */
 export interface ProposeOptions extends CallOptions {
-  /** How long it may wait to be appended, 0 or more. Default: the node's `enqueueTimeoutMs`. */
+  /**
+   * Maximum milliseconds before the append, 0 or more. Defaults to the node's `enqueueTimeoutMs`.
+   */
   readonly enqueueTimeoutMs?: number;
   /**
    * The command's identity across retries: the group applies it once, whichever member it is proposed on and however often. Needed by
@@ -27,18 +29,19 @@ export interface ProposeOptions extends CallOptions {
 
 /** Options of `RaftNode.changeMembership`. */
 export interface ChangeOptions extends CallOptions {
-  /** Only if the configuration in force stands at this index: nothing that was decided on an older one is carried out. */
+  /** Applies the change only if the active configuration is at this index. */
   readonly expectedConfigIndex?: Index;
   /**
-   * Changes the group although no majority of its new voters is heard now: until one is, nothing is committed any more, this change neither.
+   * Applies the change even if no majority of the new voters is reachable. Until one is, nothing
+   * commits, including this change.
    *
    * @default {false}
    */
   readonly force?: boolean;
 }
 
-/** How long a caller has patience, or the node for it. @throws {RangeError} When that is no time. */
-export function patienceMs(
+/** Returns the call's timeout or the default. @throws {RangeError} When it is invalid. */
+export function resolveTimeoutMs(
   name: "timeoutMs" | "enqueueTimeoutMs",
   options: ProposeOptions,
   byDefault: number,

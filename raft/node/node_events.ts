@@ -1,18 +1,18 @@
 /**
- * What a node announces.
+ * Events emitted by a node.
  *
  * @module
  */
 import type { ClusterConfig, Index, NodeId, SnapshotMeta, Term } from "../core/entry.ts";
 import type { Role } from "../core/contract.ts";
 
-/** The own role, the term, or the known leader changed. */
+/** The node's role, term or known leader changed. */
 export interface RoleChange {
-  /** What the node is now. */
+  /** The current role. */
   readonly role: Role;
   /** The latest term that it knows of. */
   readonly term: Term;
-  /** Who leads in that term, when the node knows. */
+  /** The leader of that term, if known. */
   readonly leader: NodeId | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface RoleChange {
 export interface ConfigChanged {
   /** The configuration. */
   readonly config: ClusterConfig;
-  /** Where it stands in the log. */
+  /** The configuration's log index. */
   readonly index: Index;
   /** Whether it can no longer be rolled back. */
   readonly committed: boolean;
@@ -28,30 +28,32 @@ export interface ConfigChanged {
 
 /** A snapshot was stored. */
 export interface SnapshotStored {
-  /** What it stands for. */
+  /** The snapshot's metadata. */
   readonly meta: SnapshotMeta;
-  /** Who sent it; `undefined`: taken here. */
+  /** The sender, or `undefined` for a local snapshot. */
   readonly from: NodeId | undefined;
 }
 
-/** Something was refused, or went wrong, and the node goes on. */
+/** A rejected input or non-fatal error. */
 export interface RaftRefusal {
   /** A metric label. */
   readonly reason: string;
-  /** What it was. */
+  /** A description of the problem. */
   readonly detail: string;
 }
 
 /** The events of a node: type of the event → its `detail`. */
 export interface RaftNodeEventMap {
-  /** The own role, the term, or the known leader changed. */
+  /** The node's role, term or known leader changed. */
   readonly role: RoleChange;
   /** Another configuration is in force, or the one in force was committed. */
   readonly config: ConfigChanged;
   /** A snapshot was stored. */
   readonly snapshot: SnapshotStored;
-  /** Something was refused, or went wrong, and the node goes on. */
+  /** An input was rejected or a non-fatal error occurred. */
   readonly refused: RaftRefusal;
-  /** The node's storage, state machine or state broke: it takes part no more. At most once. */
+  /**
+   * The node stopped after a storage, state machine or consistency failure. Emitted at most once.
+   */
   readonly halted: Error;
 }

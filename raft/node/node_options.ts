@@ -1,5 +1,5 @@
 /**
- * What a node is made of, and what can be tuned.
+ * Node options, their defaults and validation.
  *
  * @module
  */
@@ -18,17 +18,19 @@ import { defaultRaftSettings, hardMaxEntryBytes, leaseMs, type Prng } from "../c
 import { SNAPSHOT_PIECE_BYTES } from "../transport/snapshot_stream.ts";
 import { defaultTransportLimits, type RaftTransportLimits } from "../transport/raft_transport.ts";
 
-/** A member, when a group is founded. */
+/** An initial voter. */
 export interface Founder {
-  /** Its name. */
+  /** The node ID. */
   readonly id: NodeId;
-  /** Where it is reached: `host:port`. */
+  /** The advertised `host:port`. */
   readonly address: string;
 }
 
 /** Options of {@link RaftNode.open}. All times in milliseconds, all sizes in bytes. */
 export interface RaftNodeOptions<Result = unknown> {
-  /** The own name, unique in the group for good: a member that lost its disk comes back under another one. 1 to 255 bytes. */
+  /**
+   * The unique node ID, 1 to 255 bytes. A member that loses its storage must rejoin under a new ID.
+   */
   readonly id: NodeId;
   /** Name of the group. Members of other groups are refused before anything else. */
   readonly clusterName: string;
@@ -44,26 +46,26 @@ export interface RaftNodeOptions<Result = unknown> {
   readonly log: LogStore;
   /** Keeps snapshots. Opened and closed by the node. */
   readonly snapshots: SnapshotStore;
-  /** What is replicated. New, or as {@link StateMachine.restore} leaves it. */
+  /** The replicated state machine: new, or as {@link StateMachine.restore} leaves it. */
   readonly stateMachine: StateMachine<Result>;
   /**
-   * Founds the group: the same list on every founding member, this one included. Stores that hold state already must have been founded by
-   * the same members; then it changes nothing, but members that are not found elsewhere are looked for at its addresses. Members that join
-   * later leave it out: they wait to be added.
+   * The initial voters, including this node. Pass the same list on each of them. Existing storage
+   * must have been bootstrapped with the same members, and the list then only supplies fallback
+   * addresses. Nodes that join later omit it and wait to be added.
    */
   readonly bootstrap?: readonly Founder[];
   /**
-   * Whether commands that are proposed here while another member leads are handed on to it, again and again until something is heard of
-   * them. Each carries a session, the caller's or one of the node's own, so that it is applied once.
+   * Whether a follower forwards proposals to the leader, retrying until it learns the outcome. Each
+   * carries the caller's session or an internal one, so it is applied once.
    *
    * @default {false}
    */
   readonly forwardProposals?: boolean;
-  /** How often a leader is heard from. @default {60} */
+  /** The interval between heartbeats. @default {60} */
   readonly heartbeatIntervalMs?: number;
   /**
-   * Time between heartbeats to a learner that has everything, in milliseconds: saves work in groups with many learners. The silence of
-   * such a learner is noticed so much later. 0 or more. @default {0} as often as to voters
+   * The heartbeat interval for caught-up learners. A longer one saves work with many learners but
+   * delays detecting their failure. 0 or more. @default {0} as often as to voters
    */
   readonly learnerHeartbeatIntervalMs?: number;
   /**
@@ -72,35 +74,40 @@ export interface RaftNodeOptions<Result = unknown> {
    */
   readonly minTerm?: number;
   /**
-   * Silence after which a new leader is elected; the real timeout is drawn from one to two of it. At least 2 heartbeats. @default {600}
+   * The minimum time without leader contact before an election, randomized up to twice this
+   * value. At least 2 heartbeats. @default {600}
    */
   readonly electionTimeoutMs?: number;
   /**
-   * Whether a leader answers reads without asking the others, as long as a quorum answered its heartbeats lately. Saves a round trip, and
-   * rests on clocks where all else rests on none: if two members' clocks run apart by more than `maxClockDrift`, a read may be old. All
-   * members need it on, with the same `electionTimeoutMs`; a group changes any of the three only as a whole, stopped. A machine that can be
-   * suspended, or moved while it runs, must not use it: its clock may stand still. A pause of the process alone is harmless.
+   * Whether the leader serves reads locally while a quorum has recently acknowledged its
+   * heartbeats. This saves a round trip but makes safety depend on clocks: drift beyond
+   * `maxClockDrift` can cause stale reads. All members must enable it with the same
+   * `electionTimeoutMs`; stop the whole group to change any of these three options. Do not use it
+   * on machines that may be suspended or live-migrated, since their clocks may stop. Process pauses
+   * are safe.
    *
-   * Voters then keep their promise to a leader for an election timeout, also from their own start on: after all were restarted the first
-   * leader takes that much longer, and {@link RaftNode.campaign} and {@link RaftNode.forgetLeader} wait for it too.
+   * Voters honor a lease for one election timeout, including after startup. This delays the first
+   * election after a full restart, as well as {@link RaftNode.campaign} and
+   * {@link RaftNode.forgetLeader}.
    *
    * @default {false}
    */
   readonly leaseReads?: boolean;
   /**
-   * With `leaseReads`: by how much the clocks of two members may run apart, as a share of time. A lease lasts `electionTimeoutMs × (1 −
-   * maxClockDrift)` from when the heartbeats were sent, and that must be more than `heartbeatIntervalMs`. 0 to below 1. Clocks of sound
-   * machines differ by less than 0.001; the rest is margin.
+   * The maximum relative clock drift for `leaseReads`, from 0 to below 1. A lease lasts
+   * `electionTimeoutMs × (1 − maxClockDrift)` from when heartbeats are sent, which must exceed
+   * `heartbeatIntervalMs`. Healthy clocks drift by less than 0.001; the rest is margin.
    *
    * @default {0.1}
    */
   readonly maxClockDrift?: number;
-  /** How long a proposal may wait to be appended. @default {5000} */
+  /** The maximum time a proposal waits to be appended. @default {5000} */
   readonly enqueueTimeoutMs?: number;
-  /** How long a proposal or a read may take in all. @default {10000} */
+  /** The overall timeout of a proposal or read. @default {10000} */
   readonly timeoutMs?: number;
   /**
-   * Longest command that is proposed here; what another member leads with is taken all the same. Up to 4 KiB below 64 MiB.
+   * The largest command that may be proposed on this node, up to 64 MiB minus 4 KiB. Larger
+   * commands from another leader are still accepted.
    *
    * @default {1048576}
    */
@@ -114,8 +121,8 @@ export interface RaftNodeOptions<Result = unknown> {
   /** Commands appended at a time, at most. Up to 32,768. @default {4096} */
   readonly maxBatchCommands?: number;
   /**
-   * How long a proposal waits for others to be appended with, unless they fill a batch before. 0: for this turn of the event loop; what
-   * comes while the disk is busy goes together anyway.
+   * The maximum wait for a batch to fill. Zero batches one event loop turn. Proposals that arrive
+   * while the disk is busy are always batched.
    *
    * @default {0}
    */
@@ -126,11 +133,11 @@ export interface RaftNodeOptions<Result = unknown> {
    * @default {0}
    */
   readonly thriftyMs?: number;
-  /** Reads under way; more fail as overloaded. @default {65536} */
+  /** Maximum pending reads; more fail as overloaded. @default {65536} */
   readonly maxPendingReads?: number;
-  /** Applied entries after which a snapshot is taken and the log is cut. @default {65536} */
+  /** Applied entries that trigger a snapshot and compaction. @default {65536} */
   readonly snapshotEntries?: number;
-  /** Applied bytes after which a snapshot is taken and the log is cut. @default {67108864} */
+  /** Applied bytes that trigger a snapshot and compaction. @default {67108864} */
   readonly snapshotBytes?: number;
   /** Entries kept behind a snapshot, so that members slightly behind need none. @default {8192} */
   readonly trailingEntries?: number;
@@ -150,7 +157,7 @@ export interface RaftNodeOptions<Result = unknown> {
   readonly logger?: Logger | false;
 }
 
-/** Numbers of {@link RaftNodeOptions}, all in place. */
+/** The resolved numeric options. */
 export type RaftNodeNumbers = Required<
   Pick<
     RaftNodeOptions,
@@ -196,7 +203,7 @@ const NUMBERS: RaftNodeNumbers = {
   heartbeatIntervalMs: 60,
   learnerHeartbeatIntervalMs: 0,
   minTerm: 0,
-  // Two followers draw from one to two of it, so that the next leader commits after about 1.3 of it: within a second.
+  // With two followers, failover takes about 1.3 election timeouts: under a second.
   electionTimeoutMs: 600,
   enqueueTimeoutMs: 5_000,
   timeoutMs: 10_000,
@@ -213,8 +220,8 @@ const NUMBERS: RaftNodeNumbers = {
   retainedSnapshots: 2,
 };
 
-/** Where more would be refused by the log, which is fatal: what comes at a time is one of its batches. */
-const MOST: Partial<RaftNodeNumbers> = {
+/** Upper bounds. The log rejects oversized batches, which is fatal. */
+const MAXIMUMS: Partial<RaftNodeNumbers> = {
   electionTimeoutMs: Number.MAX_SAFE_INTEGER,
   maxCommandBytes: hardMaxEntryBytes - 4_096,
   maxBatchBytes: 32 * 1024 * 1024,
@@ -244,7 +251,7 @@ const OTHERS = [
   "logger",
 ];
 
-/** What is called of the parts that the caller brings. */
+/** The required methods of caller-supplied components. */
 const PARTS = {
   transport: ["serve", "send", "dial", "close"],
   log: ["open", "persist", "compact", "remember", "close"],
@@ -252,10 +259,14 @@ const PARTS = {
   stateMachine: ["apply", "snapshot", "restore"],
 } as const;
 
-/** That of the core. */
 const DEFAULT_MAX_CLOCK_DRIFT = defaultRaftSettings.maxClockDrift;
 
-/** Fills in the defaults. @throws {TypeError} For a name that is none, or a part that is missing. @throws {RangeError} For a number. */
+/**
+ * Validates options and applies defaults.
+ *
+ * @throws {TypeError} For an unknown option or a missing component.
+ * @throws {RangeError} For a value out of range.
+ */
 export function resolveRaftNodeOptions<Result>(
   options: RaftNodeOptions<Result>,
   defer: (callback: () => void) => void,
@@ -271,7 +282,7 @@ export function resolveRaftNodeOptions<Result>(
   for (const name of ["clusterName", "address"] as const) {
     if (typeof options[name] !== "string" || options[name] === "") {
       throw new TypeError(
-        `Cannot open a node as '${name}' must be a text: current value is ${options[name]}`,
+        `Cannot open a node as '${name}' must be a string: current value is ${options[name]}`,
       );
     }
   }
@@ -303,7 +314,7 @@ export function resolveRaftNodeOptions<Result>(
     const value = options[name as keyof RaftNodeNumbers] ?? byDefault;
     const timed = name.endsWith("Ms");
     const least = MAY_BE_ZERO.includes(name) ? 0 : 1;
-    const most = MOST[name as keyof RaftNodeNumbers] ?? Infinity;
+    const most = MAXIMUMS[name as keyof RaftNodeNumbers] ?? Infinity;
     const isNumber = timed || value === Infinity || Number.isInteger(value);
     if (!(isNumber && value >= least && value <= most)) {
       throw new RangeError(
@@ -324,7 +335,7 @@ export function resolveRaftNodeOptions<Result>(
   }
   checkLease(options, resolved);
   checkLimits(options.transportLimits ?? {});
-  if (options.bootstrap !== undefined) checkFounders(options.bootstrap, options.id);
+  if (options.bootstrap !== undefined) checkBootstrap(options.bootstrap, options.id);
   return {
     ...options,
     ...resolved,
@@ -349,7 +360,7 @@ function checkLimits(limits: RaftTransportLimits): void {
     if (!Object.hasOwn(defaultTransportLimits, name)) {
       throw new TypeError(`Cannot open a node as there is no option 'transportLimits.${name}'`);
     }
-    // A receiver that waits longer than `snapshotSilenceTimeoutMs` for the next piece gives up, and begins anew.
+    // The receiver aborts a transfer if a chunk takes longer than `snapshotSilenceTimeoutMs`.
     const least = name === "maxSnapshotBytesPerSecond" ? SNAPSHOT_PIECE_BYTES : 1;
     if (!(value >= least)) {
       throw new RangeError(
@@ -359,7 +370,7 @@ function checkLimits(limits: RaftTransportLimits): void {
   }
 }
 
-function checkFounders(founders: readonly Founder[], self: NodeId): void {
+function checkBootstrap(founders: readonly Founder[], self: NodeId): void {
   const ids = new Set(founders.map(({ id }) => id));
   if (!ids.has(self)) {
     throw new RangeError(

@@ -137,10 +137,10 @@ describe("File stores", () => {
     const known = { directory: "d", cluster: "c", nodeId: "a" };
     assertThrows(log({ ...known, dir: "d" }), TypeError, "no option 'dir': known are directory");
     for (const name of Object.keys(known)) {
-      const missing = `'${name}' must be a text: current value is undefined`;
+      const missing = `'${name}' must be a string: current value is undefined`;
       assertThrows(log({ ...known, [name]: undefined }), TypeError, missing);
     }
     const snapshots = () => new FileSnapshotStore({ dir: "d" } as never);
-    assertThrows(snapshots, TypeError, "'directory' must be a text: current value is undefined");
+    assertThrows(snapshots, TypeError, "'directory' must be a string: current value is undefined");
   });
 });

@@ -15,17 +15,17 @@ import type { RaftTransportStats } from "../transport/raft_transport.ts";
 
 /** A node at one instant. Frozen. */
 export interface RaftNodeStatus {
-  /** The own name. */
+  /** The local node ID. */
   readonly id: NodeId;
-  /** What the node is. `halted`: it takes part no more. */
+  /** The current role. `halted` means that the node stopped after a fatal error. */
   readonly role: Role | "halted" | "closed";
   /** The latest term. */
   readonly term: Term;
-  /** Who leads, when the node knows: the node itself, too. */
+  /** The leader, if known. It may be this node. */
   readonly leader: LeaderHint | undefined;
   /** The configuration in force. */
   readonly config: ClusterConfig;
-  /** Where it stands in the log. */
+  /** The log index of `config`. */
   readonly configIndex: Index;
   /** Whether it is committed. */
   readonly configCommitted: boolean;
@@ -33,7 +33,7 @@ export interface RaftNodeStatus {
   readonly lastIndex: Index;
   /** The term of that entry. */
   readonly lastTerm: Term;
-  /** The last one that is on the own disk. */
+  /** The last locally durable index. */
   readonly durableIndex: Index;
   /** The last index known to be committed. */
   readonly commitIndex: Index;
@@ -63,9 +63,9 @@ export interface RaftNodeStats {
   readonly proposalsQueued: number;
   /** Bytes appended and not applied, now. */
   readonly unappliedBytes: number;
-  /** Commands that are handed on to the leader, now. */
+  /** Forwarded commands awaiting an outcome. */
   readonly forwarded: number;
-  /** Reads under way, now. */
+  /** Pending reads. */
   readonly readsPending: number;
   /** Entries applied. */
   readonly entriesApplied: number;
@@ -75,32 +75,32 @@ export interface RaftNodeStats {
   readonly sessions: number;
   /** Changes of the role, by role. */
   readonly roles: Readonly<Record<string, number>>;
-  /** Times that the node led, heard no majority for an election timeout, and stepped down. */
+  /** Step-downs after an election timeout without quorum contact. */
   readonly quorumsLost: number;
-  /** Pre-votes that it did not give, by reason. */
+  /** Rejected pre-votes, by reason. */
   readonly preVotesRefused: Readonly<Record<PreVoteRefusal, number>>;
-  /** Milliseconds since the oldest entry was applied that the newest snapshot lacks, now; 0 when it lacks none. */
+  /** Milliseconds since the oldest entry not in a snapshot was applied, or 0 if there is none. */
   readonly oldestEntryAgeMs: number;
-  /** Snapshots, by what became of them. */
+  /** Snapshots, by outcome. */
   readonly snapshots: Readonly<Record<"taken" | "received" | "sent" | "failed", number>>;
-  /** What was refused, by reason. */
+  /** Rejected inputs and non-fatal errors, by reason. */
   readonly refused: Readonly<Record<string, number>>;
-  /** How long things take. */
+  /** Latency statistics. */
   readonly durations: RaftNodeDurations;
 }
 
-/** How long things take in a node. Frozen. */
+/** A node's latency statistics. Frozen. */
 export interface RaftNodeDurations {
-  /** A batch of own proposals, from when it is appended until it is applied here. */
+  /** The time from appending a batch of local proposals to applying it. */
   readonly commit: DurationStats;
-  /** A write of the log, until it is durable. */
+  /** The time for a log write to become durable. */
   readonly persist: DurationStats;
-  /** The state machine, for a batch. */
+  /** The time to apply a batch. */
   readonly apply: DurationStats;
-  /** A snapshot, until it is stored. */
+  /** The time to store a snapshot. */
   readonly snapshot: DurationStats;
-  /** A snapshot, from the first byte that is sent to a member until that has all of it. */
+  /** The time to transfer a snapshot to a member. */
   readonly snapshotSend: DurationStats;
-  /** The state machine, until it is replaced by a snapshot. */
+  /** The time to restore the state machine from a snapshot. */
   readonly restore: DurationStats;
 }

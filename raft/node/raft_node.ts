@@ -25,12 +25,12 @@ import {
 import type { RaftNodeStats, RaftNodeStatus } from "./node_status.ts";
 
 /**
- * One member of a group that agrees on a log of commands and applies them to a state machine (Raft, with pre-vote, joint consensus,
- * learners and linearizable reads).
+ * A member of a Raft group, which replicates a command log and applies it to a state machine.
+ * Supports PreVote, joint consensus, learners and linearizable reads.
  *
- * What it promises: a command whose {@link RaftNode.propose} resolved is applied on every member, in the same order, and is never lost as
- * long as a majority of the disks lives. A state that is read after {@link RaftNode.readIndex} holds everything that anybody was told of
- * before the call.
+ * Once {@link RaftNode.propose} resolves, the command is applied on every member in the same order,
+ * and survives as long as a majority of disks do. A read after {@link RaftNode.readIndex} reflects
+ * every write acknowledged before that call.
  *
  * @example Usage
  * ```ts
@@ -66,7 +66,7 @@ import type { RaftNodeStats, RaftNodeStatus } from "./node_status.ts";
  * ```
  */
 export class RaftNode<Result = unknown> implements AsyncDisposable {
-  /** What happens. */
+  /** The node's events. */
   readonly events: TypedEventTarget<RaftNodeEventMap>;
   readonly #engine: Engine<Result>;
   readonly #calls: Calls<Result>;
@@ -81,10 +81,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Opens the stores, restores the state machine and starts to take part. When it fails, for whatever reason, the stores and the
    * transport are closed.
    *
-   * @throws {TypeError} When an option is none.
+   * @throws {TypeError} When an option is unknown or has the wrong type.
    * @throws {RangeError} When an option is out of range.
-   * @throws {AlreadyBootstrappedError} When the stores were founded by other members. Nothing changed.
-   * @throws {Error} What the stores refuse with: damage, another process, another node's directory.
+   * @throws {AlreadyBootstrappedError} When storage has other initial voters. Nothing changed.
+   * @throws {Error} When storage is corrupt, locked, or belongs to another node.
    */
   static async open<Result = unknown>(
     options: RaftNodeOptions<Result>,
@@ -99,17 +99,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return new RaftNode(await Engine.open(resolved));
   }
 
-  /** The own name. */
+  /** The local node ID. */
   get id(): NodeId {
     return this.#engine.options.id;
   }
 
-  /** Why the node takes part no more; `undefined` as long as it does. */
+  /** The error that halted the node, if any. */
   get failure(): Error | undefined {
     return this.#engine.failure;
   }
 
-  /** The node as it is now. */
+  /** The current status. */
   get status(): RaftNodeStatus {
     const { core, view, applier, snapshots, options } = this.#engine;
     const { lastIndex, lastTerm, durableIndex, commitIndex, progress } = core.status;
@@ -182,8 +182,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Iterates over the node's status, beginning with the current one; who is slow gets the latest. A step of the role, the leader, the
-   * configuration or the snapshot is a change; a growing log is none.
+   * Yields the current status, then each change of role, leader, configuration or snapshot. Log
+   * growth is not a change. A slow consumer receives only the latest status.
    */
   watch(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<RaftNodeStatus> {
     return watch({
@@ -193,21 +193,21 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Has a command committed, and applied here. The bytes are copied.
+   * Commits a command and waits until it is applied locally. The bytes are copied.
    *
-   * @returns Where it stands and what the state machine said.
-   * @throws {ProposalError} When it was not; its `outcome` says whether anything may have happened.
+   * @returns The command's log position and the state machine's result.
+   * @throws {ProposalError} On failure. Its `outcome` says whether the command may take effect.
    * @throws {RangeError} When the session is malformed. Nothing happened.
-   * @throws {TypeError} When the command is no bytes. Nothing happened.
+   * @throws {TypeError} When the command is not a `Uint8Array`. Nothing happened.
    */
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Committed<Result>> {
     return this.#calls.propose(command, options);
   }
 
   /**
-   * Gives an index at which the state machine may be read: it holds every command that was committed, anywhere, before the call. Resolves
-   * once the own state machine has got there. Works on every member. The leader has it confirmed by a round of heartbeats, or by its lease:
-   * see {@link RaftNodeOptions.leaseReads}.
+   * Waits until the local state machine contains every command committed before the call, and
+   * returns the read index. Works on any member. The leader confirms the index with a heartbeat
+   * round or its lease; see {@link RaftNodeOptions.leaseReads}.
    *
    * @throws {ReadError} When no leader could be asked in time.
    */
@@ -236,7 +236,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /**
    * Hands leadership to another voter, or to the most caught-up one. Proposals are refused meanwhile. Resolves once another leads.
    *
-   * @throws {TransferError} When it was not handed over; then this node goes on, if it led.
+   * @throws {TransferError} When the transfer fails. A leader then resumes accepting proposals.
    */
   transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<void> {
     return this.#calls.transfer(to, options);
@@ -253,7 +253,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Gives a learner a vote. Look first whether it has caught up, or leave it to the autopilot: a voter that lags makes every majority wait.
+   * Promotes a learner to voter. Check first that it has caught up, or use the autopilot: a lagging
+   * voter can delay commits.
    *
    * @throws {ProposalError} When it was not committed, also when there is no such member.
    */
@@ -271,17 +272,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return this.changeMembership([{ type: "addVoter", id, address }], options);
   }
 
-  /** Takes a member out. @throws {ProposalError} When it was not committed. */
+  /** Removes a member. @throws {ProposalError} When the change was not committed. */
   remove(id: NodeId, options: ChangeOptions = {}): Promise<Index> {
     return this.changeMembership([{ type: "remove", id }], options);
   }
 
   /**
-   * Changes who belongs to the group, as one step: a voter can be replaced without ever having one less. More than one voter at a time goes
-   * through a joint phase, which ends by itself. Only the leader can. What would cost the group a vote, or stop it, is refused as
-   * `configIllegal`: an address that nobody can dial, and new voters of whom no majority is heard now; see {@link ChangeOptions.force}.
+   * Changes membership atomically, so a voter can be replaced without shrinking the group. Changing
+   * several voters uses joint consensus, which ends automatically. Leader only. Fails with
+   * `configIllegal` if an address cannot be dialed or no majority of the new voters is reachable;
+   * see {@link ChangeOptions.force}.
    *
-   * @returns Where the new configuration stands, once it is committed and no longer joint.
+   * @returns The new configuration's index, once it is committed and no longer joint.
    * @throws {ProposalError} When it was not committed; its `outcome` says whether it may be.
    */
   changeMembership(
@@ -292,15 +294,16 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Says where a member may be (`host:port`), as you have learned it in another way. It is looked for there when it is not where the
-   * configuration says, which stays as it is. A wrong address does no harm.
+   * Supplies a fallback `host:port` to try when a member is unreachable at its configured address.
+   * The configuration is unchanged, and a wrong address is harmless.
    */
   suggestAddress(id: NodeId, address: string): void {
     this.#engine.transport.suggest(id, address);
   }
 
   /**
-   * Takes a snapshot of the state machine and cuts the log. Happens by itself; see `snapshotEntries` and `snapshotBytes`.
+   * Takes a snapshot and compacts the log. This also happens automatically; see `snapshotEntries`
+   * and `snapshotBytes`.
    *
    * @param options.signal Ends the waiting; the snapshot is taken all the same.
    * @throws {Error} When it cannot be stored. The node goes on with the one before.
@@ -309,22 +312,24 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return this.#calls.snapshot(options);
   }
 
-  /** Begins an election now, as if the leader had been silent. With `leaseReads` only where the voters' promise to the leader is over. */
+  /** Starts an election now. With `leaseReads`, it has no effect until the lease has expired. */
   campaign(): void {
     this.#engine.driver.feed({ type: "campaign" });
   }
 
   /**
-   * Tells the node that its leader is gone, as another failure detector knows: the group may elect one sooner. With `leaseReads` it changes
-   * nothing: the leader may be alive, and read by the lease that this node gave it.
+   * Reports that an external failure detector considers the leader dead, allowing an earlier
+   * election. Has no effect with `leaseReads`, since the leader may still be using its lease.
    */
   forgetLeader(): void {
     this.#engine.driver.feed({ type: "forgetLeader" });
   }
 
   /**
-   * Leaves without a word and closes the stores and the transport: the others elect a leader after their timeout, if this one led; see
-   * {@link RaftNode.transferLeadership}. What is pending fails; what may be committed later fails as `unknown`. Idempotent.
+   * Stops this node without changing the configuration, and closes its stores and transport. If it
+   * was the leader, the others wait for their election timeout; see
+   * {@link RaftNode.transferLeadership}. Pending calls fail, with outcome `unknown` if they may
+   * still commit. Idempotent.
    */
   close(): Promise<void> {
     return this.#engine.close();

@@ -92,7 +92,7 @@ describe("addresses of members", () => {
       await assertRejects(
         () => group.start("a", { bootstrap }),
         RangeError,
-        "Cannot found a group",
+        "Cannot bootstrap a Raft group",
       );
     }
     await group.found(["a"]);

@@ -60,7 +60,7 @@ describe("RaftNode alone", () => {
     await group.close();
   });
 
-  it("refuses to found a group where it has voted in another", async () => {
+  it("refuses to bootstrap a group where it has voted in another", async () => {
     const group = new Group();
     const log = new MemoryLogStore();
     const hardState = { term: 3, votedFor: "x", commit: 0 };

@@ -68,7 +68,7 @@ export class FileSnapshotStore implements SnapshotStore {
     const { directory, chunkBytes = 256 * 1024, onCorrupt, files = nodeFileSystem } = options;
     if (typeof directory !== "string") {
       throw new TypeError(
-        `Cannot keep snapshots as 'directory' must be a text: current value is ${directory}`,
+        `Cannot keep snapshots as 'directory' must be a string: current value is ${directory}`,
       );
     }
     if (!Number.isSafeInteger(chunkBytes) || chunkBytes < 1 || chunkBytes > 2 ** 26) {

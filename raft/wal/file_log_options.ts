@@ -72,7 +72,7 @@ export function resolveFileLogStoreOptions(
   for (const name of ["directory", "cluster", "nodeId"] as const) {
     if (typeof options[name] === "string") continue;
     throw new TypeError(
-      `Cannot open a log as '${name}' must be a text: current value is ${options[name]}`,
+      `Cannot open a log as '${name}' must be a string: current value is ${options[name]}`,
     );
   }
   const { files = nodeFileSystem } = options;

@@ -65,13 +65,13 @@ export function membersOf(config: ClusterConfig): readonly NodeId[] {
 
 /** Returns the reason a node ID is invalid, or `undefined`. */
 export function idFault(id: unknown): string | undefined {
-  if (typeof id !== "string" || id.length === 0) return "an id must be a text of 1 to 255 bytes";
+  if (typeof id !== "string" || id.length === 0) return "an id must be a string of 1 to 255 bytes";
   return textFault(id, maxIdBytes, "an id");
 }
 
 /** Returns the reason an address is invalid, or `undefined`. */
 export function addressFault(address: unknown): string | undefined {
-  if (typeof address !== "string") return "an address must be a text";
+  if (typeof address !== "string") return "an address must be a string";
   return textFault(address, maxAddressBytes, "an address");
 }
 
@@ -84,7 +84,7 @@ export function configFault(config: ClusterConfig): string | undefined {
     for (let i = 0; i < list.length; i++) {
       const fault = idFault(list[i]);
       if (fault !== undefined) return fault;
-      if (i > 0 && !(list[i - 1] < list[i])) return "lists must ascend without doubles";
+      if (i > 0 && !(list[i - 1] < list[i])) return "lists must ascend without duplicates";
     }
   }
   for (const id of learners) {
@@ -100,7 +100,7 @@ export function configFault(config: ClusterConfig): string | undefined {
   if (typeof autoLeave !== "boolean") return "'autoLeave' must be a boolean";
   if (autoLeave && votersOutgoing.length === 0) return "only a joint configuration leaves";
   if (voters.length === 0 && (votersOutgoing.length > 0 || learners.length > 0)) {
-    return "somebody must have a vote";
+    return "at least one voter is required";
   }
   if (!Array.isArray(addresses)) return "'addresses' must be a list";
   const members = membersOf(config);
@@ -179,7 +179,7 @@ export function decodeConfig(bytes: Uint8Array): ClusterConfig {
     try {
       return decoder.decode(bytes.subarray(at, at += length));
     } catch (cause) {
-      throw new ConfigDecodeError("The configuration holds bytes that are no UTF-8", { cause });
+      throw new ConfigDecodeError("The configuration holds bytes that are not UTF-8", { cause });
     }
   };
   const version = u8();

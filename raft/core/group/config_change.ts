@@ -34,12 +34,12 @@ export function changedConfig(config: ClusterConfig, change: ConfigChange): Conf
   const moved = simple === undefined ? 0 : difference(config.voters, simple.voters);
   if (simple !== undefined && moved <= 1) {
     return simple.voters.length === 0
-      ? illegal("somebody must have a vote")
+      ? illegal("at least one voter is required")
       : { ok: true, config: simple };
   }
-  if (config.voters.length === 0) return illegal("nobody has a vote yet");
+  if (config.voters.length === 0) return illegal("there are no voters yet");
   const entered = changedMembers(config, change.changes, config.voters);
-  if (entered.voters.length === 0) return illegal("somebody must have a vote");
+  if (entered.voters.length === 0) return illegal("at least one voter is required");
   return {
     ok: true,
     config: frozenConfig({ ...entered, autoLeave: change.transition !== "explicit" }),

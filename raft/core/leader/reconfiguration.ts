@@ -18,13 +18,13 @@ export function changeConfig(
   if (s.transfer !== undefined) return reject("transferring", "");
   const { latest } = s.configs;
   if (expectedConfigIndex !== undefined && expectedConfigIndex !== latest.index) {
-    return reject("configChanged", `the latest configuration stands at ${latest.index}`);
+    return reject("configChanged", `the latest configuration is at index ${latest.index}`);
   }
   if (latest.index > s.commit) {
     return reject("configPending", `the change at ${latest.index} is not committed`);
   }
   if (!hasCommittedInTerm(s)) {
-    return reject("configPending", "this reign has not committed anything yet");
+    return reject("configPending", "the leader has not committed an entry in its term yet");
   }
   const result = changedConfig(latest.config, change);
   if (!result.ok) return reject("configIllegal", result.detail);
