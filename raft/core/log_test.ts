@@ -115,7 +115,7 @@ describe("durability of RaftLog", () => {
     assertEquals([log.durable, log.isWriting], [3, false]);
   });
 
-  it("is not given to the third by the first of three writes of an equal entry (L9)", () => {
+  it("is not given to the third by the first of three writes of an equal entry", () => {
     const log = logOf([]);
     log.push(entry(1, 1));
     const first = log.write(true);

@@ -1,5 +1,5 @@
 /**
- * Tells listeners, watchers and the log what happens to a node.
+ * Reports a node's events to listeners, watchers and the log.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import type { NodeId } from "../core/entry.ts";
 import type { RaftNodeEventMap } from "../node/node_events.ts";
 import type { ResolvedRaftNodeOptions } from "../node/node_options.ts";
 
-/** One line a reason and period. */
+/** Each reason is logged at most once per period. */
 const LOG_PERIOD_MS = 10_000;
 
 type AnnouncerOptions = Pick<
@@ -22,12 +22,10 @@ type AnnouncerOptions = Pick<
   "id" | "clock" | "logger" | "usesConsole"
 >;
 
-/** The voice of one node. */
 export class Announcer {
   readonly events: TypedEventTarget<RaftNodeEventMap> = new TypedEventTarget();
-  /** Those who watch the node. */
   readonly watchers: Watchers = new Watchers();
-  /** What was refused, by reason. */
+  /** Rejections, by reason. */
   readonly refusals: Tally = new Tally();
   readonly #options: AnnouncerOptions;
   readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
@@ -45,20 +43,20 @@ export class Announcer {
     });
   }
 
-  /** Dispatches an event, and wakes who watches. */
+  /** Dispatches an event and notifies watchers. */
   tell<Type extends keyof RaftNodeEventMap>(type: Type, detail: RaftNodeEventMap[Type]): void {
     this.events.dispatchEvent(new CustomEvent(type, { detail }));
     this.watchers.changedSoon();
   }
 
-  /** Something had no effect. */
+  /** Reports a rejected input. */
   refuse(reason: string, detail: string): void {
     this.refusals.add(reason);
     this.#warn("refused", reason, { reason, detail });
     this.events.dispatchEvent(new CustomEvent("refused", { detail: { reason, detail } }));
   }
 
-  /** Something failed that the node survives. */
+  /** Reports a non-fatal failure. */
   failed(what: string, error: unknown): void {
     this.#warn(what, what, { error });
     this.refusals.add("snapshot");
@@ -68,7 +66,7 @@ export class Announcer {
     );
   }
 
-  /** Nobody answers where a member should be. That a stream ended is no news, nor is a refusal, which was told as such. */
+  /** Logs a failed dial. Closed streams are routine, and rejections are reported separately. */
   unreachable(member: NodeId, error: unknown): void {
     if (!(error instanceof UnreachableError)) return;
     const subject = `unreachable ${member} ${error.status}`;
@@ -79,7 +77,7 @@ export class Announcer {
     this.#warn("a member cannot be reached", subject, fields, needsOperator);
   }
 
-  /** What fails may be tried again with every heartbeat. */
+  /** Throttled, because a failure may recur on every heartbeat. */
   #warn(message: string, subject: string, fields: LogFields, needsOperator = false): void {
     const { clock, logger, id, usesConsole } = this.#options;
     const held = this.#throttle.pass(subject, clock.now());
@@ -88,7 +86,7 @@ export class Announcer {
     if (needsOperator && usesConsole) lastResort("warn", message, { id, ...fields });
   }
 
-  /** There will be no change any more; the last one is seen first. */
+  /** Ends all watchers after delivering the final status. */
   end(): void {
     if (this.#ended) return;
     this.#ended = true;

@@ -15,7 +15,7 @@ import { jsonResults, type SessionLimits, Sessions, type SessionSlot } from "./s
 /** The result of a command whose session is forgotten. */
 export const SESSION_EXPIRED: unique symbol = Symbol("session expired");
 
-/** Where the state machine stands. */
+/** The last applied entry. */
 export interface AppliedPosition {
   readonly index: Index;
   readonly term: Term;
@@ -23,7 +23,6 @@ export interface AppliedPosition {
 
 /** The chunks of a stored state. */
 export interface StateSource extends AsyncIterable<Uint8Array> {
-  /** Lets go of it. */
   close?(): Promise<void>;
 }
 
@@ -41,7 +40,7 @@ export interface ApplierOptions<Result> {
   /** Calls back in a later turn of the event loop. */
   readonly defer: (callback: () => void) => void;
   readonly stateMachine: StateMachine<Result>;
-  /** Commands handed over at a time, at most. */
+  /** The maximum number of commands per batch. */
   readonly maxBatchCommands: number;
   /** For tests: all members must have the same. */
   readonly sessionLimits?: SessionLimits;
@@ -54,7 +53,7 @@ export interface ApplierOptions<Result> {
   readonly restored: (meta: SnapshotMeta) => void;
   /** A command with a session was applied, or found to have been. */
   answered(session: CommandSession, index: Index, result: Result | typeof SESSION_EXPIRED): void;
-  /** The state machine broke: it may be anything now. */
+  /** The state machine failed, so its state is undefined. */
   readonly broken: (error: unknown) => void;
 }
 
@@ -62,7 +61,7 @@ type Job =
   | {
     readonly type: "apply";
     readonly entries: readonly Entry[];
-    /** How many of them are done with. */
+    /** The number of entries already consumed. */
     next: number;
   }
   | {
@@ -71,19 +70,21 @@ type Job =
     readonly chunks: () => Promise<StateSource>;
   };
 
-/** How long the state machine may take, batch after batch, before the event loop has a turn: heartbeats must not wait for all of them. */
+/**
+ * The time budget for applying before yielding to the event loop, so heartbeats are not delayed.
+ */
 const TURN_MS = 10;
 
 /** Applies, restores, captures. */
 export class Applier<Result> {
-  /** How long the state machine takes for a batch. */
+  /** The time to apply a batch. */
   readonly durations: Durations = new Durations();
-  /** How long it takes to replace its state. */
+  /** The time to restore a snapshot. */
   readonly restoreDurations: Durations = new Durations();
   readonly #options: ApplierOptions<Result>;
   readonly #sessions: Sessions<Result>;
   #jobs: Job[] = [];
-  /** Where they begin: a state machine may be a million jobs behind. */
+  /** The queue's head index, since the backlog may be too long to shift. */
   #head = 0;
   #captures: ((captured: Captured) => void)[] = [];
   #busy = false;
@@ -91,7 +92,10 @@ export class Applier<Result> {
   #closed = false;
   #position: AppliedPosition = { index: 0, term: 0 };
   #waiting = 0;
-  /** How long it took since the event loop was last given a turn. The first turn is for whoever opens the node, and wants to hear if it ends. */
+  /**
+   * Time spent since the last yield. Starts exhausted, so the caller of `open` can add listeners
+   * before a halt.
+   */
   #spentMs = Infinity;
 
   /** Creates an applier whose state machine is new. */
@@ -103,7 +107,6 @@ export class Applier<Result> {
     );
   }
 
-  /** Where the state machine stands. */
   get position(): AppliedPosition {
     return this.#position;
   }
@@ -153,14 +156,14 @@ export class Applier<Result> {
     this.#schedule();
   }
 
-  /** Drops what waits. */
+  /** Drops pending jobs. */
   close(): void {
     this.#closed = true;
     this.#jobs = [];
     this.#captures = [];
   }
 
-  /** What the protocol still has to do in this turn goes first. */
+  /** Runs after the protocol work of this turn. */
   #schedule(): void {
     if (this.#busy || this.#scheduled) return;
     this.#scheduled = true;
@@ -189,7 +192,7 @@ export class Applier<Result> {
     }
   }
 
-  /** Joins what waits into a batch of the most allowed. */
+  /** Merges pending entries into a batch of up to `maxBatchCommands`. */
   #batch(): readonly Entry[] {
     const pieces: (readonly Entry[])[] = [];
     for (let room = this.#options.maxBatchCommands; room > 0;) {
@@ -205,7 +208,7 @@ export class Applier<Result> {
     return pieces.length === 1 ? pieces[0]! : pieces.flat();
   }
 
-  /** The first job is taken. */
+  /** Dequeues the first job. */
   #advance(): void {
     this.#head++;
     if (this.#head < this.#jobs.length && this.#head < 4_096) return;
@@ -334,7 +337,7 @@ export class Applier<Result> {
 interface Sessioned {
   readonly session: LoggedSession;
   readonly at: number;
-  /** Where the same command stands, earlier in the batch. */
+  /** The position of an earlier duplicate in the batch. */
   readonly sameAs?: number;
   /** Set for a command that is applied. */
   readonly slot?: SessionSlot;

@@ -1,5 +1,5 @@
 /**
- * What callers ask of a node, as promises.
+ * The promise-based implementation of a node's public methods.
  *
  * @module
  */
@@ -16,8 +16,8 @@ import {
 import {
   type CallOptions,
   type ChangeOptions,
-  resolveTimeoutMs,
   type ProposeOptions,
+  resolveTimeoutMs,
 } from "../node/call_options.ts";
 import { SESSION_EXPIRED } from "./applier.ts";
 import {
@@ -34,7 +34,7 @@ import { settle } from "./proposals.ts";
 import type { PendingRead } from "./reads.ts";
 
 interface AbortableSink<Result> extends ProposalSink<Result> {
-  /** Lets go of the caller's signal. */
+  /** Removes the abort listener. */
   release: (() => void) | undefined;
 }
 
@@ -53,7 +53,7 @@ export class Calls<Result> {
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Committed<Result>> {
     return new Promise((resolve, reject) => {
-      // A text would be committed as so many zeros.
+      // A string would be committed as zero bytes of the same length.
       if (!ArrayBuffer.isView(command)) {
         throw new TypeError(
           `Cannot propose as 'command' must be a Uint8Array: current value is of type ${typeof command}`,
@@ -167,18 +167,19 @@ export class Calls<Result> {
         ...(expectedConfigIndex !== undefined && { expectedConfigIndex }),
       }));
     });
-    // A leader appends the end of a joint phase with the commit of its beginning: in force, that is not safe yet.
+    // The leader appends the final configuration when the joint one commits. Wait for it to commit
+    // too.
     if (view.settledIndex < index) await this.#leftJoint(index, doneBy, options.signal);
     return view.settledIndex;
   }
 
-  /** Why the leader should not change its group so. Only who was never met has to be looked for, which takes a while. */
+  /** Validates a change. Asynchronous only if it may need to dial new voters. */
   #changeFault(
     change: ConfigChange,
     { force, signal }: ChangeOptions,
   ): ChangeFault | undefined | Promise<ChangeFault | undefined> {
     const { view, core, options, transport } = this.#engine;
-    if (view.role !== "leader") return undefined; // it is not for this node to say
+    if (view.role !== "leader") return undefined; // only the leader validates
     const checked: CheckedChange = {
       self: options.id,
       config: view.config,
@@ -225,7 +226,7 @@ export class Calls<Result> {
     });
   }
 
-  /** Proposes where this node does not lead. */
+  /** Handles a proposal on a non-leader. */
   #elsewhere(command: Uint8Array, options: ProposeOptions, sink: AbortableSink<Result>): void {
     const { down, forwarding, options: { forwardProposals } } = this.#engine;
     if (down !== undefined) return sink.failed("not-proposed", down, "");
@@ -252,7 +253,7 @@ export class Calls<Result> {
     return { data, sink, ...this.#times(options), settled: false, appended: false };
   }
 
-  /** What tells a caller, and lets go of its signal. */
+  /** Returns a sink that settles the caller's promise and removes its abort listener. */
   #sink(
     resolve: (committed: Committed<Result>) => void,
     reject: (error: unknown) => void,
@@ -301,7 +302,7 @@ export class Calls<Result> {
       const fail = (reason: ProposalFailure) =>
         reject(this.#error("unknown", reason, "the joint phase is committed, its end is not"));
       if (down !== undefined) return fail(down);
-      // Nobody listened since the commit, and a signal that has aborted says nothing more.
+      // The signal may have aborted since the commit, while no listener was attached.
       if (signal?.aborted) return fail("aborted");
       const end = (reason?: ProposalFailure) => {
         forget();

@@ -1,6 +1,6 @@
 /**
- * What a leader looks at before it changes its group: a change that is committed by nobody stops the group for good, and so does one that
- * counts on who is not there.
+ * Validates membership changes on the leader. A change without a reachable quorum would stall the
+ * group permanently.
  *
  * @module
  */
@@ -10,20 +10,19 @@ import { changedConfig } from "../core/group/config_change.ts";
 import type { MemberProgress } from "../core/status.ts";
 import { addressFault, placeOf } from "../member_address.ts";
 
-/** What is looked at. */
+/** A change and the state to validate it against. */
 export interface CheckedChange {
   /** The leader. */
   readonly self: NodeId;
-  /** In force. */
+  /** The active configuration. */
   readonly config: ClusterConfig;
   readonly change: ConfigChange;
-  /** What the leader knows of the others. */
   readonly progress: readonly MemberProgress[];
-  /** Silence after which a member does not count as heard. */
+  /** The time without contact after which a member counts as unreachable. */
   readonly maxSilenceMs: number;
 }
 
-/** Members that are heard now: each took entries from this leader, and answered lately. */
+/** Returns the members that have accepted entries from this leader and responded recently. */
 function heard({ self, progress, maxSilenceMs }: CheckedChange): Set<NodeId> {
   const answer = progress.filter(({ match, silentMs, isDeparting }) =>
     match > 0 && silentMs < maxSilenceMs && !isDeparting
@@ -31,16 +30,13 @@ function heard({ self, progress, maxSilenceMs }: CheckedChange): Set<NodeId> {
   return new Set([self, ...answer.map(({ id }) => id)]);
 }
 
-/** Why a change is not made. `configPending`: a moment later it may be. */
+/** The reason a change is rejected. `configPending` is transient. */
 export interface ChangeFault {
   readonly reason: "configIllegal" | "configPending";
   readonly detail: string;
 }
 
-/**
- * Why the members would not be reached where the change says. One that is silent may share its address with who takes its place on the same
- * machine; what the configuration says already is let be.
- */
+/** Validates new and changed addresses. A replacement may reuse an unreachable member's address. */
 export function addressesOfChangeFault(checked: CheckedChange): ChangeFault | undefined {
   const { config, change } = checked;
   if (change.type !== "change") return undefined;
@@ -69,14 +65,14 @@ export function addressesOfChangeFault(checked: CheckedChange): ChangeFault | un
   return undefined;
 }
 
-/** Voters after a change whose majority is not heard now. */
+/** A proposed voter set without a reachable majority. */
 export interface MissingMajority {
   readonly voters: readonly NodeId[];
-  /** Those of them that are silent, or were never met. */
+  /** The voters that are unreachable or were never contacted. */
   readonly silent: readonly NodeId[];
 }
 
-/** Looks whether the voters after a change can decide anything now; `undefined`: they can, or stay the same. */
+/** Returns `undefined` if the voters are unchanged or a majority of the new ones is reachable. */
 export function missingMajority(checked: CheckedChange): MissingMajority | undefined {
   const result = changedConfig(checked.config, checked.change);
   if (!result.ok) return undefined; // the core says why
@@ -89,7 +85,7 @@ export function missingMajority(checked: CheckedChange): MissingMajority | undef
 }
 
 /**
- * Looks for those voters that are new to the group: who runs where the change says counts as heard.
+ * Dials voters that are new to the group, and counts those that respond as reachable.
  *
  * @returns Why the change is refused; `undefined`: enough were found.
  */
@@ -106,7 +102,7 @@ export async function stillMissing(
   );
   const count = found.filter(Boolean).length;
   if ((silent.length - count) * 2 < voters.length) return undefined;
-  // After an election, or as a new member, nobody has had the time to answer.
+  // After an election or an addition, members may not have had time to respond.
   const isEarly = progress.some(({ id, silentMs }) =>
     silent.includes(id) && silentMs < maxSilenceMs
   );

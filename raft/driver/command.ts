@@ -1,5 +1,5 @@
 /**
- * What a command looks like in the log: the application's bytes behind one byte, or behind the session that they belong to.
+ * The log encoding of a command: a tag byte, an optional session, and the application's bytes.
  *
  * ```txt
  * 0 │ command
@@ -109,7 +109,7 @@ export type LoggedSession =
   & Required<Omit<CommandSession, "after">>
   & Pick<CommandSession, "after">;
 
-/** What an entry holds. */
+/** The decoded contents of a command entry. */
 export type DecodedCommand =
   | { readonly type: "plain"; readonly command: Uint8Array }
   | {

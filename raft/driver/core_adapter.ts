@@ -42,15 +42,15 @@ export function createCore<Result>(
   });
 }
 
-/** A node may be told not to bound something; its core counts with integers. */
+/** Converts `Infinity` to the integer limit that the core requires. */
 function finite(count: number): number {
   return Math.min(count, Number.MAX_SAFE_INTEGER);
 }
 
 /**
- * Founds the group in an empty store; looks whether a store that is not empty was founded alike.
+ * Bootstraps an empty store, or verifies that a non-empty one had the same initial voters.
  *
- * @throws {AlreadyBootstrappedError} When it was not.
+ * @throws {AlreadyBootstrappedError} When they differ.
  */
 export async function foundation(
   { log, bootstrap }: Pick<ResolvedRaftNodeOptions<never>, "log" | "bootstrap">,
@@ -72,7 +72,7 @@ export async function foundation(
       } as the log has taken part in another group's elections: it waits to be added there`,
     );
   }
-  // Once the first entry is cut off there is nothing to compare with. Members may have moved since: whoever they are, they are the same.
+  // Comparison is impossible once entry 1 is compacted. Addresses may change, so compare only IDs.
   if (first?.index === 1 && !hasSameVoters(first, entries[0]!)) {
     throw new AlreadyBootstrappedError(
       `Cannot bootstrap a Raft group of ${

@@ -21,11 +21,11 @@ export interface RaftDriverOptions {
   readonly log: LogStore;
   /** Performs an effect. Must neither throw nor wait. */
   readonly perform: (effect: PortedEffect) => void;
-  /** The core or the store failed for good; nothing is stepped or performed any more. */
+  /** Called on a fatal core or storage error. No further inputs or effects are processed. */
   readonly halted: (error: Error) => void;
-  /** Told of every write when it is handed over: what it cuts off is gone. */
+  /** Called when a write is submitted. Entries that it truncates are already gone. */
   readonly persisting?: (effect: Persist) => void;
-  /** Told of every write once it is durable, before what waits for it. */
+  /** Called when a write is durable, before the effects that wait for it. */
   readonly persisted?: (effect: Persist) => void;
   /** Bytes handed to the store and not durable, above which the driver is {@link RaftDriver.full}. @default {67108864} */
   readonly maxPersistingBytes?: number;
@@ -43,19 +43,19 @@ export interface RaftDriverStats {
   readonly persistingBytes: number;
   /** Timers that fired more than 20 ms late: the event loop was blocked. */
   readonly lateTimers: number;
-  /** The latest of them, in milliseconds. */
+  /** The maximum timer delay, in milliseconds. */
   readonly worstTimerLatenessMs: number;
 }
 
 /**
- * Takes inputs one at a time, performs effects in order, keeps one timer.
+ * Processes inputs one at a time, performs effects in order and maintains one timer.
  *
- * Order is safety: what stands after a `persist` in the effects of a step waits until that write, and so every earlier one, is durable.
- * Effects of later steps do not wait for it: heartbeats do not wait for a write that the store has under way. Writes are handed to the
- * store without waiting, so that those of many steps become durable together.
+ * For safety, effects after a `persist` wait until that write and all earlier ones are durable.
+ * Effects of later steps, such as heartbeats, do not wait. Writes are submitted immediately so the
+ * store can group-commit them.
  */
 export class RaftDriver {
-  /** How long writes take from the store until they are durable. */
+  /** The time from submitting a write until it is durable. */
   readonly durations: Durations = new Durations();
   readonly #options: RaftDriverOptions;
   readonly #timer: DeadlineTimer;
@@ -68,7 +68,6 @@ export class RaftDriver {
   #persistingBytes = 0;
   readonly #counts = { steps: 0, persists: 0, lateTimers: 0, worstTimerLatenessMs: 0 };
 
-  /** Creates a driver at rest. */
   constructor(options: RaftDriverOptions) {
     this.#options = options;
     this.#timer = new DeadlineTimer({
@@ -113,7 +112,7 @@ export class RaftDriver {
     return this.#persistingBytes > (this.#options.maxPersistingBytes ?? 64 * 1024 * 1024);
   }
 
-  /** Stops for good. Writes under way go on; what stands after them does not happen. */
+  /** Stops permanently. In-flight writes complete, but the effects waiting for them are dropped. */
   stop(): void {
     this.#state = "stopped";
     this.#inbox = [];
@@ -137,8 +136,8 @@ export class RaftDriver {
   }
 
   /**
-   * Sees to a wake-up by the core's deadline. Every append puts a follower's off: the timer stays as it is, as a `timeout` that comes too
-   * early changes nothing, and a new timer a command costs more than one needless wake-up an election timeout.
+   * Re-arms the timer only for an earlier deadline. Every append postpones a follower's deadline,
+   * and one harmless early wake-up per election timeout is cheaper than a new timer per command.
    */
   #keepTime(): void {
     const { deadline } = this.#options.core;
@@ -179,7 +178,7 @@ export class RaftDriver {
     this.#persistingBytes -= bytes;
     if (this.#state !== "running") return;
     this.#inbox.push({ type: "persisted", token: effect.token });
-    this.#running = true; // what the effects cause waits until they are done
+    this.#running = true; // queue inputs caused by these effects
     try {
       this.#options.persisted?.(effect);
       this.#perform(effects, next);

@@ -1,5 +1,5 @@
 /**
- * Puts the parts of a node together: performs the core's effects, and tells the parts what comes of them.
+ * Wires a node's components together and routes the core's effects to them.
  *
  * @module
  */
@@ -51,14 +51,14 @@ export class Engine<Result> {
   readonly handedOn: HandedOn<Result>;
   /** Changes of the role, by role. */
   readonly roles: Tally = new Tally();
-  /** Why the node takes part no more. */
+  /** The error that halted the node. */
   failure: Error | undefined;
   /** Entries applied. */
   entriesApplied = 0;
   transfer: PendingTransfer | undefined;
   #state: "running" | "halted" | "closed" = "running";
   #token = 0;
-  /** In force where the state machine stands. */
+  /** The configuration at the applied index. */
   #applied: KnownConfig;
   #closing: Promise<void> | undefined;
   #cancelMeeting: () => void = () => {};
@@ -104,7 +104,7 @@ export class Engine<Result> {
       retryMs: electionTimeoutMs,
       maxPending: options.maxPendingReads,
     });
-    this.reads.applied(applier.position.index); // what it begins with; more may not come for long
+    this.reads.applied(applier.position.index); // no further entry may be applied soon
     this.applier = applier;
     this.snapshots = new Snapshots({
       id,
@@ -118,7 +118,7 @@ export class Engine<Result> {
       everyEntries: options.snapshotEntries,
       everyBytes: options.snapshotBytes,
       trailingEntries: options.trailingEntries,
-      trailingBytes: defaultRaftSettings.trailingBytes, // the core's, as it is not told another
+      trailingBytes: defaultRaftSettings.trailingBytes, // the core uses this default
       lacks: (id, index) =>
         this.core.status.progress.some((peer) =>
           peer.id === id && peer.match < index && peer.silentMs < electionTimeoutMs &&
@@ -180,7 +180,7 @@ export class Engine<Result> {
     }
   }
 
-  /** Why nothing can be asked of it any more. */
+  /** The reason the node is unavailable, if any. */
   get down(): "closed" | "halted" | undefined {
     return this.#state === "running" ? undefined : this.#state;
   }
@@ -196,11 +196,11 @@ export class Engine<Result> {
     this.view.end("closed");
     this.announcer.end();
     const results = await letGo({ ...this.options, transport: this.transport });
-    if (this.failure !== undefined) return; // the store says again what it said before
+    if (this.failure !== undefined) return; // the store would only repeat its earlier error
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  /** Ends whatever waits. Nothing is acknowledged after it. */
+  /** Fails all pending calls. Nothing is acknowledged afterwards. */
   #stop(reason: "closed" | "halted"): void {
     this.#state = reason;
     this.#cancelMeeting();
@@ -224,7 +224,7 @@ export class Engine<Result> {
     this.announcer.end();
   }
 
-  /** Dials members until each was met once: only who was met can be told from who was wiped, later. */
+  /** Dials members until each storage ID is known, so that a later wipe can be detected. */
   #meet(): void {
     this.#cancelMeeting();
     const { id, clock, electionTimeoutMs } = this.options;
@@ -235,7 +235,10 @@ export class Engine<Result> {
     this.#cancelMeeting = clock.setTimer(electionTimeoutMs, () => this.#meet());
   }
 
-  /** Tells the transport who is where. Streams are kept to voters, who may lead; a learner is only met once. */
+  /**
+   * Updates the transport's addresses. Voters stay connected; a learner is dialed only until its
+   * storage ID is known.
+   */
   #connect(): void {
     const { addresses, config } = this.view;
     const unmet = this.storages.unmet(this.options.id);
@@ -271,7 +274,7 @@ export class Engine<Result> {
         admit: (id, storageId, address) => this.storages.admit(id, storageId, address),
         memberAsOf: () => memberAsOf(options.id, { latest: this.view, applied: this.#applied }),
         removal: (id, asOf) => {
-          // A leader tells who is gone for a while by the log, and needs the answers.
+          // The leader still replicates to a departing member and needs its responses.
           if (this.core.status.progress.some((peer) => peer.id === id)) return undefined;
           return removalOf(id, asOf, { latest: this.view, applied: this.#applied });
         },
@@ -322,7 +325,7 @@ export class Engine<Result> {
         break;
       case "transferEnded":
         if (effect.ok) this.transfer?.done();
-        // One that a newer wish replaced was told so already.
+        // A replaced transfer has already been failed.
         else if (effect.reason !== "replaced") this.transfer?.failed(effect.reason);
         break;
       case "refused":
@@ -363,7 +366,10 @@ export class Engine<Result> {
     this.snapshots.applied(entries.length, bytes);
   }
 
-  /** The state machine got to a configuration. Who was out of the group then may be in it again, and has to be met anew. */
+  /**
+   * Records an applied configuration. Members absent from it may have been re-added, so their
+   * storage IDs are learned again.
+   */
   #standIn({ config, configIndex }: KnownConfig): void {
     this.#applied = { config, configIndex };
     this.storages.applied(config, configIndex);
@@ -381,7 +387,7 @@ export class Engine<Result> {
     this.announcer.watchers.changedSoon();
   }
 
-  /** A member hands a command on, or did not append one of this node's. */
+  /** Handles a forwarded proposal, or the rejection of one that this node forwarded. */
   #forwarded(from: NodeId, forwarded: Forwarded): void {
     if (this.#state !== "running") return;
     if (forwarded.type === "proposeReply") {

@@ -1,6 +1,6 @@
 /**
- * Commands that are handed on to the leader. Each carries a session, its caller's or this node's own, so that one that is sent twice is
- * applied once; the answer is the own state machine's.
+ * Forwards proposals to the leader. Each carries the caller's session or an internal one, so
+ * duplicates are applied once. Results come from the local state machine.
  *
  * @module
  */
@@ -15,17 +15,16 @@ import { settle } from "./proposals.ts";
 /** Options of {@link Forwarding}. */
 export interface ForwardingOptions<Result> {
   readonly clock: Clock;
-  /** Gives a name as a client: another one with every call, unique in every life of the node. */
+  /** Returns a new client ID, unique across incarnations. */
   readonly client: () => string;
-  /** An index that is committed, as late as is known. */
+  /** Returns the latest index known to be committed. */
   readonly committed: () => Index;
-  /** Where requests are counted from: random, as a refusal may come that a former life of the node was meant to get. */
+  /** The initial request ID. Random, because a rejection for a previous incarnation may arrive. */
   readonly firstRequest: number;
-  /** Hands a command on. */
   readonly send: (to: NodeId, request: number, data: Uint8Array) => void;
-  /** Puts a command into the own log: this node leads. */
+  /** Appends a command locally when this node is the leader. */
   readonly append: (pending: Pending<Result>) => void;
-  /** A command is sent again when nothing was heard of it for this long; then for twice as long, and so on. */
+  /** The initial retry delay, which doubles on each retry. */
   readonly retryMs: number;
   readonly maxPendingBytes: number;
 }
@@ -35,26 +34,26 @@ interface Forward<Result> {
   session: CommandSession;
   /** Whether the session is one of the node's own. */
   readonly own: boolean;
-  /** Whether it may have been applied without the own state machine being asked: a snapshot replaced it. */
-  clouded: boolean;
+  /** Whether a snapshot restore may have hidden that the command was applied. */
+  maybeInSnapshot: boolean;
   sent: number;
   refused: number;
-  /** How long the next try waits for an answer. */
-  patienceMs: number;
+  /** The response timeout of the next attempt. */
+  backoffMs: number;
   retryAt: number;
 }
 
-/** What this node has handed on. */
+/** The proposals that this node has forwarded. */
 export class Forwarding<Result> {
   readonly #options: ForwardingOptions<Result>;
   readonly #deadlines: Deadlines;
-  /** By the number that a refusal names. */
+  /** Keyed by request ID. */
   readonly #pending = new Map<number, Forward<Result>>();
-  /** Numbers by session. More than one has the same when its caller asks again. */
+  /** Request IDs by session. A caller's retries share a session. */
   readonly #bySession = new Map<string, Set<number>>();
   #bytes = 0;
   #request: number;
-  /** The own name, and the sequence numbers that are under way with it, ascending. */
+  /** The internal client ID. `#own` has its pending sequence numbers in ascending order. */
   #client: string;
   #sequence = 0;
   readonly #own = new Set<number>();
@@ -70,13 +69,12 @@ export class Forwarding<Result> {
     this.#deadlines = new Deadlines(options.clock, (now) => this.#expire(now));
   }
 
-  /** Commands under way. */
   get pending(): number {
     return this.#pending.size;
   }
 
   /**
-   * Hands a command on, now or once a leader is known.
+   * Forwards a command as soon as a leader is known.
    *
    * @throws {RangeError} When the caller's session is malformed.
    */
@@ -106,8 +104,8 @@ export class Forwarding<Result> {
       return pending;
     }
     const { retryMs } = this.#options;
-    const counts = { sent: 0, refused: 0, patienceMs: retryMs, retryAt: Infinity };
-    const forward: Forward<Result> = { pending, session, own, clouded: false, ...counts };
+    const counts = { sent: 0, refused: 0, backoffMs: retryMs, retryAt: Infinity };
+    const forward: Forward<Result> = { pending, session, own, maybeInSnapshot: false, ...counts };
     const request = this.#request++;
     this.#remember(request, forward);
     this.#deadlines.add(Math.min(times.enqueueBy, times.doneBy));
@@ -115,7 +113,7 @@ export class Forwarding<Result> {
     return pending;
   }
 
-  /** Somebody else leads, or nobody: what is under way goes there as well. */
+  /** Resends pending commands when the leader changes. */
   leader(leader: NodeId | undefined): void {
     this.#leads = false;
     if (leader === this.#leader) return;
@@ -123,14 +121,14 @@ export class Forwarding<Result> {
     this.#sendAll();
   }
 
-  /** This node leads: what is under way goes into its own log. */
+  /** Appends pending commands locally when this node becomes leader. */
   leads(): void {
     this.#leader = undefined;
     this.#leads = true;
     this.#sendAll();
   }
 
-  /** A member did not append one, or this node: that copy is in no log. */
+  /** Records that one attempt was rejected and is in no log. */
   refused(request: number, reason: ProposalFailure): void {
     const forward = this.#pending.get(request);
     if (forward === undefined || forward.pending.settled) return;
@@ -158,7 +156,7 @@ export class Forwarding<Result> {
       const { pending } = forward;
       this.#forget(request);
       if (pending.settled) continue;
-      if (expired && forward.own && !forward.clouded) this.#renew(forward);
+      if (expired && forward.own && !forward.maybeInSnapshot) this.#renew(forward);
       else {
         pending.settled = true;
         pending.sink.committed(index, result as Result);
@@ -166,14 +164,15 @@ export class Forwarding<Result> {
     }
   }
 
-  /** A snapshot replaced the own state machine: what is in it was not seen here. */
+  /** Records a snapshot restore, which may include pending commands. */
   restored(): void {
-    for (const forward of this.#pending.values()) forward.clouded = true;
+    for (const forward of this.#pending.values()) forward.maybeInSnapshot = true;
   }
 
   /**
-   * The group forgot the own name, as this node handed nothing on for long, and refused the command. No copy of it was applied: this state
-   * machine would have answered, and none will be. So it begins anew, under a new name, and a new number: a refusal of such a copy may come.
+   * Retries under a new client ID after the idle internal session expired. No attempt was applied,
+   * or the local state machine would have reported it, and none can be now. The request ID changes
+   * too, because rejections of old attempts may still arrive.
    */
   #renew(forward: Forward<Result>): void {
     if (forward.session.client === this.#client) {
@@ -193,7 +192,7 @@ export class Forwarding<Result> {
     this.#send(request, forward);
   }
 
-  /** Ends everything. */
+  /** Fails all pending commands. */
   close(reason: "closed" | "halted"): void {
     this.#deadlines.stop();
     for (const { pending } of this.#pending.values()) {
@@ -207,11 +206,11 @@ export class Forwarding<Result> {
 
   #ownSession(): CommandSession {
     const sequence = ++this.#sequence;
-    // A group that never heard of this client must take its first command for new, whichever that is.
+    // The group must accept whichever command of a new client arrives first.
     const lowestPending = this.#known ? this.#own.values().next().value ?? sequence : 1;
     this.#own.add(sequence);
     const session = { client: this.#client, sequence, lowestPending };
-    // Without `after`, and with nothing that it no longer needs, a client that was forgotten between two copies counts as new.
+    // Without `after` or `lowestPending`, a client evicted between two attempts would look new.
     return lowestPending > 1
       ? session
       : { ...session, after: Math.max(1, this.#options.committed()) };
@@ -226,10 +225,10 @@ export class Forwarding<Result> {
     else same.add(request);
   }
 
-  /** Who leads now has heard of none. */
+  /** Resends all commands to a new leader. */
   #sendAll(): void {
     for (const [request, forward] of this.#pending) {
-      forward.patienceMs = this.#options.retryMs;
+      forward.backoffMs = this.#options.retryMs;
       this.#send(request, forward);
     }
   }
@@ -239,14 +238,16 @@ export class Forwarding<Result> {
     forward.retryAt = Infinity;
     if (pending.settled || (this.#leader === undefined && !this.#leads)) return;
     forward.sent++;
-    pending.appended = true; // for all that is known
+    pending.appended = true; // assumed until rejected
     if (this.#leads) return this.#append(request, forward);
-    forward.retryAt = this.#options.clock.now() + forward.patienceMs;
+    forward.retryAt = this.#options.clock.now() + forward.backoffMs;
     this.#deadlines.add(forward.retryAt);
     this.#options.send(this.#leader!, request, pending.data);
   }
 
-  /** What becomes of the copy in the own log says nothing of those that were sent before, which may be in another's. */
+  /**
+   * Appends locally. The outcome says nothing about earlier attempts, which may be in other logs.
+   */
   #append(request: number, forward: Forward<Result>): void {
     const { data, enqueueBy, doneBy } = forward.pending;
     this.#options.append({
@@ -256,7 +257,7 @@ export class Forwarding<Result> {
       settled: false,
       appended: false,
       sink: {
-        committed: () => {}, // `answered` tells
+        committed: () => {}, // reported through `answered`
         failed: (outcome, reason) => {
           if (outcome !== "unknown") this.refused(request, reason);
           else if (reason === "snapshot") this.#retrySoon(forward);
@@ -266,7 +267,7 @@ export class Forwarding<Result> {
   }
 
   #retrySoon(forward: Forward<Result>): void {
-    forward.retryAt = this.#options.clock.now() + forward.patienceMs / 8;
+    forward.retryAt = this.#options.clock.now() + forward.backoffMs / 8;
     this.#deadlines.add(forward.retryAt);
   }
 
@@ -294,7 +295,7 @@ export class Forwarding<Result> {
           settle(pending, "not-proposed", "enqueueTimeout");
         } else {
           if (forward.retryAt <= now) {
-            forward.patienceMs *= 2; // a group that is slow is not made slower
+            forward.backoffMs *= 2; // back off to spare a slow group
             this.#send(request, forward);
           }
           next = Math.min(next, pending.doneBy, forward.retryAt);

@@ -1,5 +1,5 @@
 /**
- * What a node was last told by its core: its role, who leads, who belongs to the group.
+ * The role, leader and configuration last reported by the core.
  *
  * @module
  */
@@ -16,16 +16,15 @@ export class GroupView {
   role: RaftNodeStatus["role"] = "follower";
   term: Term;
   leader: NodeId | undefined;
-  /** In force. */
+  /** The active configuration. */
   config: ClusterConfig;
   configIndex: Index;
   configCommitted: boolean;
   addresses: ReadonlyMap<NodeId, string>;
-  /** Where the latest configuration stands that is committed and not joint, as far as is known. */
+  /** The index of the latest non-joint configuration known to be committed. */
   settledIndex: Index = 0;
   #waiters: { readonly from: Index; readonly resolve: () => void }[] = [];
 
-  /** Begins as the core does. */
   constructor(initial: RaftStatus) {
     this.#self = initial.id;
     this.term = initial.term;
@@ -35,7 +34,7 @@ export class GroupView {
     this.addresses = new Map(initial.config.addresses);
   }
 
-  /** Who leads, if that is known: this node, too, while it does. */
+  /** The leader, if known. It may be this node. */
   get leading(): LeaderHint | undefined {
     const id = this.leader;
     return id === undefined || (id === this.#self && this.role !== "leader")
@@ -43,7 +42,7 @@ export class GroupView {
       : Object.freeze({ id, address: this.addresses.get(id) });
   }
 
-  /** Where another one leads, if that is known. */
+  /** The leader, if known to be another node. */
   get hint(): LeaderHint | undefined {
     return this.leader === this.#self ? undefined : this.leading;
   }
@@ -68,7 +67,10 @@ export class GroupView {
     for (const { from, resolve } of waiters) if (index >= from) resolve();
   }
 
-  /** Calls back once {@link settledIndex} has got there, or the node ends. Returns what takes that back. */
+  /**
+   * Calls back when {@link settledIndex} reaches `from` or the node stops. Returns a cancel
+   * function.
+   */
   whenSettled(from: Index, resolve: () => void): () => void {
     const waiter = { from, resolve };
     this.#waiters.push(waiter);
@@ -77,7 +79,7 @@ export class GroupView {
     };
   }
 
-  /** The node takes part no more. */
+  /** Marks the node as stopped and releases waiters. */
   end(role: "halted" | "closed"): void {
     this.role = role;
     if (role === "halted") this.leader = undefined;

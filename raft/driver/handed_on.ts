@@ -1,5 +1,6 @@
 /**
- * Commands that other members hand on to this one, which leads. Their answer is what the askers see applied; only refusals are sent back.
+ * The leader's side of proposal forwarding. Only rejections get a response; senders learn results
+ * by applying the log.
  *
  * @module
  */
@@ -19,19 +20,19 @@ export interface HandedOnOptions<Result> {
   readonly view: Pick<GroupView, "role" | "term" | "leader" | "config">;
   readonly add: (pending: Pending<Result>) => void;
   readonly reply: (to: NodeId, reply: Extract<Forwarded, { type: "proposeReply" }>) => void;
-  /** What a member should not have sent. */
+  /** Reports an invalid request. */
   readonly refuse: (reason: string, detail: string) => void;
   readonly maxCommandBytes: number;
   readonly enqueueTimeoutMs: number;
   readonly timeoutMs: number;
 }
 
-/** A command under way, and how often it came. */
+/** A pending command and the number of times it was received. */
 interface Taken {
   copies: number;
 }
 
-/** Takes them, each once a term: who waits long sends it again, and a group that is slow would be made slower. */
+/** Deduplicates forwarded commands within a term, so retries add no load to a slow group. */
 export class HandedOn<Result> {
   readonly #options: HandedOnOptions<Result>;
   #term = 0;
@@ -53,7 +54,7 @@ export class HandedOn<Result> {
     if (data.length > maxCommandBytes + COMMAND_OVERHEAD_BYTES) {
       return this.#reply(from, request, "tooLarge");
     }
-    if (view.term !== this.#term) { // what was appended in another may be cut off
+    if (view.term !== this.#term) { // entries of earlier terms may have been truncated
       this.#term = view.term;
       this.#taken.clear();
     }
@@ -76,7 +77,7 @@ export class HandedOn<Result> {
       settled: false,
       appended: false,
       sink: {
-        committed: over, // the asker sees it applied
+        committed: over, // the sender sees it applied
         failed: (outcome, reason) => {
           over();
           if (outcome !== "not-proposed") return;

@@ -1,5 +1,5 @@
 /**
- * The end of what a node was given to live on.
+ * Releases a node's resources.
  *
  * @module
  */
@@ -9,10 +9,10 @@ interface Closable {
 }
 
 /**
- * Closes what a node lives on, the log last: its lock covers the snapshots. A part that is missing, as among options that were refused,
- * keeps none of the others open.
+ * Closes the transport and stores. The log is last because its lock covers the snapshots. Missing
+ * components, as with invalid options, are skipped.
  *
- * @returns What came of each.
+ * @returns The outcome of each close.
  */
 export async function letGo(
   { transport, snapshots, log }: Partial<Record<"transport" | "snapshots" | "log", Closable>>,

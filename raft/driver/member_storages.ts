@@ -1,10 +1,10 @@
 /**
- * Which storage each member has. A member whose disk was wiped or exchanged has forgotten whom it voted for and what it acknowledged; under
- * its old name it could give a second vote in a term, or elect a leader that lacks what was committed (C12). So its storage is remembered
- * with it, durably, from its first hello on, and another storage under its name is refused in both directions: its streams are not read,
- * and none is opened to it. That ends when the member is taken out of the group.
+ * Tracks each member's storage ID. A member whose disk was wiped or replaced has lost its votes and
+ * acknowledged entries. Under its old ID it could vote twice in a term, or elect a leader that
+ * lacks committed entries. Its storage ID is therefore persisted at the first handshake, and
+ * streams in both directions are rejected on a mismatch until the member is removed.
  *
- * What this cannot see: a wiped member at another one that never met it before the wipe.
+ * A node that never contacted the member before the wipe cannot detect it.
  *
  * @module
  */
@@ -14,15 +14,17 @@ import type { KnownStorage } from "../log_store.ts";
 import { addressFault } from "../member_address.ts";
 
 const GIVEN_UP = "given up";
-/** Of a member whose address the user told, and that never said hello. */
+/** The storage ID of a member with a user-supplied address and no handshake yet. */
 const UNMET = "";
 
-/** What makes a node refuse a member for good, whatever storage it comes with, and whoever takes it out of the group or in again. */
+/**
+ * Returns a record that fences a member permanently, regardless of storage or membership changes.
+ */
 export function givenUp(id: NodeId): KnownStorage {
   return { id, storageId: GIVEN_UP, since: Number.MAX_SAFE_INTEGER };
 }
 
-/** What is known of a member after the user said where it is reached. */
+/** Returns a member's record with a user-supplied address. */
 export function locatedAt(
   id: NodeId,
   address: string,
@@ -33,11 +35,11 @@ export function locatedAt(
 
 /** Options of {@link MemberStorages}. */
 export interface MemberStoragesOptions {
-  /** What was remembered before. */
+  /** The persisted records. */
   readonly known: readonly KnownStorage[];
   /** Makes it durable. Called one at a time. */
   readonly remember: (storages: readonly KnownStorage[]) => Promise<void>;
-  /** It could not be made durable, and nobody waits for it. */
+  /** Reports a failed background write. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -51,7 +53,6 @@ export class MemberStorages {
   #unsaved = false;
   #saving: Promise<void> | undefined;
 
-  /** Begins in a configuration. */
   constructor(
     options: MemberStoragesOptions,
     initial: { readonly config: ClusterConfig; readonly configIndex: Index },
@@ -63,11 +64,11 @@ export class MemberStorages {
   }
 
   /**
-   * Looks at what a peer says of itself; when it resolves without a word, the peer is who it was, and that is durable.
+   * Verifies a peer's storage ID. Resolves to `undefined` once it is accepted and persisted.
    *
-   * @param address Where it says that it is reached.
-   * @returns Why the peer must not be listened to, and what to do about it.
-   * @throws {Error} When it cannot be made durable: the peer must not be listened to yet.
+   * @param address The peer's advertised address.
+   * @returns The reason for rejection and its remedy.
+   * @throws {Error} When persisting fails. The peer must not be admitted yet.
    */
   async admit(id: NodeId, storageId: string, address?: string): Promise<string | undefined> {
     const refused = this.refuses(id, storageId);
@@ -78,7 +79,7 @@ export class MemberStorages {
     return undefined;
   }
 
-  /** Why who comes with this storage is not the member that was met before; `undefined`: nothing is known against it. */
+  /** Returns the reason this storage ID is rejected, or `undefined`. */
   refuses(id: NodeId, storageId: string): string | undefined {
     const known = this.#known.get(id);
     if (known === undefined || known.storageId === storageId) return undefined;
@@ -86,7 +87,7 @@ export class MemberStorages {
     return refusal(id, known.storageId, storageId);
   }
 
-  /** Members that no storage is known of: they were never met. To a learner only voters matter. */
+  /** Returns members whose storage ID is unknown. A learner tracks only voters. */
   unmet(self: NodeId): readonly NodeId[] {
     const hasVote = isVoter(this.#config, self);
     return membersOf(this.#config).filter((id) =>
@@ -98,7 +99,7 @@ export class MemberStorages {
   /**
    * Another configuration is in force.
    *
-   * @param open Peers whose streams are open: they may have been strangers when they said hello.
+   * @param open Connected peers, which may not have been members at their handshake.
    */
   changed(
     config: ClusterConfig,
@@ -108,7 +109,7 @@ export class MemberStorages {
     this.#config = config;
     this.#configIndex = configIndex;
     for (const [id, one] of this.#known) {
-      // What was appended after this configuration was cut off.
+      // Later configurations were truncated.
       if (one.since > configIndex && one.storageId !== GIVEN_UP) {
         this.#known.set(id, { ...one, since: configIndex });
         this.#unsaved = true;
@@ -117,16 +118,16 @@ export class MemberStorages {
     this.met(open);
   }
 
-  /** Takes note of peers whose streams are open: who was forgotten since they said hello may be a member again. */
+  /** Records connected peers, which may have been removed and re-added since their handshake. */
   met(open: Iterable<readonly [NodeId, string]>): void {
     for (const [id, storageId] of open) this.#learn(id, storageId);
     this.#saveSoon();
   }
 
-  /** A configuration was applied. Who does not belong to it may come back with another storage. */
+  /** Forgets members absent from an applied configuration, so they may return with new storage. */
   applied(config: ClusterConfig, configIndex: Index): void {
     for (const [id, { since }] of this.#known) {
-      // A restart applies old configurations again, in which a later member is none yet.
+      // A restart replays configurations that predate later members.
       if (since > configIndex || isMember(config, id)) continue;
       this.#known.delete(id);
       this.#unsaved = true;
@@ -135,12 +136,12 @@ export class MemberStorages {
   }
 
   /**
-   * Notes who was met, and in which configuration last: who was taken out and in again before the first of the two is applied must not be
-   * forgotten with it, or he could come back with an empty disk.
+   * Records a storage ID and the latest configuration it was seen in. A member re-added before its
+   * removal is applied must keep its record, or it could return with an empty disk.
    */
   #learn(id: NodeId, storageId: string): void {
-    if (storageId === "") return; // its store does not tell
-    if (!isMember(this.#config, id)) return; // anybody can make names up
+    if (storageId === "") return; // the store has no ID
+    if (!isMember(this.#config, id)) return; // non-members can invent IDs
     const known = this.#known.get(id);
     if (known !== undefined) {
       const isKnown = known.storageId === storageId && known.since >= this.#configIndex;
@@ -150,7 +151,9 @@ export class MemberStorages {
     this.#unsaved = true;
   }
 
-  /** Notes where a member is, if the configuration says something else: after a restart it may be found nowhere else. */
+  /**
+   * Persists an address that differs from the configuration, to find the member after a restart.
+   */
   #locate(id: NodeId, address: string): void {
     const known = this.#known.get(id);
     if (known === undefined) return;

@@ -9,29 +9,29 @@ import { type ProposalFailure, type ProposalOutcome } from "../errors.ts";
 
 /** A committed and applied command. */
 export interface Committed<Result> {
-  /** Where it stands in the log. */
+  /** The command's log index. */
   readonly index: Index;
-  /** What the state machine said. */
+  /** The state machine's result. */
   readonly result: Result;
 }
 
-/** What a pending proposal is told. Exactly one of the two, once. */
+/** Receives a proposal's outcome. Exactly one method is called, once. */
 export interface ProposalSink<Result> {
   /** It was committed and applied here. */
   committed(index: Index, result: Result): void;
-  /** It was not, or nobody knows. */
+  /** The proposal failed or its outcome is unknown. */
   failed(outcome: ProposalOutcome, reason: ProposalFailure, detail: string): void;
 }
 
-/** A proposal under way. */
+/** A pending proposal. */
 export interface Pending<Result> {
   data: Uint8Array;
   readonly sink: ProposalSink<Result>;
-  /** Instant until which it must have been handed to the core. */
+  /** The deadline for submission to the core. */
   readonly enqueueBy: number;
-  /** Instant until which it must be done. */
+  /** The deadline for completion. */
   readonly doneBy: number;
-  /** Whether `sink` was told. */
+  /** Whether `sink` was called. */
   settled: boolean;
   /** Whether it may be in a log. */
   appended: boolean;

@@ -7,10 +7,9 @@
  *    └► not-proposed                               └► covered by a snapshot, or too late: unknown
  * ```
  *
- * A node that loses leadership keeps what it appended pending: whether the new leader's log holds it shows soon, and "unknown"
- * is the answer that helps a caller least. So it does with what is cut off its log: the entry that takes the place need not be
- * committed, and a later leader may hold what was cut off here, and commit it (Figure 8 of the paper). Only what is applied at
- * an index settles what was proposed for it.
+ * Proposals stay pending after leadership is lost, since the outcome is usually known soon and
+ * "unknown" helps a caller least. They also stay pending after truncation: a later leader may
+ * still have and commit them (Figure 8). Only the entry applied at an index decides the outcome.
  *
  * @module
  */
@@ -27,7 +26,7 @@ export interface ProposalsOptions {
   /** Calls back in a later turn of the event loop. */
   readonly defer: (callback: () => void) => void;
   readonly feed: (input: RaftInput) => void;
-  /** Gives a number for the core to answer to. */
+  /** Returns a new request ID. */
   readonly token: () => number;
   /** Bytes that may wait to be handed to the core; above it proposals fail as overloaded. */
   readonly maxQueuedBytes: number;
@@ -35,7 +34,7 @@ export interface ProposalsOptions {
   readonly maxUnappliedBytes: number;
   readonly maxBatchBytes: number;
   readonly maxBatchCommands: number;
-  /** How long the first of a batch waits for others. */
+  /** The maximum wait for a batch to fill. */
   readonly lingerMs: number;
 }
 
@@ -45,11 +44,11 @@ interface Batch<Result> {
   readonly handedAt: number;
   firstIndex: Index;
   term: Term;
-  /** How many of `items` are done with. */
+  /** The number of `items` already processed. */
   next: number;
 }
 
-/** What the core says of a batch, beside its number. */
+/** Maps the core's rejection reasons to public ones. */
 const FAILURES: Readonly<Record<RejectReason, ProposalFailure>> = {
   notLeader: "notLeader",
   transferring: "transferring",
@@ -65,7 +64,7 @@ const nothing = () => {};
 
 /** The proposals of one node. */
 export class Proposals<Result> {
-  /** How long batches take from the core until all of them is applied. */
+  /** The time from submitting a batch until it is fully applied. */
   readonly durations: Durations = new Durations();
   readonly #options: ProposalsOptions;
   readonly #deadlines: Deadlines;
@@ -74,15 +73,15 @@ export class Proposals<Result> {
   #head = 0;
   #queuedBytes = 0;
   #joining = false;
-  /** A full batch waits for nobody. */
+  /** Ends the linger early for a full batch. */
   #endLinger: () => void = nothing;
   readonly #handed = new Map<number, Batch<Result>>();
   /** By rising `firstIndex`. */
   #appended: Batch<Result>[] = [];
-  /** Cut off the own log; in no order. */
+  /** Batches truncated from the local log, unordered. */
   #cut: Batch<Result>[] = [];
   #unappliedBytes = 0;
-  /** The core had enough: wait until something was applied. */
+  /** Backpressure: submission pauses until an entry is applied. */
   #held = false;
   #closed: { readonly reason: ProposalFailure } | undefined;
 
@@ -127,7 +126,7 @@ export class Proposals<Result> {
     const token = this.#options.token();
     this.#note(token, [pending], 0);
     this.#deadlines.add(pending.doneBy);
-    pending.appended = true; // for all that is known: within a step of the core it has to wait
+    pending.appended = true; // assumed, since the input may be queued behind a step
     this.#options.feed(input(token));
   }
 
@@ -141,7 +140,7 @@ export class Proposals<Result> {
     this.#appended.push(batch);
   }
 
-  /** The core did not. */
+  /** The core rejected a batch. */
   rejected(token: number, reason: RejectReason, detail: string): void {
     const batch = this.#take(token);
     if (batch === undefined) return;
@@ -159,7 +158,7 @@ export class Proposals<Result> {
     this.#release();
   }
 
-  /** The log was cut at `from`: what stood there and after waits apart for its place to be applied. */
+  /** Sets truncated proposals aside until their indexes are applied. */
   truncated(from: Index): void {
     while (this.#appended.length > 0) {
       const batch = this.#appended[this.#appended.length - 1]!;
@@ -167,7 +166,7 @@ export class Proposals<Result> {
       if (kept >= batch.items.length) break;
       this.#cut.push({ ...batch, bytes: 0, next: Math.max(kept, batch.next) });
       this.#appended.pop();
-      // A cut inside a batch leaves its beginning where it is.
+      // Keep the prefix of a partly truncated batch.
       if (kept > batch.next) {
         this.#appended.push({ ...batch, items: batch.items.slice(0, kept) });
         break;
@@ -210,7 +209,7 @@ export class Proposals<Result> {
     this.#release();
   }
 
-  /** Ends everything. What may be in a log ends as `unknown`. */
+  /** Fails all proposals, with outcome `unknown` if they may be in a log. */
   close(reason: ProposalFailure): void {
     this.#closed ??= { reason };
     this.#deadlines.stop();
@@ -260,7 +259,7 @@ export class Proposals<Result> {
     };
   }
 
-  /** Hands as much of the queue to the core as may be under way at a time. */
+  /** Submits queued proposals up to `maxUnappliedBytes`. */
   #hand(): void {
     const { maxUnappliedBytes, maxBatchBytes, maxBatchCommands, token, feed } = this.#options;
     while (this.queued > 0 && !this.#held && this.#closed === undefined) {
@@ -274,7 +273,7 @@ export class Proposals<Result> {
           if (bytes > 0 && bytes + length > maxBatchBytes) break;
           const unapplied = this.#unappliedBytes + bytes;
           if (unapplied > 0 && unapplied + length > maxUnappliedBytes) {
-            this.#held = true; // `applied` comes, as something is under way
+            this.#held = true; // released when an in-flight batch is applied
             break;
           }
           items.push(pending);
@@ -317,7 +316,7 @@ export class Proposals<Result> {
     for (const { items, next: from } of [...this.#appended, ...this.#cut]) {
       for (let i = from; i < items.length; i++) look(items[i]!, items[i]!.doneBy, "timeout");
     }
-    // A node that is a member no more may never get there.
+    // A removed node may never apply these indexes.
     this.#cut = this.#cut.filter(({ items }) => items.some(({ settled }) => !settled));
     return next;
   }
@@ -329,7 +328,7 @@ export class Proposals<Result> {
   }
 }
 
-/** Settles what of a batch was applied, by what was. @returns Whether that is all of it. */
+/** Settles a batch against applied entries. @returns Whether the whole batch is settled. */
 function isAnswered<Result>(
   batch: Batch<Result>,
   entries: readonly Entry[],

@@ -1,6 +1,6 @@
 /**
- * Linearizable reads, and checks of leadership: all that are asked for in one turn of the event loop share one question to the group. With
- * leases, those that want a round of their own do not wait with the others.
+ * Linearizable reads and leadership checks. Those in one event loop turn share a ReadIndex request.
+ * Lease reads are batched separately from those that need a heartbeat round.
  *
  * @module
  */
@@ -10,7 +10,6 @@ import type { Index } from "../core/entry.ts";
 import type { ReadError } from "../errors.ts";
 import { Deadlines } from "./pending.ts";
 
-/** A read under way. */
 export interface PendingRead {
   /** Whether it waits until the state machine holds the index. */
   readonly untilApplied: boolean;
@@ -30,7 +29,7 @@ export interface ReadsOptions {
   readonly defer: (callback: () => void) => void;
   readonly feed: (input: RaftInput) => void;
   readonly token: () => number;
-  /** A round that was not answered for this long is asked for again: a question to the leader may get lost. */
+  /** The retry timeout of a request, which may be lost on its way to the leader. */
   readonly retryMs: number;
   readonly maxPending: number;
 }
@@ -44,11 +43,11 @@ interface Round {
 export class Reads {
   readonly #options: ReadsOptions;
   readonly #deadlines: Deadlines;
-  /** To be asked for in this turn. */
+  /** Reads to submit in this turn. */
   #joining: PendingRead[] = [];
   #deferred = false;
   readonly #rounds = new Map<number, Round>();
-  /** To be asked for again later. */
+  /** Reads to retry later. */
   #again: PendingRead[] = [];
   #againAt = Infinity;
   /** Confirmed, and waiting for the state machine. */
@@ -62,12 +61,10 @@ export class Reads {
     this.#deadlines = new Deadlines(options.clock, (now) => this.#expire(now));
   }
 
-  /** Reads under way. */
   get pending(): number {
     return this.#pending;
   }
 
-  /** Takes a read. */
   add(read: PendingRead): void {
     if (this.#closed !== undefined) return read.failed(this.#closed);
     if (this.#pending >= this.#options.maxPending) return read.failed("overloaded");
@@ -76,7 +73,7 @@ export class Reads {
     this.#join([read]);
   }
 
-  /** Takes one back: its caller is gone. */
+  /** Cancels an aborted read. */
   forget(read: PendingRead): void {
     if (read.settled) return;
     read.settled = true;
@@ -96,7 +93,7 @@ export class Reads {
     if (waiting.length > 0) this.#confirmed.push({ index, reads: waiting });
   }
 
-  /** It did not. */
+  /** Retries or fails the reads of a rejected request. */
   refused(token: number, reason: "noLeader" | "lostLeadership" | "overloaded"): void {
     const round = this.#rounds.get(token);
     if (round === undefined) return;
@@ -112,7 +109,7 @@ export class Reads {
     this.#deadlines.add(this.#againAt);
   }
 
-  /** Somebody leads now: what waits for that is asked for at once. */
+  /** Retries immediately once a leader is known. */
   leaderKnown(): void {
     this.#askAgain();
   }
@@ -129,7 +126,7 @@ export class Reads {
     this.#confirmed = left;
   }
 
-  /** Ends everything. */
+  /** Fails all pending reads. */
   close(reason: ReadError["reason"]): void {
     this.#closed ??= reason;
     this.#deadlines.stop();
@@ -195,7 +192,7 @@ export class Reads {
       if (this.#again.length > 0) this.#againAt = now;
     }
     if (this.#againAt <= now) this.#askAgain();
-    // A state machine that is stuck may never get there, and reads go on to come.
+    // Drop settled reads, or they would accumulate behind a stuck state machine.
     this.#confirmed = this.#confirmed.filter(({ reads }) => reads.some(({ settled }) => !settled));
     let next = this.#againAt;
     for (const { retryAt } of this.#rounds.values()) next = Math.min(next, retryAt);

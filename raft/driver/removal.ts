@@ -1,35 +1,37 @@
 /**
- * Members that were taken out of the group while they were away. The leader sends them the log for a while; after that Raft never tells them,
- * and they would ask for votes for ever. They learn it by their hellos, which say how much they know.
+ * Notifies members that were removed while offline. The leader replicates to them only briefly,
+ * after which they would campaign forever. The handshake reports their configuration index, and its
+ * rejection tells them of the removal.
  *
- * Refusing them costs the group nothing. Who holds no later configuration than one that was committed without it holds nothing that the
- * others lack, and has no vote. One that was added again is let in by whoever holds the entry that adds it, and needs nobody else.
+ * Rejection is safe: a node with no configuration newer than a committed one that excludes it has
+ * no vote and no entries that the group needs. A re-added node is admitted by every peer with the
+ * entry that adds it, and needs no others.
  *
  * @module
  */
 import { isMember } from "../core/group/config.ts";
 import type { ClusterConfig, Index, NodeId } from "../core/entry.ts";
 
-/** A configuration, and where it stands in the log. */
+/** A configuration and its log index. */
 export interface KnownConfig {
   readonly config: ClusterConfig;
   readonly configIndex: Index;
 }
 
-/** What a node knows of the group. */
+/** The configurations known to a node. */
 export interface KnownConfigs {
   /** In force, committed or not. */
   readonly latest: KnownConfig;
-  /** Where the state machine stands: committed. */
+  /** The configuration at the applied index, which is committed. */
   readonly applied: KnownConfig;
 }
 
-/** Where the latest configuration stands that a node holds, if it takes itself for a member; otherwise 0. */
+/** Returns the node's latest configuration index if it considers itself a member, otherwise 0. */
 export function memberAsOf(id: NodeId, { latest, applied }: KnownConfigs): Index {
   return isMember(latest.config, id) || isMember(applied.config, id) ? latest.configIndex : 0;
 }
 
-/** Why a peer that takes itself for a member is none any more; `undefined`: nothing is known against it. */
+/** Returns a rejection message if the peer is known to have been removed. */
 export function removalOf(
   id: NodeId,
   asOf: Index,

@@ -1,7 +1,7 @@
 /**
- * Which commands of which clients were applied, and with what result: a command that comes again is answered, not applied (Raft
- * dissertation §6.3). Part of the replicated state, so everything here depends on the log alone: not on how commands were cut into batches,
- * which differs from member to member.
+ * The deduplication table (thesis §6.3): a repeated command gets its stored result. The table is
+ * replicated state, so it depends only on the log and not on batch boundaries, which vary by
+ * member.
  *
  * @module
  */
@@ -11,9 +11,9 @@ import { ByteReader } from "../wire/byte_reader.ts";
 import { ByteWriter } from "../wire/byte_writer.ts";
 import type { LoggedSession } from "./command.ts";
 
-/** How much is remembered. The same on every member, hence no option of a node. */
+/** Table limits. They must match on all members, so they are not node options. */
 export interface SessionLimits {
-  /** Clients; the one that was silent longest is forgotten first. */
+  /** Maximum clients. The least recently used is evicted first. */
   readonly maxClients: number;
   /** Results of one client; the oldest is forgotten first. */
   readonly maxResults: number;
@@ -30,19 +30,19 @@ export interface SessionSlot {
 interface Session {
   /** Results below it are forgotten. */
   lowest: number;
-  /** Where its last command stands. */
+  /** The index of the client's last command. */
   usedAt: Index;
-  /** Up to this index, results of its name may have been forgotten before it was made. */
+  /** An earlier, evicted session of this client may have had commands up to this index. */
   readonly forgottenAt: Index;
   /** By sequence number, oldest first. */
   readonly results: Map<number, SessionSlot>;
 }
 
-/** What is known of a command. */
+/** The result of a deduplication lookup. */
 export type SessionVerdict<Result> =
   /** Apply it, and fill the slot. */
   | { readonly type: "new"; readonly slot: SessionSlot }
-  /** It stands earlier in the same batch: the slot is not filled yet. */
+  /** A duplicate within the batch, whose slot is not filled yet. */
   | { readonly type: "pending"; readonly slot: SessionSlot }
   /** It was applied, with this result. */
   | { readonly type: "repeated"; readonly result: Result }
@@ -69,10 +69,9 @@ export class Sessions<Result> {
   readonly #limits: SessionLimits;
   /** By the last use, oldest first. */
   #clients = new Map<string, Session>();
-  /** Where the last command stands of whoever was forgotten: none of a later index. */
+  /** The highest `usedAt` of any evicted client. */
   #forgottenAt: Index = 0;
 
-  /** Creates none. */
   constructor(codec: ResultCodec<Result>, limits: SessionLimits = LIMITS) {
     this.#codec = codec;
     this.#limits = limits;
@@ -84,10 +83,10 @@ export class Sessions<Result> {
   }
 
   /**
-   * Looks a command up, and takes note of it and of what its client no longer needs. All that is to be forgotten is forgotten here,
-   * whether or not the commands before it are applied yet.
+   * Looks up and records a command. All eviction happens here, whether or not earlier commands have
+   * been applied yet.
    *
-   * @param index Where the command stands.
+   * @param index The command's log index.
    */
   look(
     { client, sequence, lowestPending, after }: LoggedSession,

@@ -1,5 +1,5 @@
 /**
- * When snapshots are taken, where they are sent and where received ones go.
+ * Schedules, sends and receives snapshots.
  *
  * @module
  */
@@ -24,7 +24,7 @@ export interface SnapshotsOptions {
     message: SnapshotMessage,
     read: (offset: number) => Promise<SnapshotSource>,
   ) => Promise<void>;
-  /** The configuration in force where the state machine stands. */
+  /** The configuration at the applied index. */
   readonly config: () => { readonly config: ClusterConfig; readonly configIndex: Index };
   /** Entries applied since the last one, at which one is taken. */
   readonly everyEntries: number;
@@ -33,32 +33,34 @@ export interface SnapshotsOptions {
   /** Entries that the log keeps behind a snapshot, unless they have more than {@link trailingBytes}. */
   readonly trailingEntries: number;
   readonly trailingBytes: number;
-  /** Whether a member that hears this node as its leader lacks entries up to an index. */
+  /** Whether an active follower's log ends before `index`. */
   readonly lacks: (id: NodeId, index: Index) => boolean;
-  /** How many are kept. */
+  /** The number of snapshots to retain. */
   readonly retained: number;
-  /** Something went wrong that the node survives. */
+  /** Reports a non-fatal failure. */
   readonly failed: (what: string, error: unknown) => void;
   /** One was taken or received. */
   readonly stored: (meta: SnapshotMeta, from: NodeId | undefined) => void;
 }
 
 /**
- * A snapshot cuts the log, and a member that was just sent the one before needs what follows that: else it would need snapshot after
- * snapshot, and never catch up with a group that writes much. So for its sake the next one waits, until so many times the usual entries or
- * bytes were applied.
+ * The multiple of the usual threshold up to which a snapshot is postponed while a follower catches
+ * up from the previous one. Under heavy writes, compaction would otherwise force that follower
+ * through snapshots forever.
  */
-const MOST_POSTPONED = 8;
+const MAX_POSTPONED = 8;
 
-/** How long a member is left alone that did not take one; twice as long after each further failure. Its disk may be full. */
+/**
+ * The backoff after a failed transfer, doubled on each failure. The receiver's disk may be full.
+ */
 const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 30_000;
 
 /** The snapshots of one node. */
 export class Snapshots {
-  /** How long it takes to store one. */
+  /** The time to store a snapshot. */
   readonly durations: Durations = new Durations();
-  /** How long it takes to send one. */
+  /** The time to send a snapshot. */
   readonly sendDurations: Durations = new Durations();
   readonly #options: SnapshotsOptions;
   #entries = 0;
@@ -68,29 +70,27 @@ export class Snapshots {
   /** The same for the snapshot that is being taken, until it is stored. */
   #newerAt: number | undefined;
   #taking: Promise<SnapshotMeta> | undefined;
-  /** Ends the wait for the one that is being taken, whatever the state machine and the store still do. */
+  /** Rejects the snapshot in progress without waiting for the state machine or store. */
   #giveUp: (error: Error) => void = () => {};
   #latest: SnapshotMeta | undefined;
   readonly #sending = new Set<NodeId>();
-  /** Who did not take the last one, and is left alone. */
+  /** The backoff of each member whose last transfer failed. */
   readonly #pauses = new Map<NodeId, { readonly ms: number; readonly until: number }>();
-  /** Who was sent one, and may not have caught up since. */
+  /** Members that were sent a snapshot and may still be catching up. */
   readonly #catchingUp = new Set<NodeId>();
   #closed = false;
   readonly #counts = { taken: 0, received: 0, sent: 0, failed: 0 };
 
-  /** @param latest What the node began with. */
+  /** @param latest The snapshot recovered at startup. */
   constructor(options: SnapshotsOptions, latest: SnapshotMeta | undefined) {
     this.#options = options;
     this.#latest = latest;
   }
 
-  /** Counts. */
   get counts(): Readonly<Record<"taken" | "received" | "sent" | "failed", number>> {
     return this.#counts;
   }
 
-  /** The newest one. */
   get latest(): SnapshotMeta | undefined {
     return this.#latest;
   }
@@ -100,7 +100,7 @@ export class Snapshots {
     return this.#oldestAt === undefined ? 0 : this.#options.clock.now() - this.#oldestAt;
   }
 
-  /** So much was applied. */
+  /** Counts applied entries and takes a snapshot when one is due. */
   applied(entries: number, bytes: number): void {
     this.#entries += entries;
     this.#bytes += bytes;
@@ -109,7 +109,7 @@ export class Snapshots {
     const { everyEntries, everyBytes } = this.#options;
     if (this.#taking !== undefined || this.#closed) return;
     const due = Math.max(this.#entries / everyEntries, this.#bytes / everyBytes);
-    if (due < 1 || (due < MOST_POSTPONED && this.#isAwaited())) return;
+    if (due < 1 || (due < MAX_POSTPONED && this.#isAwaited())) return;
     this.take().catch(() => {}); // reported
   }
 
@@ -126,7 +126,7 @@ export class Snapshots {
 
   /** Performs the effect. */
   async send({ to, term, atLeast }: Extract<RaftEffect, { type: "sendSnapshot" }>): Promise<void> {
-    if (this.#sending.has(to)) return; // its end will be told
+    if (this.#sending.has(to)) return; // the current transfer will report its outcome
     const { id, clock, store, send, feed, failed } = this.#options;
     const pause = this.#pauses.get(to);
     if (pause !== undefined && clock.now() < pause.until) {
@@ -155,7 +155,7 @@ export class Snapshots {
     if (!this.#closed) feed({ type: "snapshotSent", node: to, ok });
   }
 
-  /** Decides where one that arrives goes. */
+  /** Chooses the destination of an incoming snapshot. */
   async begin({ from, term, meta }: SnapshotMessage): Promise<SnapshotIntake> {
     const { store, applier } = this.#options;
     if (this.#closed) return { type: "refused", detail: "The node is closed" };
@@ -165,7 +165,7 @@ export class Snapshots {
     return { type: "sink", sink: await store.receive(meta, { leader: from, term }) };
   }
 
-  /** One is durable. */
+  /** Reports that a received snapshot is durable. */
   received(message: SnapshotMessage): void {
     if (this.#closed) return;
     this.#counts.received++;
@@ -173,7 +173,7 @@ export class Snapshots {
     this.#options.feed({ type: "snapshotReceived", message });
   }
 
-  /** The state machine was replaced by one. */
+  /** Records a completed restore. */
   restored(meta: SnapshotMeta): void {
     this.#retain(meta);
     this.#latest = meta;
@@ -183,9 +183,9 @@ export class Snapshots {
     this.#oldestAt = undefined;
   }
 
-  /** The log durably names one. */
+  /** Called once the log durably refers to a snapshot. */
   marked(meta: SnapshotMeta): void {
-    // One from a leader is still to be read, and perhaps another before it.
+    // A received snapshot, and possibly an earlier one, may still need to be restored.
     if (meta.index <= this.#options.applier.position.index) this.#retain(meta);
   }
 
@@ -194,13 +194,13 @@ export class Snapshots {
     await this.#tidy("could not compact the log", () => this.#options.log.compact(through));
   }
 
-  /** Takes and sends none any more. */
+  /** Stops taking and sending snapshots. */
   close(): void {
     this.#closed = true;
     this.#giveUp(new Error("Cannot take a snapshot as the node takes part no more"));
   }
 
-  /** Drops older ones than one that the log names and the state machine holds, but for some. */
+  /** Prunes snapshots older than a marked and applied one, subject to `retained`. */
   #retain({ index }: SnapshotMeta): void {
     const { store, retained } = this.#options;
     void this.#tidy("could not drop old snapshots", () => store.retain(retained, index));

@@ -20,33 +20,36 @@ import { FrameReader } from "./frames.ts";
 import type { OpenStream } from "./open_stream.ts";
 import { receiveSnapshot, type SnapshotIntake, type SnapshotTimes } from "./snapshot_stream.ts";
 
-/** What a transport calls for what arrives. None may throw. */
+/** Handlers for inbound traffic. They must not throw. */
 export interface RaftTransportHandlers {
-  /** A member said something. */
+  /** Receives a Raft message. */
   message(message: Message): void;
-  /** A member's driver hands on a command, or refuses one. */
+  /** Receives a forwarded proposal or its rejection. */
   forwarded(from: NodeId, forwarded: Forwarded): void;
   /** A member begins to send a snapshot. */
   snapshot(message: SnapshotMessage): Promise<SnapshotIntake>;
-  /** All of it is durable. */
+  /** Called when a received snapshot is durable. */
   snapshotTaken(message: SnapshotMessage): void;
   /** A member cannot be reached. */
   unreachable(node: NodeId, error: unknown): void;
   /** Something was refused: `hello`, `storage`, `decode`, `stream`, `busy`, or the reason of a peer's refusal. */
   refused(reason: string, detail: string): void;
   /**
-   * Says why a member with this storage, which says that it is reached at this address, is not the one that it was; resolves without a word when it is. Nothing of it is taken before.
+   * Verifies a peer's storage ID before any of its messages is accepted. Resolves to a rejection
+   * reason or `undefined`.
    *
-   * @throws {Error} When that cannot be told now.
+   * @throws {Error} When verification is currently impossible.
    */
   admit?(id: NodeId, storage: string, address?: string): Promise<string | undefined>;
-  /** Where the latest configuration stands that this node holds, if it takes itself for a member; otherwise 0. */
+  /**
+   * Returns this node's latest configuration index if it considers itself a member, otherwise 0.
+   */
   memberAsOf?(): Index;
-  /** Says why a peer that takes itself for a member, as of that configuration, is none any more. */
+  /** Returns a rejection message if the peer has been removed since `asOf`. */
   removal?(id: NodeId, asOf: Index): string | undefined;
   /**
-   * Whether the node has so much to write that entries are to be dropped. Streams are read on all the same: one that is not would use up
-   * the HTTP/2 session's window, and heartbeats would wait behind it.
+   * Whether the write backlog requires dropping appends. Streams are still read, since an unread
+   * one would exhaust the HTTP/2 session window and block heartbeats.
    */
   full?(): boolean;
 }
@@ -60,9 +63,9 @@ export interface AcceptedStreamsOptions extends SnapshotTimes {
   readonly handlers: RaftTransportHandlers;
   readonly helloTimeoutMs: number;
   readonly maxEntryBytes: number;
-  /** As many as may be open now. */
+  /** The current stream limit. */
   readonly maxStreams: () => number;
-  /** Where a member says it is reached. */
+  /** Receives a peer's advertised address. */
   readonly heard: (from: NodeId, address: string) => void;
   readonly counts: {
     framesReceived: number;
@@ -90,12 +93,15 @@ export class AcceptedStreams {
     return this.#open.size;
   }
 
-  /** Who has streams open, and with which storage. */
+  /** Yields each connected peer and its storage ID. */
   *storages(): Generator<readonly [NodeId, string]> {
     for (const { hello } of this.#lanes.values()) yield [hello.from, hello.storage];
   }
 
-  /** Gives up the streams of a member that left the group: they never end where its machine is gone, and there may only be so many. */
+  /**
+   * Aborts a removed member's streams, which would count against the limit forever if its host is
+   * gone.
+   */
   forget(from: NodeId): void {
     for (const { conn, hello } of [...this.#lanes.values()]) {
       if (hello.from === from) conn.abort(new Error("The member left the group"));

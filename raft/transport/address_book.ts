@@ -1,25 +1,24 @@
 import type { NodeId } from "../core/entry.ts";
 import { addressFault } from "../member_address.ts";
 
-/** Names remembered that are no member's: whoever may open streams could make them up. */
+/** Bounds the addresses of non-members, since any peer can invent IDs. */
 const MAX_HEARD = 1_024;
 
 /**
- * Where members are looked for: where the configuration says; where nobody is there, or somebody else, at the address that they announced
- * last, and at the one that this node was started with.
+ * Rotates through a member's addresses on failure: configured, last advertised, then user-supplied.
  */
 export class AddressBook {
   #configured: ReadonlyMap<NodeId, string> = new Map();
   readonly #heard: Map<NodeId, string>;
   readonly #given: ReadonlyMap<NodeId, string>;
-  /** How often members were not found: that decides which address is next. */
+  /** Failed dials per member, which select the next address. */
   readonly #misses = new Map<NodeId, number>();
 
   /**
    * Begins without a configuration.
    *
-   * @param heard What members announced in an earlier life of this node.
-   * @param given What the user says.
+   * @param heard Addresses advertised to a previous incarnation of this node.
+   * @param given User-supplied addresses.
    */
   constructor(
     heard: Iterable<readonly [NodeId, string]>,
@@ -29,7 +28,7 @@ export class AddressBook {
     this.#given = new Map(given);
   }
 
-  /** Who belongs to the configuration. */
+  /** The configured addresses. */
   get members(): ReadonlyMap<NodeId, string> {
     return this.#configured;
   }
@@ -42,7 +41,7 @@ export class AddressBook {
     return [...all][(this.#misses.get(id) ?? 0) % all.size];
   }
 
-  /** Takes over a configuration. Who has another address in it is looked for there first. */
+  /** Applies a configuration. A changed address is tried first. */
   configure(addresses: ReadonlyMap<NodeId, string>): void {
     for (const [id, address] of addresses) {
       if (this.#configured.get(id) !== address) this.#misses.delete(id);
@@ -51,7 +50,7 @@ export class AddressBook {
     this.#configured = addresses;
   }
 
-  /** A node says where it is reached. */
+  /** Records an advertised address. */
   announced(id: NodeId, address: string): void {
     if (addressFault(address) !== undefined) return;
     this.#heard.delete(id);

@@ -107,7 +107,7 @@ export class Watchdog {
     this.#arm(afterMs);
   }
 
-  /** Something happened. */
+  /** Records activity. */
   feed(): void {
     this.#fedAt = this.#clock.now();
   }

@@ -1,11 +1,11 @@
 /**
- * News of commits that wait for company.
+ * Delays commit notifications so they can be piggybacked.
  *
- * A caller that proposes its next command as soon as the last one is committed makes its leader send two messages a command to each
- * follower: an empty append that says what is committed, and the next entry, which says it as well. Both cost a frame, a write, a read and
- * an answer. So an empty append waits for two turns of the event loop, and is dropped when entries for the same member come before.
+ * Sequential proposals would cost two messages per command and follower: an empty append with the
+ * commit index, then the next entry, which also carries it. An empty append therefore waits two
+ * event loop turns, and is dropped if entries for the same member supersede it.
  *
- * For the protocol one that was dropped is a message that was lost, and one that is late a message that was slow. None overtakes another.
+ * To Raft this is ordinary loss or delay. Messages are never reordered.
  *
  * @module
  */
@@ -48,11 +48,11 @@ export class HeldAppends {
     this.#held.set(message.to, message);
     if (this.#deferred) return;
     this.#deferred = true;
-    // In one turn the commit reaches its caller, and what the caller proposes then is joined; it is sent in the next.
+    // The caller sees the commit and proposes in the first turn. That batch is sent in the second.
     this.#options.defer(() => this.#options.defer(() => this.#flush()));
   }
 
-  /** Forgets what waits. */
+  /** Drops held appends. */
   clear(): void {
     this.#held.clear();
   }

@@ -1,5 +1,5 @@
 /**
- * What goes to one member on one stream.
+ * One outbound stream to one member.
  *
  * @module
  */
@@ -31,7 +31,7 @@ export interface LaneOptions {
   /** The stream could not be opened, broke, or its queue is full. */
   readonly failed: (error: unknown) => void;
   readonly maxQueuedBytes: number;
-  /** How long one write may wait for room before the stream is given up. */
+  /** The maximum time a write may block before the stream is aborted. */
   readonly writeTimeoutMs: number;
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
@@ -86,7 +86,7 @@ export class Lane {
     if (this.#state === "idle" && this.#options.clock.now() >= this.#retryAt) void this.#open();
   }
 
-  /** Sends a frame, some time, perhaps. */
+  /** Queues a frame for best-effort delivery. */
   send(frame: OutgoingFrame): void {
     if (this.#state === "closed") return;
     const { clock, counts, maxQueuedBytes, writeTimeoutMs } = this.#options;
@@ -112,7 +112,7 @@ export class Lane {
     } else if (this.#state === "idle") void this.#open();
     else if (this.#state === "open" && !this.#flushing) {
       this.#flushing = true;
-      // What the same turn of the driver still sends travels along.
+      // Coalesce the frames of this driver turn.
       microtask(() => {
         this.#flushing = false;
         if (this.#state === "open") void this.#write();
@@ -152,7 +152,7 @@ export class Lane {
     void this.#write();
   }
 
-  /** Nothing is ever said on it: whatever comes is the end of the stream. */
+  /** The stream is one-way, so any inbound frame ends it. */
   async #listen(stream: OpenStream): Promise<void> {
     let cause: unknown = new Error("The member ended the stream");
     try {

@@ -1,22 +1,22 @@
-/** What can be tuned. All times in milliseconds, all sizes in bytes. */
+/** Transport limits. Times are in milliseconds and sizes in bytes. */
 export interface RaftTransportLimits {
-  /** How long opening a stream may take, hellos included. @default {2000} */
+  /** The timeout for opening a stream, including the handshake. @default {2000} */
   readonly openTimeoutMs?: number;
   /** Bytes that wait for the control stream of one member. @default {4194304} */
   readonly maxControlBytes?: number;
   /** Bytes that wait for the append stream of one member. @default {67108864} */
   readonly maxAppendBytes?: number;
-  /** How long a stream may take nothing while something waits, before it is given up. @default {5000} */
+  /** The maximum time a write may block before its stream is aborted. @default {5000} */
   readonly writeTimeoutMs?: number;
   /** Pause after a failure to reach a member; it doubles up to {@link maxBackoffMs}. @default {50} */
   readonly minBackoffMs?: number;
   /** Longest such pause. @default {1000} */
   readonly maxBackoffMs?: number;
-  /** Bytes a second that each snapshot is sent with; at least 65536, one piece of it. @default {67108864} */
+  /** The rate limit of each snapshot transfer; at least 65536, one chunk. @default {67108864} */
   readonly maxSnapshotBytesPerSecond?: number;
-  /** How long the other end of a snapshot may be silent. @default {10000} */
+  /** The idle timeout of a snapshot transfer. @default {10000} */
   readonly snapshotSilenceTimeoutMs?: number;
-  /** How long the receiver may take to make a snapshot durable. @default {120000} */
+  /** The timeout for the receiver to make a snapshot durable. @default {120000} */
   readonly snapshotInstallTimeoutMs?: number;
   /** Accepted streams open at a time, beside three for each other member of the group. @default {192} */
   readonly maxStreams?: number;

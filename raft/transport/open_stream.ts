@@ -11,13 +11,13 @@ import { decodeHelloReply, encodeHello, type HelloRefusal, type Lane } from "../
 import { FrameReader } from "./frames.ts";
 
 /**
- * A member refused a stream, or was refused: it is another node, another cluster, another version or another storage than was meant, or this
- * node belongs to the group no more.
+ * The handshake was rejected: the node, cluster, version or storage ID did not match, or this node
+ * was removed.
  */
 export class HelloRefusedError extends Error {
   /** For `switch` across realms. */
   override readonly name = "HelloRefusedError";
-  /** Why. */
+  /** The reason for the rejection. */
   readonly reason: HelloRefusal;
   /** Creates the error from the peer's answer. */
   constructor(reason: HelloRefusal, detail: string) {
@@ -31,30 +31,30 @@ export interface OpenStream {
   readonly conn: Conn;
   readonly reader: FrameReader;
   readonly version: number;
-  /** Which storage the other end said to have. */
+  /** The peer's storage ID. */
   readonly storage: string;
 }
 
-/** What opening a stream takes. */
+/** Options of {@link openStream}. */
 export interface OpenOptions {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly cluster: string;
   readonly from: NodeId;
-  /** Where the own node is reached. */
+  /** The local advertised address. */
   readonly ownAddress: string;
   readonly to: NodeId;
   readonly address: string;
   readonly lane: Lane;
-  /** The own storage. */
+  /** The local storage ID. */
   readonly storage: string;
-  /** What the own log begins with. */
+  /** The checksum of the first log entry. */
   readonly founding: number;
-  /** Where the latest configuration stands that the own node holds, if it takes itself for a member; otherwise 0. */
+  /** This node's latest configuration index if it considers itself a member, otherwise 0. */
   readonly memberAsOf: Index;
-  /** Says why a member with this storage is not the one that it was. */
+  /** Returns the reason a peer's storage ID is rejected, if any. */
   readonly admit: (id: NodeId, storage: string) => Promise<string | undefined>;
-  /** How long dialling and the exchange of hellos may take. */
+  /** The timeout for dialing and the handshake. */
   readonly timeoutMs: number;
   /** Ends the dialling and, later, the stream. */
   readonly signal: AbortSignal;
@@ -63,8 +63,8 @@ export interface OpenOptions {
 /**
  * Dials a member and exchanges hellos.
  *
- * @throws {UnreachableError} When nobody answers in time.
- * @throws {HelloRefusedError} When it is not who was meant, or has lost its storage.
+ * @throws {UnreachableError} When the peer does not respond in time.
+ * @throws {HelloRefusedError} When the peer is the wrong node or has lost its storage.
  * @throws {DecodeError} When it speaks another protocol.
  */
 export async function openStream(options: OpenOptions): Promise<OpenStream> {

@@ -1,5 +1,5 @@
 /**
- * How members of a group reach each other: three kinds of streams over one {@link Transport}.
+ * Raft's peer transport: three kinds of streams over one {@link Transport}.
  *
  * ```txt
  * control   heartbeats, votes, all replies       never waits behind anything large
@@ -43,20 +43,20 @@ export interface RaftTransportOptions {
   readonly random: Prng;
   /** Name of the group; streams of others are refused. */
   readonly cluster: string;
-  /** The own node. */
+  /** The local node ID. */
   readonly id: NodeId;
-  /** Where it is reached. */
+  /** The local advertised address. */
   readonly address: string;
   /** Which storage it has; see {@link RaftTransportHandlers.admit}. @default {""} */
   readonly storage?: string;
-  /** What members announced as their addresses in an earlier life of this node. */
+  /** Addresses advertised to a previous incarnation of this node. */
   readonly announced?: Iterable<readonly [NodeId, string]>;
-  /** Where the user says that members are, to be tried where all else fails. */
+  /** User-supplied fallback addresses. */
   readonly given?: Iterable<readonly [NodeId, string]>;
-  /** Checksum of what the log begins with: members whose logs begin differently do not speak. @default {0: unknown} */
+  /** The first log entry's checksum. Peers with another are rejected. @default {0: unknown} */
   readonly founding?: number;
   readonly handlers: RaftTransportHandlers;
-  /** Calls back in a later turn of the event loop; without it, news of a commit never waits for entries to travel with. */
+  /** Schedules a later event loop turn. If absent, commit notifications are never delayed. */
   readonly defer?: (callback: () => void) => void;
   readonly limits?: RaftTransportLimits;
 }
@@ -75,7 +75,7 @@ export interface RaftTransportStats {
   readonly streamsFailed: number;
   /** Frames received. */
   readonly framesReceived: number;
-  /** Appends among them that were dropped, as the own disk had enough to write. */
+  /** Received appends dropped because of the local write backlog. */
   readonly appendsDropped: number;
   /** Bytes of snapshots sent. */
   readonly snapshotBytesSent: number;
@@ -87,13 +87,13 @@ export interface RaftTransportStats {
   readonly streamsAccepted: number;
 }
 
-/** Lanes that nothing was sent on for this long, to who is no member any more, are closed. */
+/** The idle timeout of lanes to former members. */
 const FORGET_AFTER_MS = 30_000;
 
 /** Control, append and snapshot. */
 const STREAMS_A_MEMBER = 3;
 
-/** Names remembered that are no member's: whoever may open streams could make them up. */
+/** Bounds tracked non-members, since any peer can invent IDs. */
 const MAX_STRANGERS = 1_024;
 
 interface Peer {
@@ -176,9 +176,9 @@ export class RaftTransport {
   }
 
   /**
-   * Says where the members are reached. Others are forgotten after a while of silence.
+   * Sets the members' addresses. Non-members are dropped once idle.
    *
-   * @param near Those whom streams are opened to at once, and not when there is something to say. Default: all.
+   * @param near The members to connect to eagerly. Defaults to all.
    */
   members(
     addresses: ReadonlyMap<NodeId, string>,
@@ -211,7 +211,7 @@ export class RaftTransport {
     }
   }
 
-  /** Sends a message, some time, perhaps. */
+  /** Sends a message with best-effort delivery. */
   send(message: Message): void {
     if (this.#life.signal.aborted) return;
     if (message.type === "append" && this.#held !== undefined) this.#held.push(message);
@@ -224,7 +224,7 @@ export class RaftTransport {
     lane.send(encodeMessage(message, { version: lane.version, entries: this.#entries }));
   }
 
-  /** Hands a command on, or refuses one, some time, perhaps. */
+  /** Sends a forwarded proposal or its rejection with best-effort delivery. */
   forward(to: NodeId, forwarded: Forwarded): void {
     if (this.#life.signal.aborted) return;
     const peer = this.#peer(to);
@@ -243,7 +243,7 @@ export class RaftTransport {
   ): Promise<void> {
     const { signal } = this.#life;
     signal.throwIfAborted();
-    const life = new AbortController(); // the transport's own would hold on to every stream there ever was
+    const life = new AbortController(); // the transport's signal would retain every stream
     const stop = () => life.abort(signal.reason);
     signal.addEventListener("abort", stop, { once: true });
     try {
@@ -349,7 +349,7 @@ export class RaftTransport {
     return Object.freeze(Object.fromEntries(failures));
   }
 
-  /** Looks for a node there, too, when it is not where the configuration says. */
+  /** Adds a fallback address for a node. */
   suggest(id: NodeId, address: string): void {
     this.#addresses.announced(id, address);
   }

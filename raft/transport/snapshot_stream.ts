@@ -1,5 +1,5 @@
 /**
- * A snapshot on its way, both ends.
+ * The sending and receiving sides of a snapshot transfer.
  *
  * @module
  */
@@ -26,20 +26,20 @@ import type { OpenStream } from "./open_stream.ts";
 export const SNAPSHOT_PIECE_BYTES: number = 64 * 1024;
 
 /**
- * Bytes that the receiver has not said to have written. An HTTP/2 session has one window for all its streams, 1 MiB on the smallest; a
- * receiver with a slow disk must not use it up, or heartbeats would wait.
+ * Maximum unacknowledged bytes. All streams of an HTTP/2 session share a window as small as 1 MiB.
+ * A slow receiver must not exhaust it and block heartbeats.
  */
 const WINDOW_BYTES = 512 * 1024;
 
-/** How often the receiver says how far it is. */
+/** Bytes between acknowledgements. */
 const ACKNOWLEDGED_BYTES = 128 * 1024;
 
-/** Times that both ends keep to. */
+/** Timeouts shared by both sides. */
 export interface SnapshotTimes {
   readonly clock: Clock;
-  /** How long the other end may be silent, or take nothing. */
+  /** The idle timeout. */
   readonly silenceTimeoutMs: number;
-  /** How long the receiver may take to make the whole durable. */
+  /** The timeout for the receiver to make the snapshot durable. */
   readonly installTimeoutMs: number;
 }
 
@@ -48,7 +48,7 @@ export interface SendSnapshotOptions extends SnapshotTimes {
   readonly message: SnapshotMessage;
   /** Reads the state from an offset. */
   readonly read: (offset: number) => Promise<SnapshotSource>;
-  /** Most bytes a second; `Infinity`: no limit. */
+  /** The rate limit, or `Infinity`. */
   readonly maxBytesPerSecond: number;
   /** Told of bytes of state written. */
   readonly onSent?: (bytes: number) => void;
@@ -115,11 +115,11 @@ export async function sendSnapshot(
   }
 }
 
-/** What the other end says while a snapshot is sent to it. */
+/** Tracks the receiver's responses during a transfer. */
 class Receiver {
   /** Resolves once it holds all of it durably; rejects when it will not. */
   readonly installed: Promise<void>;
-  /** Why it will not. */
+  /** The reason the transfer failed. */
   refusal: Error | undefined;
   readonly #begun = Promise.withResolvers<number | undefined>();
   #acknowledged = 0;
@@ -140,7 +140,7 @@ class Receiver {
     return this.#begun.promise;
   }
 
-  /** Waits until so much may be under way. @throws {Error} When it refuses. */
+  /** Waits until the window reaches `offset`. @throws {Error} When the receiver rejects. */
   async room(offset: number): Promise<void> {
     while (this.refusal === undefined && offset - this.#acknowledged > WINDOW_BYTES) {
       this.#wake = Promise.withResolvers();

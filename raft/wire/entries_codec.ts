@@ -79,7 +79,7 @@ export interface EntriesBounds {
 /**
  * Decodes entries. Their data lies in the memory of `body`.
  *
- * @throws {DecodeError} When they are malformed, or when their indexes or terms cannot be (L12).
+ * @throws {DecodeError} When they are malformed, or when their indexes or terms cannot be.
  */
 export function decodeEntries(body: Uint8Array, bounds: EntriesBounds): readonly Entry[] {
   if (body.length === 0) return [];

@@ -29,7 +29,7 @@ const TWO_LEADERS = Object.freeze([
 export const raftBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "vote-asked-before-durable",
-    what: "A candidate asks for votes before its term and its own vote are on its disk (E2).",
+    what: "A candidate asks for votes before its term and its own vote are on its disk.",
     caughtBy: ["durable-before-sent"],
     patches: [{
       file: "core/election.ts",
@@ -49,7 +49,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "vote-cleared-within-term",
-    what: "Stepping down within a term forgets the vote (E3).",
+    what: "Stepping down within a term forgets the vote.",
     caughtBy: ["durable-before-sent", ...TWO_LEADERS],
     patches: [{
       file: "core/role.ts",
@@ -69,7 +69,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "longer-log-elected",
-    what: "Logs are compared by their length and not by their last term (E4).",
+    what: "Logs are compared by their length and not by their last term.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/log.ts",
@@ -79,7 +79,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "follower-over-commits",
-    what: "A follower commits up to its own last entry, and not what the append compared (L4).",
+    what: "A follower commits up to its own last entry, and not what the append compared.",
     caughtBy: ["commits-compared", ...DIVERGENCE],
     patches: [{
       file: "core/following.ts",
@@ -99,7 +99,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "old-term-committed",
-    what: "A leader counts replicas of entries of former terms (L1, Figure 8).",
+    what: "A leader counts replicas of entries of former terms (Figure 8).",
     caughtBy: [...DIVERGENCE],
     patches: [{
       file: "core/leader/committing.ts",
@@ -109,7 +109,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "read-round-unbound",
-    what: "Any answer to a heartbeat confirms a read, whenever its round began (R2).",
+    what: "Any answer to a heartbeat confirms a read, whenever its round began.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/leader/replication.ts",
@@ -119,7 +119,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "read-before-own-commit",
-    what: "A leader serves reads before it has committed an entry of its reign (R1).",
+    what: "A leader serves reads before it has committed an entry of its reign.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/state.ts",
@@ -129,7 +129,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "lease-without-end",
-    what: "A lease lasts as long as the reign, however patient the voters are (R5).",
+    what: "A lease lasts as long as the reign, however patient the voters are.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/lease.ts",
@@ -139,7 +139,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "lease-not-shortened",
-    what: "A lease lasts for T, as if all clocks ran alike (R5).",
+    what: "A lease lasts for T, as if all clocks ran alike.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/lease.ts",
@@ -149,13 +149,13 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "lease-kept-in-transfer",
-    what: "A leader goes on reading by its lease after it told a successor to campaign (R5).",
+    what: "A leader goes on reading by its lease after it told a successor to campaign.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{ file: "core/lease.ts", search: "this.#isEnded = true;", replace: "" }],
   },
   {
     name: "joint-left-before-committed",
-    what: "A joint phase is left before it is committed (C1, C6).",
+    what: "A joint phase is left before it is committed.",
     caughtBy: ["one-config-at-a-time", "quorums-overlap", ...TWO_LEADERS],
     patches: [{
       file: "core/leader/committing.ts",
@@ -175,7 +175,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "snapshot-acknowledged-early",
-    what: "A snapshot is acknowledged before the log durably begins with it (S5).",
+    what: "A snapshot is acknowledged before the log durably begins with it.",
     caughtBy: ["durable-before-sent", "progress-is-sound", "committed-is-durable"],
     patches: [{
       file: "core/snapshots.ts",
@@ -208,7 +208,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "duplicate-append-truncates",
-    what: "Every append cuts what follows it, one that came before as well (L3).",
+    what: "Every append cuts what follows it, one that came before as well.",
     caughtBy: [...DIVERGENCE],
     patches: [{
       file: "core/following.ts",
@@ -228,7 +228,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "acknowledged-before-durable",
-    what: "A follower acknowledges entries before they are on its disk (E1).",
+    what: "A follower acknowledges entries before they are on its disk.",
     caughtBy: ["durable-before-sent"],
     patches: [{
       file: "core/following.ts",
@@ -238,7 +238,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "self-counted-before-durable",
-    what: "A leader counts itself for entries that its disk does not hold yet (L2).",
+    what: "A leader counts itself for entries that its disk does not hold yet.",
     caughtBy: [...DIVERGENCE],
     patches: [{
       file: "core/state.ts",
@@ -249,7 +249,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "applied-before-durable",
-    what: "Entries are applied before they are on the own disk (L14).",
+    what: "Entries are applied before they are on the own disk.",
     caughtBy: ["indices-in-order"],
     patches: [{
       file: "core/applying.ts",
@@ -259,7 +259,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "overwritten-write-acknowledged",
-    what: "A write that was overwritten since still proves what it wrote (L9).",
+    what: "A write that was overwritten since still proves what it wrote.",
     caughtBy: ["durable-before-sent", ...DIVERGENCE],
     patches: [{
       file: "core/log.ts",
@@ -279,7 +279,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "outgoing-half-ignored",
-    what: "Elections in a joint phase are won in the incoming half alone (C4).",
+    what: "Elections in a joint phase are won in the incoming half alone.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/election.ts",
@@ -289,7 +289,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "change-over-change",
-    what: "A change of the group begins while another is not committed (C1).",
+    what: "A change of the group begins while another is not committed.",
     caughtBy: ["one-config-at-a-time", "quorums-overlap", ...TWO_LEADERS],
     patches: [{
       file: "core/leader/reconfiguration.ts",
@@ -299,7 +299,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "snapshot-of-latest-config",
-    what: "A snapshot names the latest configuration and not the one at its index (S1).",
+    what: "A snapshot names the latest configuration and not the one at its index.",
     caughtBy: ["snapshot-config"],
     patches: [{
       file: "core/core.ts",
@@ -309,7 +309,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "candidacy-over-candidacy",
-    what: "A further term begins while the last candidacy is not on the disk (E2).",
+    what: "A further term begins while the last candidacy is not on the disk.",
     caughtBy: ["converges"],
     patches: [{
       file: "core/core.ts",
@@ -339,7 +339,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "wiped-member-welcome",
-    what: "Whoever has a member's name is taken for it, with another disk as well (C12).",
+    what: "Whoever has a member's name is taken for it, with another disk as well.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "driver/member_storages.ts",
@@ -350,7 +350,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "auto-leave-not-retried",
     what:
-      "A joint phase that ends by itself is ended by the leader that began it, and by no other (C6).",
+      "A joint phase that ends by itself is ended by the leader that began it, and by no other.",
     caughtBy: ["converges"],
     patches: [{
       file: "core/leader/committing.ts",
@@ -360,7 +360,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "old-append-accepted",
-    what: "An append of a former term is taken for one of this term (E6).",
+    what: "An append of a former term is taken for one of this term.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/core.ts",

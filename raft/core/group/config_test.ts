@@ -95,7 +95,7 @@ describe("changedConfig()", () => {
     for (const [text, expected] of table) assertEquals(after(abc, wish(text)), expected, text);
   });
 
-  it("goes joint for more than one vote (C3)", () => {
+  it("goes joint for more than one vote", () => {
     const table: [string, string][] = [
       ["+d -a", "b c d/a b c//*"],
       ["+d +e", "a b c d e/a b c//*"],
@@ -108,14 +108,14 @@ describe("changedConfig()", () => {
     assertEquals(after(abc, wish("~d", "explicit")), "a b c/a b c/d/");
   });
 
-  it("parks a demoted voter until it leaves (C7)", () => {
+  it("parks a demoted voter until it leaves", () => {
     assertEquals(after(abc, wish("~a +d", "explicit")), "b c d/a b c//a");
     assertEquals(after(abc, wish("~a +d", "explicit"), leave), "b c d//a/");
     assertEquals(after(abc, wish("~a +a +d", "explicit"), leave), "a b c d///");
     assertEquals(after(abc, wish("-a +d", "explicit"), leave), "b c d///");
   });
 
-  it("says what is illegal (C5)", () => {
+  it("says what is illegal", () => {
     const one = configOf(["a"], ["l"]);
     const table: [ClusterConfig, ConfigChange[]][] = [
       [one, [wish("-a")]],

@@ -179,7 +179,7 @@ export function walk(init: WalkInit): Sightings {
     cluster.heal();
     for (const id of everyone) if (!cluster.at(id).isUp) restart(id);
     if (!options.preVote || !options.checkQuorum) {
-      // Without both, a member that was taken out and does not know it keeps the others electing (E10).
+      // Without both, a member that was taken out and does not know it keeps the others electing.
       const { configIndex } = newest(cluster).core.status;
       const belong = new Set<NodeId>();
       for (const { core: { status } } of cluster.members.values()) {
@@ -191,16 +191,18 @@ export function walk(init: WalkInit): Sightings {
     }
     cluster.advance(15_000);
     const leader = cluster.leader;
-    if (leader === undefined) throw new Error("L1: nobody leads");
+    if (leader === undefined) throw new Error("Liveness: nobody leads");
     cluster.propose(leader.id, "last");
     cluster.advance(15_000);
     const { config, commitIndex } = (cluster.leader ?? leader).core.status;
     for (const id of membersOf(config)) {
       const { appliedIndex } = cluster.at(id).core.status;
       if (appliedIndex !== commitIndex) {
-        throw new Error(`L1: ${id} holds ${appliedIndex} of ${commitIndex}`);
+        throw new Error(`Liveness: ${id} holds ${appliedIndex} of ${commitIndex}`);
       }
-      if (!cluster.texts(id).includes("last")) throw new Error(`L1: ${id} lacks the last command`);
+      if (!cluster.texts(id).includes("last")) {
+        throw new Error(`Liveness: ${id} lacks the last command`);
+      }
     }
     watch.seen["committed"] = watch.maxCommitted;
   } catch (cause) {

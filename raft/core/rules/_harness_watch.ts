@@ -188,7 +188,10 @@ export class Watch {
         this.#fail("I5", `${member.id} applies ${index}/${term}, committed is ${known}`);
       }
       if (termIn(member.disk, index) !== term) {
-        this.#fail("L14", `${member.id} applies ${index}, which is not on its disk`);
+        this.#fail(
+          "applied before durable",
+          `${member.id} applies ${index}, which is not on its disk`,
+        );
       }
     }
   }

@@ -6,7 +6,7 @@ import { entriesAfter, of, order, sent, Solo } from "./_harness_solo.ts";
 import { RaftCore } from "../core.ts";
 import { RecoveredStateError } from "../recovery.ts";
 
-describe("L1 only entries of the own term are counted (Figure 8)", () => {
+describe("only entries of the own term are counted (Figure 8)", () => {
   it("those before are committed with them", () => {
     const solo = new Solo({ terms: [2, 2], hard: { term: 4 } });
     solo.lead();
@@ -32,7 +32,7 @@ describe("L1 only entries of the own term are counted (Figure 8)", () => {
   });
 });
 
-describe("L2 who counts", () => {
+describe("who counts", () => {
   it("a leader counts itself once its own disk holds the entry", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -117,7 +117,7 @@ describe("L2 who counts", () => {
   });
 });
 
-describe("L4 a follower commits only what the append compared", () => {
+describe("a follower commits only what the append compared", () => {
   it("not what follows in its own log", () => {
     // Entries of a dead leader stand uncommitted; a new leader's append says that as many are committed, but compares none of them.
     const solo = new Solo({ terms: [2, 2, 2] });
@@ -139,7 +139,7 @@ describe("L4 a follower commits only what the append compared", () => {
   });
 });
 
-describe("L5 the commit index never falls", () => {
+describe("the commit index never falls", () => {
   it("whatever a leader says", () => {
     const solo = new Solo({ terms: [2, 2], hard: { commit: 3 } });
     solo.append(3, [3, 2], [3], 2);
@@ -172,7 +172,7 @@ describe("L5 the commit index never falls", () => {
   });
 });
 
-describe("L9 a write acknowledged late proves nothing about what overwrote it", () => {
+describe("a write acknowledged late proves nothing about what overwrote it", () => {
   it("what was durable is so no more once it is cut off", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2, 2]);
@@ -208,7 +208,7 @@ describe("L9 a write acknowledged late proves nothing about what overwrote it", 
   });
 });
 
-describe("L14 only what is durable is applied", () => {
+describe("only what is durable is applied", () => {
   it("a follower waits for its own disk, though the group has committed", () => {
     const solo = new Solo();
     assertEquals(of(solo.append(2, [1, 1], [2, 2], 3), "apply"), []);

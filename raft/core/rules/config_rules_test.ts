@@ -62,7 +62,7 @@ describe("append-time configurations", () => {
   });
 });
 
-describe("C1 one change at a time", () => {
+describe("one change at a time", () => {
   it("the next is refused while one is not committed, and said so", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -95,7 +95,7 @@ describe("C1 one change at a time", () => {
   });
 });
 
-describe("C2 a new leader commits an entry of its own first", () => {
+describe("a new leader commits an entry of its own first", () => {
   it("lest two leaders decide by configurations that do not meet", () => {
     const solo = new Solo();
     solo.lead();
@@ -107,7 +107,7 @@ describe("C2 a new leader commits an entry of its own first", () => {
   });
 });
 
-describe("C3 a simple change moves one vote", () => {
+describe("a simple change moves one vote", () => {
   it("more goes joint", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -117,7 +117,7 @@ describe("C3 a simple change moves one vote", () => {
   });
 });
 
-describe("C5 what is legal when", () => {
+describe("what is legal when", () => {
   it("is said to the caller", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -148,7 +148,7 @@ describe("C5 what is legal when", () => {
   });
 });
 
-describe("C8 after a switch", () => {
+describe("after a switch", () => {
   it("a smaller quorum commits what waited", () => {
     const solo = new Solo({ members: ["a", "b", "c", "d"] });
     solo.leadAndCommit();
@@ -192,7 +192,7 @@ describe("C8 after a switch", () => {
   });
 });
 
-describe("C9 entries and hard state are one write", () => {
+describe("entries and hard state are one write", () => {
   it("a follower's term, commit and entries go in one effect", () => {
     const effects = new Solo().append(2, [1, 1], [2, 2], 3);
     assertEquals(of(effects, "persist").length, 1);
@@ -205,7 +205,7 @@ describe("C9 entries and hard state are one write", () => {
   });
 });
 
-describe("C10 a removed leader", () => {
+describe("a removed leader", () => {
   it("replicates its removal, does not count itself, steps down once it is committed", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -287,7 +287,7 @@ describe("C10 a removed leader", () => {
   });
 });
 
-describe("C11 a learner is promoted", () => {
+describe("a learner is promoted", () => {
   it("by the same change, and can lead then", () => {
     const cluster = led(["a", "b"], ["l"]);
     change(cluster, "~l");
@@ -302,7 +302,7 @@ describe("C11 a learner is promoted", () => {
     assertEquals(cluster.leader!.id, "l");
   });
 
-  it("its vote counts though it has not heard of it, and is given (E12)", () => {
+  it("its vote counts though it has not heard of it, and is given", () => {
     const cluster = led(["a", "b"], ["l"]);
     change(cluster, "~l");
     cluster.settle();
@@ -319,7 +319,7 @@ describe("C11 a learner is promoted", () => {
   });
 });
 
-describe("C12 ids are not reused", () => {
+describe("ids are not reused", () => {
   it("a member that comes back without its log commits nothing that it lost", () => {
     const cluster = led(["a", "b", "c"]);
     cluster.propose("a", "x");
@@ -350,7 +350,7 @@ describe("C12 ids are not reused", () => {
   });
 });
 
-describe("C13 bootstrap", () => {
+describe("bootstrap", () => {
   const members = [{ id: "b", address: "b:1" }, { id: "a", address: "a:1" }];
 
   it("gives all founders the same bytes, in whatever order", () => {

@@ -9,7 +9,7 @@ import type { Message } from "../message.ts";
 import { maxTerm } from "../message_check.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-describe("E11 who may campaign", () => {
+describe("who may campaign", () => {
   it("one whose removal is not committed: it may hold the only copy of it", () => {
     const cluster = new Cluster({ members: ["a", "b"] });
     cluster.elect("a");
@@ -91,7 +91,7 @@ describe("E11 who may campaign", () => {
   }
 });
 
-describe("E12 learners vote when asked", () => {
+describe("learners vote when asked", () => {
   it("for one may have been given a vote that it has not heard of", () => {
     const recovered = stateWith(["b", "c"], []);
     const effects = new Solo({ recovered }).receive({
@@ -106,7 +106,7 @@ describe("E12 learners vote when asked", () => {
   });
 });
 
-describe("E13 own votes and acknowledgements count once durable", () => {
+describe("own votes and acknowledgements count once durable", () => {
   it("a lone voter leads after its write", () => {
     const solo = new Solo({ members: ["a"] });
     solo.step({ type: "campaign" });
@@ -180,7 +180,7 @@ describe("E13 own votes and acknowledgements count once durable", () => {
   });
 });
 
-describe("E14 election timeouts", () => {
+describe("election timeouts", () => {
   it("cover [T, 2T), drawn anew with each campaign", () => {
     const random = seeded(3);
     const core = new RaftCore({
@@ -277,7 +277,7 @@ describe("E14 election timeouts", () => {
   });
 });
 
-describe("E15 a leader begins with an entry of its own", () => {
+describe("a leader begins with an entry of its own", () => {
   it("which no quota holds up", () => {
     const solo = new Solo({ terms: [1], options: { maxUncommittedBytes: 1 } });
     const [write] = of(solo.lead(), "persist");

@@ -6,7 +6,7 @@ import { of, Solo } from "./_harness_solo.ts";
 import type { Message } from "../message.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-describe("L12 hostile messages are refused, and change nothing", () => {
+describe("hostile messages are refused, and change nothing", () => {
   const entry = { index: 2, term: 2, kind: "command" as const, data: bytesOf("x") };
   const append = {
     type: "append",

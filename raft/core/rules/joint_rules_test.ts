@@ -7,7 +7,7 @@ import { of, Solo } from "./_harness_solo.ts";
 import { bootstrapState } from "../bootstrap.ts";
 import { decodeConfig, encodeConfig } from "../group/config.ts";
 
-describe("C2 a new leader ends a joint phase only after an entry of its own", () => {
+describe("a new leader ends a joint phase only after an entry of its own", () => {
   it("also where a transfer that failed let it wait", () => {
     const base = bootstrapState(["a", "b", "c"].map((id) => ({ id, address: `${id}:1` })));
     const { voters, ...config } = decodeConfig(base.entries[0]!.data);
@@ -34,7 +34,7 @@ describe("C2 a new leader ends a joint phase only after an entry of its own", ()
   });
 });
 
-describe("C4 joint decisions need both halves", () => {
+describe("joint decisions need both halves", () => {
   it("commits", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -127,7 +127,7 @@ describe("C4 joint decisions need both halves", () => {
   });
 });
 
-describe("C6 a joint phase ends by itself", () => {
+describe("a joint phase ends by itself", () => {
   it("once it is committed, with one entry", () => {
     const cluster = led(["a", "b", "c"], ["d", "e"]);
     change(cluster, "+d +e");
@@ -199,7 +199,7 @@ describe("C6 a joint phase ends by itself", () => {
   });
 });
 
-describe("C7 demotions wait for the end of the joint phase", () => {
+describe("demotions wait for the end of the joint phase", () => {
   it("and what is known of a member survives them, and its promotion", () => {
     const solo = new Solo();
     solo.leadAndCommit();

@@ -4,7 +4,7 @@ import { Cluster } from "./_harness.ts";
 import { beat, leader, read, ready } from "./_harness_reads.ts";
 import { order, sent, Solo } from "./_harness_solo.ts";
 
-describe("R5 lease reads", () => {
+describe("lease reads", () => {
   const options = { leaseReads: true, maxClockDrift: 0.1 } as const;
   const begin = () => {
     const solo = new Solo({ options });

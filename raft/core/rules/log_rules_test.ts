@@ -4,7 +4,7 @@ import { termsOf, withLogs } from "./_harness_logs.ts";
 import { entriesAfter, of, order, sent, Solo } from "./_harness_solo.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-describe("L3 the check of an append", () => {
+describe("the check of an append", () => {
   it("refuses what does not follow", () => {
     const solo = new Solo({ terms: [2, 2] });
     for (const prev of [[2, 1], [4, 2], [3, 3]] as const) {
@@ -97,7 +97,7 @@ describe("L3 the check of an append", () => {
   });
 });
 
-describe("L6 one probe a term from either side", () => {
+describe("one probe a term from either side", () => {
   it("a refusal names the last position that may match", () => {
     const solo = new Solo({ terms: [2, 2, 4, 4, 4] });
     const [reply] = sent(solo.append(6, [9, 3], [6]), "appendReply");
@@ -177,7 +177,7 @@ describe("L6 one probe a term from either side", () => {
   });
 });
 
-describe("L10 a leader only appends", () => {
+describe("a leader only appends", () => {
   it("it takes no appends in its own term", () => {
     const solo = new Solo();
     solo.lead();

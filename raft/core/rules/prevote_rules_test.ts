@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Cluster } from "./_harness.ts";
 import { order, sent, Solo } from "./_harness_solo.ts";
 
-describe("E7 who hears a leader helps nobody to depose it", () => {
+describe("who hears a leader helps nobody to depose it", () => {
   const vote = (preVote: boolean, transfer: boolean): Parameters<Solo["receive"]>[0] => ({
     type: "vote",
     from: "c",
@@ -46,7 +46,7 @@ describe("E7 who hears a leader helps nobody to depose it", () => {
   });
 });
 
-describe("E8 pre-votes", () => {
+describe("pre-votes", () => {
   const ask = { type: "vote", lastIndex: 9, lastTerm: 4, transfer: false } as const;
 
   it("for a term to come are given whatever vote was given, and move no timer", () => {
@@ -114,14 +114,14 @@ describe("E8 pre-votes", () => {
       [],
       "who hears b gives no vote",
     );
-    // E10: the stuck candidate frees itself by deposing b once, and the group goes on.
+    // The stuck candidate frees itself by deposing b once, and the group goes on.
     cluster.advance(5000);
     assertEquals(cluster.leaders.length, 1);
     assert(cluster.leader!.core.status.term <= 4, "no term is burned after it");
   });
 });
 
-describe("E9 pre-votes and leases", () => {
+describe("pre-votes and leases", () => {
   it("a quorum that campaigns by itself replaces a live leader", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
@@ -146,7 +146,7 @@ describe("E9 pre-votes and leases", () => {
   });
 });
 
-describe("E10 disruption", () => {
+describe("disruption", () => {
   it("a member that was removed and does not know deposes nobody", () => {
     const cluster = new Cluster({ members: ["a", "b", "c", "d"] });
     cluster.elect("a");

@@ -5,7 +5,7 @@ import { beat, failed, leader, read, ready } from "./_harness_reads.ts";
 import { order, sent, Solo } from "./_harness_solo.ts";
 import { bootstrapState } from "../bootstrap.ts";
 
-describe("R1 a leader serves reads once it has committed in its own term", () => {
+describe("a leader serves reads once it has committed in its own term", () => {
   it("those that come before wait, and are answered then", () => {
     const solo = new Solo({ terms: [1, 1], hard: { commit: 2 } });
     solo.lead();
@@ -20,7 +20,7 @@ describe("R1 a leader serves reads once it has committed in its own term", () =>
   });
 });
 
-describe("R2 a quorum answers a round that began after the read", () => {
+describe("a quorum answers a round that began after the read", () => {
   it("at once, not with the next heartbeat", () => {
     const solo = leader();
     const effects = read(solo, 1);
@@ -115,7 +115,7 @@ describe("R2 a quorum answers a round that began after the read", () => {
   });
 });
 
-describe("R3 the index is the commit index when the read came, or later", () => {
+describe("the index is the commit index when the read came, or later", () => {
   it("never earlier", () => {
     const solo = leader();
     const first = sent(read(solo, 1), "heartbeat")[0]!.round;
@@ -139,7 +139,7 @@ describe("R3 the index is the commit index when the read came, or later", () => 
   });
 });
 
-describe("R4 who decides alone answers at once", () => {
+describe("who decides alone answers at once", () => {
   it("after its first entry", () => {
     const solo = new Solo({ members: ["a"] });
     solo.lead();

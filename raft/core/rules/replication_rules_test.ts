@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { brief, Cluster } from "./_harness.ts";
 import { of, sent, Solo } from "./_harness_solo.ts";
 
-describe("L7 progress", () => {
+describe("progress", () => {
   const heartbeatReply = (solo: Solo, from: string) =>
     solo.receive({ type: "heartbeatReply", from, term: solo.core.status.term, round: 0 });
   const stateOf = (solo: Solo) => solo.core.status.progress[0]!;
@@ -79,7 +79,7 @@ describe("L7 progress", () => {
   });
 });
 
-describe("L8 a full window does not block", () => {
+describe("a full window does not block", () => {
   it("sends no more entries, one empty append for each heartbeat's answer, and goes on when acknowledged", () => {
     const solo = new Solo({ options: { maxInflightMessages: 2 } });
     solo.leadAndCommit();
@@ -139,7 +139,7 @@ describe("L8 a full window does not block", () => {
   });
 });
 
-describe("L11 the quota of what is not applied", () => {
+describe("the quota of what is not applied", () => {
   const reason = (effects: ReturnType<Solo["step"]>) => of(effects, "rejected")[0]?.reason;
 
   it("takes any size when nothing waits, then refuses, always takes empty ones, and returns to zero", () => {
@@ -178,7 +178,7 @@ describe("L11 the quota of what is not applied", () => {
   });
 });
 
-describe("L13 silent members are sent no snapshots", () => {
+describe("silent members are sent no snapshots", () => {
   /** Leads with `c` behind its log, which begins after a snapshot at 3. */
   const ahead = (hears: boolean) => {
     const solo = new Solo({ options: { trailingEntries: 0, checkQuorum: false } });

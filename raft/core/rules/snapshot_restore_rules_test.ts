@@ -5,7 +5,7 @@ import { behind, configOf, meta, offer } from "./_harness_snapshots.ts";
 import { of, order, sent, Solo } from "./_harness_solo.ts";
 import type { ClusterConfig, SnapshotMeta } from "../entry.ts";
 
-describe("S2 taking a snapshot over", () => {
+describe("taking a snapshot over", () => {
   it("replaces log and configuration", () => {
     const solo = new Solo({ terms: [1, 1] });
     const effects = offer(solo, meta(10, 4, configOf(["a", "b", "d"], ["l"])));
@@ -96,7 +96,7 @@ describe("S2 taking a snapshot over", () => {
   });
 });
 
-describe("S3 a snapshot whose configuration lacks the node", () => {
+describe("a snapshot whose configuration lacks the node", () => {
   // The policy, said in `receiveSnapshot`: it is taken over. The leader sends snapshots to members only, so what takes the node in follows.
   it("is taken over by one that joins", () => {
     const cluster = new Cluster({
@@ -133,7 +133,7 @@ describe("S3 a snapshot whose configuration lacks the node", () => {
   });
 });
 
-describe("S4 a node learns what it is from a snapshot", () => {
+describe("a node learns what it is from a snapshot", () => {
   it("a voter that it is a learner", () => {
     const solo = new Solo();
     offer(solo, meta(10, 4, configOf(["b", "c"], ["a"])));
@@ -180,7 +180,7 @@ describe("S4 a node learns what it is from a snapshot", () => {
   });
 });
 
-describe("S5 acknowledged when durable, promotable when restored", () => {
+describe("acknowledged when durable, promotable when restored", () => {
   it("in this order", () => {
     const solo = new Solo();
     assertEquals(order(offer(solo, meta(10, 4))).slice(-3), [
@@ -197,7 +197,7 @@ describe("S5 acknowledged when durable, promotable when restored", () => {
   });
 });
 
-describe("S6 nothing is applied while a snapshot is restored", () => {
+describe("nothing is applied while a snapshot is restored", () => {
   it("what follows waits; a second snapshot replaces the first", () => {
     const solo = new Solo();
     offer(solo, meta(10, 4));
@@ -214,7 +214,7 @@ describe("S6 nothing is applied while a snapshot is restored", () => {
   });
 });
 
-describe("S9 a state machine is replaced, not changed in place", () => {
+describe("a state machine is replaced, not changed in place", () => {
   it("by one effect, after the write", () => {
     const effects = offer(new Solo(), meta(10, 4));
     assertEquals(order(effects).slice(2, 4), ["persist", "restore"]);

@@ -8,7 +8,7 @@ import { RaftCore } from "../core.ts";
 import type { SnapshotMeta } from "../entry.ts";
 import { RecoveredStateError } from "../recovery.ts";
 
-describe("S1 a snapshot has the configuration as of its index", () => {
+describe("a snapshot has the configuration as of its index", () => {
   it("not the latest", () => {
     const cluster = new Cluster({ members: ["a"], blank: ["x"] });
     cluster.elect("a");
@@ -73,7 +73,7 @@ describe("S1 a snapshot has the configuration as of its index", () => {
   });
 });
 
-describe("S7 a leader waits for a snapshot to be taken over", () => {
+describe("a leader waits for a snapshot to be taken over", () => {
   const start = () => {
     const cluster = behind();
     cluster.step("a", { type: "unreachable", node: "c" });
@@ -172,7 +172,7 @@ describe("S7 a leader waits for a snapshot to be taken over", () => {
   });
 });
 
-describe("S8 nothing is dropped before a snapshot covers it durably", () => {
+describe("nothing is dropped before a snapshot covers it durably", () => {
   it("the mark is written, then the log is compacted", () => {
     const solo = new Solo({ members: ["a"], options: { trailingEntries: 1 } });
     solo.lead();

@@ -4,7 +4,7 @@ import { Cluster } from "./_harness.ts";
 import { of, order, sent, Solo } from "./_harness_solo.ts";
 import type { Message } from "../message.ts";
 
-describe("E16 transfers", () => {
+describe("transfers", () => {
   const begin = () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");

@@ -4,7 +4,7 @@ import { noLease } from "./_harness_logs.ts";
 import { Cluster } from "./_harness.ts";
 import { of, order, sent, Solo } from "./_harness_solo.ts";
 
-describe("E1 replies wait for the disk", () => {
+describe("replies wait for the disk", () => {
   it("a vote stands behind the write of term and vote", () => {
     const solo = new Solo();
     const effects = solo.receive({
@@ -50,7 +50,7 @@ describe("E1 replies wait for the disk", () => {
   });
 });
 
-describe("E2 a candidacy is durable before votes are asked for", () => {
+describe("a candidacy is durable before votes are asked for", () => {
   it("requests stand behind the write", () => {
     const solo = new Solo({ options: { preVote: false } });
     const effects = solo.step({ type: "campaign" });
@@ -89,7 +89,7 @@ describe("E2 a candidacy is durable before votes are asked for", () => {
   });
 });
 
-describe("E3 one vote a term", () => {
+describe("one vote a term", () => {
   const ask = (from: string, term: number): Parameters<Solo["receive"]>[0] => ({
     type: "vote",
     from,
@@ -132,7 +132,7 @@ describe("E3 one vote a term", () => {
   });
 });
 
-describe("E4 the log of a candidate is at least as up to date", () => {
+describe("the log of a candidate is at least as up to date", () => {
   it("by last term, then by last index, of the log in memory", () => {
     const table: [lastIndex: number, lastTerm: number, granted: boolean][] = [
       [1, 4, true],
@@ -172,7 +172,7 @@ describe("E4 the log of a candidate is at least as up to date", () => {
   });
 });
 
-describe("E5 a later term is adopted", () => {
+describe("a later term is adopted", () => {
   const roles = {
     follower: () => new Solo({ options: noLease }),
     preCandidate: () => {
@@ -235,7 +235,7 @@ describe("E5 a later term is adopted", () => {
   });
 });
 
-describe("E6 an earlier term is answered where silence would block", () => {
+describe("an earlier term is answered where silence would block", () => {
   it("a stale leader learns of the term, and steps down", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
@@ -348,7 +348,7 @@ describe("E6 an earlier term is answered where silence would block", () => {
   });
 });
 
-describe("E2 a candidacy is announced once it is durable", () => {
+describe("a candidacy is announced once it is durable", () => {
   it("no further term begins before, however slow the disk is", () => {
     const solo = new Solo({ options: { preVote: false } });
     solo.step({ type: "campaign" });
