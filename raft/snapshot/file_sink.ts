@@ -18,9 +18,9 @@ export interface SinkPlace {
   readonly files: FileSystem;
   /** The store's directory. */
   readonly directory: string;
-  /** Its name until it is whole. */
+  /** The temporary file name. */
   readonly name: string;
-  /** Whether it comes from a leader, who can go on with it. */
+  /** Whether this is a resumable transfer from a leader. */
   readonly received: boolean;
   /** Bytes of a chunk. */
   readonly chunkBytes: number;
@@ -30,7 +30,6 @@ export interface SinkPlace {
 
 /** The unfinished file, which outlives the stream that fills it. */
 export class UnfinishedFile {
-  /** What it will be. */
   readonly meta: SnapshotMeta;
   /** Bytes of state taken. */
   offset = 0;
@@ -63,7 +62,7 @@ export class UnfinishedFile {
     return unfinished;
   }
 
-  /** Goes on with the file that an earlier process has left, behind the last whole chunk; makes it when there is none. */
+  /** Resumes an earlier process's file after its last complete chunk, or creates the file. */
   static async resume(meta: SnapshotMeta, place: SinkPlace): Promise<UnfinishedFile> {
     let file: OpenFile;
     try {
@@ -83,7 +82,7 @@ export class UnfinishedFile {
     return unfinished;
   }
 
-  /** Appends bytes of the state. Whatever fails, the file is gone. */
+  /** Appends snapshot data. Any failure deletes the file. */
   write(bytes: Uint8Array): Promise<void> {
     return this.#writing = this.#orGone(async () => {
       this.#hash.update(bytes);
@@ -98,28 +97,31 @@ export class UnfinishedFile {
     });
   }
 
-  /** Waits for the write or commit under way, whatever comes of it. */
+  /** Waits for the pending write or commit to settle. */
   async idle(): Promise<void> {
     await this.#writing.catch(() => {});
   }
 
-  /** Steps 2 to 4 of a snapshot: sync the file, give it its name, sync the directory. */
+  /** Syncs the file, renames it, then syncs the directory. */
   commit(expected: SnapshotDigest | undefined): Promise<void> {
     return this.#writing = this.#commit(expected);
   }
 
-  /** Takes it away, unless what is under way commits it. Until that is done, neither its descriptor nor its name is free for another. */
+  /**
+   * Deletes the file unless a pending commit succeeds. Waits first, since the descriptor and name
+   * are still in use.
+   */
   async abort(): Promise<void> {
     await this.idle();
     await this.#drop();
   }
 
-  /** Whether it comes from a leader, who can go on with it. */
+  /** Whether this is a resumable transfer from a leader. */
   get received(): boolean {
     return this.#place.received;
   }
 
-  /** The process ends: what was received is left for the next one. */
+  /** Closes the file at shutdown, keeping a partial transfer for resumption. */
   async leave(): Promise<void> {
     if (!this.received) return await this.abort();
     await this.idle();
@@ -195,7 +197,6 @@ export class FileSink implements SnapshotSink {
   readonly #file: UnfinishedFile;
   #held = true;
 
-  /** Takes hold of a file. */
   constructor(file: UnfinishedFile) {
     this.#file = file;
   }
@@ -228,7 +229,7 @@ export class FileSink implements SnapshotSink {
     else await this.abort();
   }
 
-  /** Another stream goes on with the file. */
+  /** Invalidates this sink when another stream resumes the file. */
   revoke(): void {
     this.#held = false;
   }

@@ -18,22 +18,25 @@ import { checkSnapshotId, compareNewestFirst, originKey } from "./core/snapshot_
 
 /** Options of {@link FileSnapshotStore}. */
 export interface FileSnapshotStoreOptions {
-  /** Where: a directory of its own, such as `snap` within the log's, whose lock covers it. Made if missing. */
+  /**
+   * A dedicated directory, created if missing. Place it inside the log's, such as `snap`, so the
+   * log's lock covers it.
+   */
   readonly directory: string;
   /** Bytes that are read, written and verified at once, 1 to 67108864. @default {262144} */
   readonly chunkBytes?: number;
-  /** Told of each file that does not verify at start. It is left where it is, and not used. */
+  /** Called for each corrupt file at startup. The file is kept but not used. */
   readonly onCorrupt?: (file: string, error: SnapshotCorruptError) => void;
   /** The files. @default {the machine's own, through `node:fs`} */
   readonly files?: FileSystem;
 }
 
-/** What the name of one ends with that a leader has sent in part. */
+/** The suffix of a partially received snapshot. */
 const PART = ".part";
 
 /** A snapshot that a leader sends. */
 interface Receiving {
-  /** Who sends what. */
+  /** Identifies the sender and the snapshot. */
   readonly key: string;
   readonly file: UnfinishedFile;
   /** The latest stream's. */
@@ -59,7 +62,7 @@ export class FileSnapshotStore implements SnapshotStore {
   #state: "new" | "open" | "closed" = "new";
 
   /**
-   * Touches nothing yet.
+   * Validates the options without performing I/O.
    *
    * @throws {RangeError} An option is out of range.
    * @throws {TypeError} There is no `directory`.
@@ -101,7 +104,7 @@ export class FileSnapshotStore implements SnapshotStore {
       }
       const newest = hex(this.latest()?.index ?? 0);
       await this.#removeParts((name) => name.slice(0, newest.length) > newest);
-      // Names that a crash left undecided are decided from here on.
+      // Make directory changes from before a crash durable.
       await this.#files.syncDirectory(this.#directory);
     } catch (error) {
       if (errorCode(error) === undefined) throw error;
@@ -123,7 +126,7 @@ export class FileSnapshotStore implements SnapshotStore {
 
   /** {@inheritDoc SnapshotStore.receive} */
   receive(meta: SnapshotMeta, origin: SnapshotOrigin): Promise<SnapshotSink> {
-    // One at a time: a sender may lose patience while the file of an earlier process is read, and come again.
+    // Serialize: a sender may time out and retry while a partial file is being verified.
     const received = this.#receives.then(() => this.#receive(meta, origin));
     this.#receives = received.catch(() => {});
     return received;

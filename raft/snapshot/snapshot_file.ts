@@ -18,12 +18,12 @@ import {
   snapshotFileBytes,
 } from "./core/format.ts";
 
-/** The machine's own where it is offered. */
+/** The native CRC-32, if available. */
 export const crc32: Crc32 = typeof zlib.crc32 === "function"
   ? (bytes, before) => zlib.crc32(bytes, before)
   : plainCrc32;
 
-/** SHA-256 of the machine's own. */
+/** Returns a native incremental SHA-256. */
 export function runningSha256(): RunningHash {
   const hash = createHash("sha256");
   return { update: (bytes) => hash.update(bytes), digest: () => new Uint8Array(hash.digest()) };
@@ -31,9 +31,8 @@ export function runningSha256(): RunningHash {
 
 /** An open snapshot of which head and footer verify. */
 export class SnapshotFile {
-  /** What it is. */
   readonly meta: SnapshotMeta;
-  /** What its footer says of the state. */
+  /** The digest from the footer. */
   readonly digest: SnapshotDigest;
   readonly #file: OpenFile;
   readonly #headBytes: number;
@@ -107,7 +106,6 @@ export class SnapshotFile {
     }
   }
 
-  /** Lets go. */
   close(): Promise<void> {
     return this.#file.close();
   }

@@ -12,9 +12,9 @@ const MAX_OPEN_FILES = 4;
 export class DiskDriver {
   readonly #files: FileSystem;
   readonly #directory: string;
-  /** The one that was touched last comes last. */
+  /** Open files, least recently used first. */
   readonly #open = new Map<string, OpenFile>();
-  /** Calls of `perform` that are under way. */
+  /** The number of `perform` calls in progress. */
   #performing = 0;
 
   /**
@@ -133,7 +133,7 @@ export class DiskDriver {
   }
 }
 
-/** How many bytes a job of the log writes to files that it has; `undefined` when it does more than that, or much. */
+/** Returns the size of a job that is eligible for an inline write, otherwise `undefined`. */
 export function smallWrite({ lane, steps }: DiskJob): number | undefined {
   if (lane !== "log") return undefined;
   let bytes = 0;

@@ -6,13 +6,13 @@ import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 
 /** Options of `FileLogStore`. */
 export interface FileLogStoreOptions {
-  /** Where: a directory of this node alone. Made if missing. */
+  /** A directory exclusive to this node, created if missing. */
   readonly directory: string;
   /** The cluster's name; a directory of another is refused. */
   readonly cluster: string;
   /** The member; a directory of another is refused. */
   readonly nodeId: string;
-  /** Bytes of one file of the log, 4 KiB to 1 GiB. What is compacted is freed file by file. @default {16777216} */
+  /** The segment size, 4 KiB to 1 GiB. Compaction frees whole segments. @default {16777216} */
   readonly segmentBytes?: number;
   /**
    * Bytes of a file that is deleted when the disk is full, so that there is room to stop in order. 0 for none.
@@ -23,14 +23,15 @@ export interface FileLogStoreOptions {
   /** Pause after which the log says on disk that all of it is durable, which lets damage be told from a torn write. @default {1000} */
   readonly idleMs?: number;
   /**
-   * Mean time of a write and sync, in milliseconds, below which small ones are done on the event loop instead of by the thread pool: half
-   * the time and less of the processor for who waits for each command. While one runs, nothing else of the process does; a disk that
-   * stalls therefore stops the process once, for as long as that write takes, before the pool is used again for a while. 0 for never.
+   * The mean sync latency, in milliseconds, below which small writes run on the event loop instead
+   * of the thread pool. This halves latency and saves CPU for sequential commands. Such writes
+   * block the process, so a disk stall blocks it once before the store temporarily returns to the
+   * pool. Zero disables inline writes.
    *
    * @default {1}
    */
   readonly inlineSyncBelowMs?: number;
-  /** Told of each write and sync: how long, and what it made durable. */
+  /** Called after each sync with its duration and the number of batches it made durable. */
   readonly onSync?: (ms: number, batches: number) => void;
   /** Milliseconds of a monotonic clock, by which the disk is measured. @default {performance.now} */
   readonly now?: () => number;

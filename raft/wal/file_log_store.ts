@@ -42,7 +42,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** What exists once the store is open. */
+/** The resources of an open store. */
 interface Running {
   readonly core: WalCore;
   readonly disk: DiskDriver;
@@ -69,7 +69,7 @@ export class FileLogStore implements LogStore {
   #waiterHead = 0;
   #pendingBytes = 0;
   #running: Running | undefined;
-  /** Settles once `open` has, with nothing: what it found is large. */
+  /** Settles with `open`, without retaining its large result. */
   #opening: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #ended: (() => void) | undefined;
@@ -85,7 +85,7 @@ export class FileLogStore implements LogStore {
   #firstIndex: Index = 1;
 
   /**
-   * Touches nothing yet.
+   * Validates the options without performing I/O.
    *
    * @throws {RangeError} An option is out of range.
    */
@@ -233,8 +233,8 @@ export class FileLogStore implements LogStore {
   }
 
   /**
-   * Batches of the same turn of the event loop join: what one read of a socket brought becomes one write. One that is done in line waits
-   * until what was sent before it is on its way, so that the others write at the same time.
+   * Coalesces the batches of one event loop turn. An inline write also waits for earlier messages
+   * to be sent, so that peers write in parallel.
    */
   #flushSoon(core: WalCore): void {
     if (this.#flushing || core.writing) return;

@@ -27,7 +27,7 @@ import { decodeSegmentHeader, parseSegmentName } from "./core/segment.ts";
 import { SPARE_FILE } from "./core/segment_list.ts";
 import type { WalOptions } from "./core/wal_contract.ts";
 
-/** What is deleted when the disk is full. */
+/** A reserve file, deleted to free space when the disk is full. */
 export const RESERVE_FILE = "reserve";
 
 /** A log's directory, and whose it must be. */
@@ -52,15 +52,15 @@ const native: Checksum = typeof zlib.crc32 !== "function" ? ieee : {
   compute: (bytes, start, end, before) => zlib.crc32(bytes.subarray(start, end), before),
 };
 
-/** What was found in a directory. */
+/** The result of opening a log directory. */
 export interface OpenedDirectory {
   /** The log. */
   readonly recovery: WalRecovery;
-  /** How it goes on. */
+  /** Options for further writes. */
   readonly wal: WalOptions;
-  /** Which directory it is, as text. */
+  /** The directory's storage ID. */
   readonly storageId: string;
-  /** Which the other members have. */
+  /** The other members' storage IDs. */
   readonly knownStorages: readonly KnownStorage[];
 }
 
@@ -99,7 +99,7 @@ export async function openLog(
     : 0;
   const found = { files, spareBytes, expected, snapshots };
   const recovery = recoverIn(directory, () => recoverWal(found, wal, [native, castagnoli]));
-  // The identity is written after the first segment: without it, nobody was ever told that the log is open.
+  // The identity is written after the first segment and before `open` returns.
   if (!expected && recovery.state.batchSeq > 1) {
     throw fileDamaged(`${directory}/${IDENTITY_FILE}`, "it is missing");
   }
@@ -130,7 +130,7 @@ export async function openLog(
   return { recovery, wal, storageId: storageIdText(storageId), knownStorages };
 }
 
-/** Damage is told with the directory, which the recovery does not know. */
+/** Adds the directory to the path in corruption errors. */
 function recoverIn<T>(directory: string, recover: () => T): T {
   try {
     return recover();

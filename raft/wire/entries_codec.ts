@@ -57,14 +57,14 @@ export class EntriesEncoder {
     return this.#body;
   }
 
-  /** Lets go of the latest entries. */
+  /** Clears the cache. */
   clear(): void {
     this.#first = this.#last = undefined;
     this.#body = EMPTY_BODY;
   }
 }
 
-/** What decoded entries must keep to. */
+/** Constraints on decoded entries. */
 export interface EntriesBounds {
   /** Index of the entry before the first. */
   readonly prevIndex: Index;
@@ -77,7 +77,7 @@ export interface EntriesBounds {
 }
 
 /**
- * Decodes entries. Their data lies in the memory of `body`.
+ * Decodes entries, whose data are views into `body`.
  *
  * @throws {DecodeError} When they are malformed, or when their indexes or terms cannot be.
  */

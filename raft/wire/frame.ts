@@ -1,5 +1,5 @@
 /**
- * The frames of a stream between two members. Numbers lie lowest byte first.
+ * Stream framing between members. Numbers are little-endian.
  *
  * ```txt
  *  0  u8   magic 0xCE
@@ -61,12 +61,12 @@ export interface Body {
 /** No body. */
 export const EMPTY_BODY: Body = Object.freeze({ bytes: new Uint8Array(0), crc: 0 });
 
-/** Sums up a body. */
+/** Checksums a body. */
 export function bodyOf(bytes: Uint8Array): Body {
   return bytes.length === 0 ? EMPTY_BODY : { bytes, crc: crc32(bytes) };
 }
 
-/** What a header says. */
+/** The fields of a frame header. */
 export interface FrameHead {
   readonly version: number;
   readonly type: number;

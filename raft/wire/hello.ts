@@ -1,5 +1,5 @@
 /**
- * How a stream begins: who speaks to whom, in which cluster, in which versions. The layout of both frames never changes.
+ * The stream handshake: sender, receiver, cluster and versions. Its layout never changes.
  *
  * @module
  */
@@ -21,7 +21,10 @@ import { flagsOf } from "./messages_codec.ts";
 /** The version in the frames of a hello, whatever it offers. */
 const HELLO_VERSION = 1;
 
-/** What a stream carries. `control`: whatever must never wait. `append`: entries and proposals. `snapshot`: one snapshot. */
+/**
+ * A stream's purpose: latency-sensitive `control` messages, `append` for entries and proposals, or
+ * one `snapshot`.
+ */
 export type Lane = "control" | "append" | "snapshot";
 const LANES: readonly Lane[] = ["control", "append", "snapshot"];
 
@@ -29,21 +32,21 @@ const LANES: readonly Lane[] = ["control", "append", "snapshot"];
 export interface Hello {
   /** Oldest and newest wire version that the sender speaks. */
   readonly versions: readonly [min: number, max: number];
-  /** What the stream is for. */
+  /** The stream's purpose. */
   readonly lane: Lane;
   /** The sender's cluster. */
   readonly cluster: string;
   /** The sender. A claim, as far as TLS does not vouch for it. */
   readonly from: NodeId;
-  /** Whom it means to speak to. */
+  /** The intended receiver. */
   readonly to: NodeId;
   /** Where the sender is reached. */
   readonly address: string;
-  /** The sender's storage: an id that was drawn when its directory began. Empty when it does not tell. */
+  /** The sender's storage ID, or empty if it has none. */
   readonly storage: string;
-  /** Checksum of what the sender's log begins with: who founded the group. 0 when it does not know. */
+  /** The checksum of the sender's bootstrap configuration, or 0 if unknown. */
   readonly founding: number;
-  /** Where the latest configuration stands that the sender holds, if it takes itself for a member; otherwise 0. */
+  /** The sender's latest configuration index if it considers itself a member, otherwise 0. */
   readonly memberAsOf: Index;
 }
 
@@ -62,11 +65,11 @@ const CODES: readonly ("" | HelloRefusal)[] = [
   "removed",
 ];
 
-/** The answer to it. */
+/** The handshake response. */
 export type HelloReply =
   /** The stream speaks this version; `storage` is the receiver's. */
   | { readonly ok: true; readonly version: number; readonly storage: string }
-  /** It does not speak at all. */
+  /** The stream is rejected. */
   | { readonly ok: false; readonly reason: HelloRefusal; readonly detail: string };
 
 /** Encodes a hello. */
@@ -129,7 +132,7 @@ export function decodeHelloReply(frame: Frame): HelloReply {
   return { ok: true, version, storage: detail };
 }
 
-/** What the receiver of a hello is. */
+/** The receiver's identity. */
 export interface HelloReceiver {
   readonly cluster: string;
   readonly id: NodeId;

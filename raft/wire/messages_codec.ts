@@ -34,7 +34,7 @@ export interface EncodeOptions {
   readonly entries?: EntriesEncoder;
 }
 
-/** Most head bytes of every message but a snapshot. */
+/** The maximum head size of any message except a snapshot. */
 const HEAD_CAPACITY = FRAME_HEADER_BYTES + 32;
 
 /** Encodes one message. */
@@ -92,7 +92,7 @@ export function encodeMessage(message: Message, options: EncodeOptions = {}): Ou
   return { head, body };
 }
 
-/** What a stream knows of the messages on it. */
+/** The stream's context for decoding. */
 export interface DecodeOptions {
   /** The sender, by the stream's hello. */
   readonly from: NodeId;

@@ -1,6 +1,6 @@
 /**
- * Commands that a member hands on to the leader. The leader answers only when it will not append one: what it appends, the asker sees
- * applied in its own log.
+ * Proposals forwarded to the leader. Only rejections get a response; the sender learns results by
+ * applying the log.
  *
  * @module
  */
@@ -18,10 +18,10 @@ import {
 } from "./frame.ts";
 import { flagsOf, type OutgoingFrame } from "./messages_codec.ts";
 
-/** A command handed on. */
+/** A forwarded command. */
 export interface ForwardedProposal {
   readonly type: "propose";
-  /** A number of the asker's. */
+  /** The sender's request ID. */
   readonly request: number;
   /** The entry's data, as it will stand in the log. */
   readonly data: Uint8Array;
@@ -32,7 +32,7 @@ export interface ForwardedRejection {
   readonly type: "proposeReply";
   readonly request: number;
   readonly reason: RejectReason;
-  /** Who leads, as far as the answerer knows; "" when it does not. */
+  /** The leader, or "" if unknown. */
   readonly leader: string;
 }
 

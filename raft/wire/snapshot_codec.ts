@@ -1,5 +1,5 @@
 /**
- * What passes on the stream of a snapshot.
+ * The snapshot transfer protocol.
  *
  * ```txt
  * sender ── begin ─────► receiver      what it is, how long, its SHA-256
@@ -37,7 +37,7 @@ export interface SnapshotBegin {
   readonly sha256: Uint8Array;
 }
 
-/** What the receiver says. */
+/** A response from the receiver. */
 export type SnapshotReply =
   | { readonly type: "goOn"; readonly offset: number }
   | { readonly type: "installed" }

@@ -119,7 +119,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "read-before-own-commit",
-    what: "A leader serves reads before it has committed an entry of its reign.",
+    what: "A leader serves reads before committing an entry in its term.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/state.ts",
@@ -129,7 +129,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "lease-without-end",
-    what: "A lease lasts as long as the reign, however patient the voters are.",
+    what: "A lease lasts for the whole term, regardless of the election timeout.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/lease.ts",
@@ -165,7 +165,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "config-not-rolled-back",
-    what: "A configuration whose entry is cut off stays in force (thesis §4.1).",
+    what: "A truncated configuration stays active (thesis §4.1).",
     caughtBy: ["snapshot-config", "one-config-at-a-time", "quorums-overlap", ...TWO_LEADERS],
     patches: [{
       file: "core/following.ts",
@@ -208,7 +208,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "duplicate-append-truncates",
-    what: "Every append cuts what follows it, one that came before as well.",
+    what: "Every append truncates later entries, even a duplicate.",
     caughtBy: [...DIVERGENCE],
     patches: [{
       file: "core/following.ts",
@@ -249,7 +249,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "applied-before-durable",
-    what: "Entries are applied before they are on the own disk.",
+    what: "Entries are applied before they are locally durable.",
     caughtBy: ["indices-in-order"],
     patches: [{
       file: "core/applying.ts",
@@ -259,7 +259,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "overwritten-write-acknowledged",
-    what: "A write that was overwritten since still proves what it wrote.",
+    what: "An overwritten write still advances the durable index.",
     caughtBy: ["durable-before-sent", ...DIVERGENCE],
     patches: [{
       file: "core/log.ts",
@@ -319,7 +319,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "payload-unchecked",
-    what: "Recovery does not look at the checksum of what a batch holds.",
+    what: "Recovery ignores the payload checksum.",
     caughtBy: ["rot-refused", "disk-keeps", "starts-again", ...DIVERGENCE],
     patches: [{
       file: "wal/core/batch.ts",
@@ -339,7 +339,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "wiped-member-welcome",
-    what: "Whoever has a member's name is taken for it, with another disk as well.",
+    what: "A member is accepted with a different storage ID.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "driver/member_storages.ts",
@@ -349,8 +349,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "auto-leave-not-retried",
-    what:
-      "A joint phase that ends by itself is ended by the leader that began it, and by no other.",
+    what: "Only the leader that entered a joint configuration leaves it automatically.",
     caughtBy: ["converges"],
     patches: [{
       file: "core/leader/committing.ts",

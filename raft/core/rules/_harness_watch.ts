@@ -57,7 +57,9 @@ export class Watch {
       if (effect.type === "persist") {
         if (effect.truncateFrom !== undefined) {
           this.saw("truncated");
-          if (status.role === "leader") this.#fail("I2", `${id} cut its log while it leads`);
+          if (status.role === "leader") {
+            this.#fail("leader append-only", `${id} cut its log while it leads`);
+          }
         }
         if (effect.resetLog) this.saw("reset by a snapshot");
         const first = effect.entries[0];
@@ -89,14 +91,14 @@ export class Watch {
         this.#leaders.set(status.term, life);
         this.#complete(member);
       } else if (known !== life) {
-        this.#fail("I1", `${known} and ${life} lead term ${status.term}`);
+        this.#fail("election safety", `${known} and ${life} lead term ${status.term}`);
       }
     }
     const { config } = status;
     for (const learner of config.learners) {
-      if (config.voters.includes(learner)) this.#fail("I10", `${learner} is both`);
+      if (config.voters.includes(learner)) this.#fail("disjoint roles", `${learner} is both`);
     }
-    if (disk.hard.term > status.term) this.#fail("I8", `the disk of ${id} is ahead`);
+    if (disk.hard.term > status.term) this.#fail("term order", `the disk of ${id} is ahead`);
   }
 
   /** I3: the same index and term mean the same entry after the same entry. */
@@ -104,12 +106,12 @@ export class Watch {
     let before = prevTerm;
     let at = prevIndex;
     for (const { index, term, kind, data } of entries) {
-      if (index !== ++at) this.#fail("I3", `${index} stands where ${at} should`);
+      if (index !== ++at) this.#fail("log matching", `${index} stands where ${at} should`);
       const what = `${before} ${kind} ${data.join()}`;
       const key = `${index}/${term}`;
       const known = this.#entries.get(key);
       if (known === undefined) this.#entries.set(key, what);
-      else if (known !== what) this.#fail("I3", `${key} is both ${known} and ${what}`);
+      else if (known !== what) this.#fail("log matching", `${key} is both ${known} and ${what}`);
       before = term;
     }
   }
@@ -128,16 +130,22 @@ export class Watch {
       snapshotIndex,
     } = member.core.status;
     const before = this.#before.get(id) ?? { commit: 0, applied: 0, term: 0 };
-    if (commitIndex < before.commit) this.#fail("I6", `${id} uncommits ${before.commit}`);
-    if (appliedIndex < before.applied) this.#fail("I6", `${id} unapplies ${before.applied}`);
-    if (term < before.term) this.#fail("I8", `${id} goes back from term ${before.term}`);
-    if (commitIndex > lastIndex) this.#fail("I6", `${id} commits ${commitIndex} of ${lastIndex}`);
-    if (appliedIndex > commitIndex) this.#fail("I6", `${id} applies what is not committed`);
+    if (commitIndex < before.commit) this.#fail("index order", `${id} uncommits ${before.commit}`);
+    if (appliedIndex < before.applied) {
+      this.#fail("index order", `${id} unapplies ${before.applied}`);
+    }
+    if (term < before.term) this.#fail("term order", `${id} goes back from term ${before.term}`);
+    if (commitIndex > lastIndex) {
+      this.#fail("index order", `${id} commits ${commitIndex} of ${lastIndex}`);
+    }
+    if (appliedIndex > commitIndex) {
+      this.#fail("index order", `${id} applies what is not committed`);
+    }
     // A snapshot may be said to be restored before its write is said to be durable.
     if (appliedIndex > Math.max(durableIndex, snapshotIndex)) {
-      this.#fail("I6", `${id} applies what is not durable`);
+      this.#fail("index order", `${id} applies what is not durable`);
     }
-    if (durableIndex > lastIndex) this.#fail("I6", `${id} is durable beyond its log`);
+    if (durableIndex > lastIndex) this.#fail("index order", `${id} is durable beyond its log`);
     for (let index = before.commit + 1; index <= commitIndex; index++) {
       const at = termIn(written, index);
       if (at === undefined) continue;
@@ -147,7 +155,7 @@ export class Watch {
         if (index > this.maxCommitted) this.maxCommitted = index;
         if (role === "leader" || input.type === "persisted") this.#durable(config, index, at);
       } else if (known !== at) {
-        this.#fail("I5", `${index} is committed in terms ${known} and ${at}`);
+        this.#fail("state machine safety", `${index} is committed in terms ${known} and ${at}`);
       }
     }
     this.#before.set(id, { commit: commitIndex, applied: appliedIndex, term });
@@ -163,7 +171,9 @@ export class Watch {
       const count = half.filter(holds).length;
       if (half.length > 0 && count < (half.length >> 1) + 1 && index >= this.maxCommitted) {
         const enough = this.#cluster.leaders.some((m) => m.core.status.configIndex > index);
-        if (!enough) this.#fail("I9", `${index} is committed on ${count} of ${half.join()}`);
+        if (!enough) {
+          this.#fail("durable quorum", `${index} is committed on ${count} of ${half.join()}`);
+        }
       }
     }
   }
@@ -173,7 +183,10 @@ export class Watch {
     for (const [index, term] of this.#committed) {
       const held = termIn(member.written, index, true);
       if (held !== term) {
-        this.#fail("I4", `${member.id} leads with ${index}/${held}, committed is ${term}`);
+        this.#fail(
+          "leader completeness",
+          `${member.id} leads with ${index}/${held}, committed is ${term}`,
+        );
       }
     }
   }
@@ -182,10 +195,15 @@ export class Watch {
   #apply(member: Member, entries: readonly Entry[]): void {
     let next = (member.applying.at(-1) ?? member.applied.at(-1))?.index ?? 0;
     for (const { index, term } of entries) {
-      if (index !== ++next) this.#fail("I5", `${member.id} applies ${index}, not ${next}`);
+      if (index !== ++next) {
+        this.#fail("state machine safety", `${member.id} applies ${index}, not ${next}`);
+      }
       const known = this.#committed.get(index);
       if (known !== undefined && known !== term) {
-        this.#fail("I5", `${member.id} applies ${index}/${term}, committed is ${known}`);
+        this.#fail(
+          "state machine safety",
+          `${member.id} applies ${index}/${term}, committed is ${known}`,
+        );
       }
       if (termIn(member.disk, index) !== term) {
         this.#fail(

@@ -15,7 +15,7 @@ import type { SnapshotDigest } from "../../log_store.ts";
 import { ieee } from "../../wal/core/checksum.ts";
 import { getU64, hex, setU64 } from "../../wal/core/segment.ts";
 
-/** SHA-256 that grows; `node:crypto` and `@noble/hashes` both fit. */
+/** An incremental SHA-256 from `node:crypto` or `@noble/hashes`. */
 export interface RunningHash {
   /** Takes more bytes. */
   update(bytes: Uint8Array): unknown;
@@ -26,7 +26,7 @@ export interface RunningHash {
 /** Computes CRC-32 of some bytes, going on from another. */
 export type Crc32 = (bytes: Uint8Array, before: number) => number;
 
-/** In plain code. */
+/** CRC-32 in JavaScript. */
 export function plainCrc32(bytes: Uint8Array, before: number): number {
   return ieee.compute(bytes, 0, bytes.length, before);
 }
@@ -39,7 +39,7 @@ export const SNAPSHOT_PREFIX_BYTES = 20;
 export const CHUNK_HEADER_BYTES = 8;
 /** Bytes of the footer. */
 export const FOOTER_BYTES = 48;
-/** Most bytes of a meta. */
+/** The maximum size of the metadata. */
 export const MAX_META_BYTES = 2 ** 20;
 
 const MAGIC = 0x4e53_4b43;
@@ -54,7 +54,7 @@ export function isSnapshotFileName(name: string): boolean {
   return /^[0-9a-f]{16}-[0-9a-f]{16}-[a-z0-9-]{1,64}\.snap$/.test(name);
 }
 
-/** What a file begins with. */
+/** Encodes the file header and metadata. */
 export function encodeSnapshotHead(meta: SnapshotMeta, chunkBytes: number, crc: Crc32): Uint8Array {
   const { index, term, config, configIndex, id } = meta;
   const text = new TextEncoder().encode(JSON.stringify({ index, term, config, configIndex, id }));
@@ -103,7 +103,7 @@ export function decodeSnapshotHead(head: Uint8Array, crc: Crc32): SnapshotMeta |
   }
 }
 
-/** What stands before a chunk's data. */
+/** Encodes a chunk's length and checksum. */
 export function encodeChunkHeader(data: Uint8Array, crc: Crc32): Uint8Array {
   const bytes = new Uint8Array(CHUNK_HEADER_BYTES);
   const view = new DataView(bytes.buffer);
@@ -112,7 +112,7 @@ export function encodeChunkHeader(data: Uint8Array, crc: Crc32): Uint8Array {
   return bytes;
 }
 
-/** What a file ends with. */
+/** Encodes the footer with the snapshot's digest. */
 export function encodeFooter({ sizeBytes, sha256 }: SnapshotDigest, crc: Crc32): Uint8Array {
   const bytes = new Uint8Array(FOOTER_BYTES);
   const view = new DataView(bytes.buffer);

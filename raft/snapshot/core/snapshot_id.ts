@@ -20,7 +20,7 @@ export function compareNewestFirst(a: SnapshotMeta, b: SnapshotMeta): number {
   return b.index - a.index || b.term - a.term || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
 }
 
-/** What must be equal for a broken-off transfer to go on: its bytes are one sender's. */
+/** Returns the key that must match to resume a transfer, since the bytes vary by sender. */
 export function originKey(meta: SnapshotMeta, origin: SnapshotOrigin): string {
   return JSON.stringify([origin.leader, origin.term, meta.id, meta.index, meta.term]);
 }

@@ -11,9 +11,9 @@
  * 40 records, zeros up to a multiple of 8
  * ```
  *
- * Why the two checksums: recovery steps over a damaged payload and looks at what follows. Why the salt and the chain: what is left of
- * another store, or of an earlier life of a recycled file, is never taken for a batch. Why `durableSeq`: a batch that a later one calls
- * durable was not torn by a crash, it was damaged.
+ * Separate checksums let recovery skip a corrupt payload and inspect later batches. The salt and
+ * chain reject leftovers from another store or a recycled segment. `durableSeq` distinguishes
+ * corruption from torn writes: a batch that a later one reports as durable cannot be torn.
  *
  * @module
  */
@@ -33,13 +33,13 @@ import { getU64, setU64 } from "./segment.ts";
 /** Bytes of a batch's header. */
 export const BATCH_HEADER_BYTES = 40;
 
-/** Most bytes of a batch's payload. */
+/** The maximum payload size of a batch. */
 export const MAX_BATCH_BYTES = 64 * 2 ** 20;
 
-/** Most records of a batch. */
+/** The maximum number of records in a batch. */
 export const MAX_BATCH_RECORDS = 0xffff;
 
-/** The batch that a segment begins with: what the segments before it said and may not be lost with them. */
+/** Flags a segment's first batch, which repeats the state that must outlive earlier segments. */
 export const RESTATED = 1;
 
 /** Bytes of a batch that holds one seal. */
@@ -47,7 +47,7 @@ export const SEAL_BYTES: number = BATCH_HEADER_BYTES + 16;
 
 const MAGIC = 0x5442_4b43;
 
-/** What ties a batch to its place. */
+/** A batch's position in the chain. */
 export interface BatchPlace {
   /** {@link RESTATED}, or 0. */
   readonly flags: number;
@@ -61,7 +61,7 @@ export interface BatchPlace {
 
 /** The header of a batch. */
 export interface BatchHeader extends BatchPlace {
-  /** How many records follow. */
+  /** The number of records. */
   readonly records: number;
   /** Their bytes, without padding. */
   readonly payloadBytes: number;
@@ -77,7 +77,7 @@ export function batchBytes(payloadBytes: number): number {
 }
 
 /**
- * Most bytes that an effect takes.
+ * Returns an upper bound on an effect's encoded size.
  *
  * @throws {RangeError} It is larger than a batch may be.
  */
@@ -131,7 +131,7 @@ export class BatchBuffer {
   /**
    * @param checksum The segment's.
    * @param salt That of {@link saltOf}.
-   * @param sizeBytes How large it begins.
+   * @param sizeBytes The initial capacity.
    */
   constructor(checksum: Checksum, salt: number, sizeBytes = 4096) {
     this.#checksum = checksum;
@@ -140,7 +140,7 @@ export class BatchBuffer {
     this.view = new DataView(this.bytes.buffer);
   }
 
-  /** Forgets all, and the memory too when it is much. */
+  /** Empties the buffer, and shrinks it if it is large. */
   clear(): void {
     this.length = 0;
     if (this.bytes.length <= 4 * 2 ** 20) return;
@@ -190,7 +190,7 @@ export class BatchBuffer {
   }
 }
 
-/** What the checksums of headers begin with, so that batches of other stores do not verify. */
+/** Returns the seed of header checksums, so that other stores' batches fail verification. */
 export function saltOf(storageId: Uint8Array, checksum: Checksum): number {
   return checksum.compute(storageId, 0, storageId.length, 0);
 }

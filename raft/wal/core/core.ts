@@ -1,9 +1,9 @@
 /**
- * The log on disk as a state machine: batches in, writes out, one at a time.
+ * The write-ahead log as a state machine that turns batches into disk writes, one at a time.
  *
- * What is appended while a write is under way is staged, in one buffer, and becomes the next write with one sync: group commit without
- * any timer. A segment that is full is sealed; the next one is on disk, under its name, before the seal is, so a seal without a successor
- * is a lost file.
+ * Appends during a write are staged in one buffer and share the next sync: group commit without a
+ * timer. A full segment is sealed only after its successor is durable under its final name, so a
+ * seal without a successor proves a lost file.
  *
  * @module
  */
@@ -32,7 +32,7 @@ interface Part {
   end: number;
 }
 
-/** What is to be written at once. */
+/** The contents of one group commit. */
 interface Staged {
   readonly buffer: BatchBuffer;
   readonly parts: Part[];
@@ -42,7 +42,7 @@ interface Staged {
   readonly heads: Uint8Array[];
   /** Whether anything asks for durability. */
   sync: boolean;
-  /** The last token to answer; `undefined` when nobody waits. */
+  /** The last token to acknowledge, if any. */
   token: number | undefined;
 }
 
@@ -75,7 +75,7 @@ export class WalCore {
   #poison: { error: unknown } | undefined;
 
   /**
-   * @param state What recovery found, durable as it is.
+   * @param state The recovered state, which must be durable.
    * @param options The same as recovery's.
    */
   constructor(state: WalState, options: WalOptions) {
@@ -109,7 +109,7 @@ export class WalCore {
     return this.#staged.buffer.length;
   }
 
-  /** Whether a write is under way. */
+  /** Whether a write is in flight. */
   get writing(): boolean {
     return this.#writing !== undefined;
   }
@@ -179,7 +179,7 @@ export class WalCore {
     active.entries += entries.length;
   }
 
-  /** Goes on to a new segment when this one has no room; room for its seal is always left. */
+  /** Rolls to a new segment if needed, always leaving space for the seal. */
   #makeRoom(bytes: number): void {
     const active = this.#segments.at(-1)!;
     if (this.#tail + bytes + SEAL_BYTES <= active.capacity || this.#tail === active.start) return;
@@ -229,7 +229,7 @@ export class WalCore {
       staged.token = undefined;
       return;
     }
-    // A new segment wants the spare, which may be in the making.
+    // A new segment needs the spare, which a background job may be creating.
     if (staged.births.length > 0 && this.#background !== undefined) return;
     const steps: DiskStep[] = [];
     staged.births.forEach((segment, i) => {
@@ -289,7 +289,7 @@ export class WalCore {
       this.#background = undefined;
       const isFirst = !this.#spareFailed;
       this.#spareFailed = true;
-      // What there is of it fills the disk, and the snapshot after which segments can go needs room.
+      // Delete the partial spare, leaving space for the snapshot that allows compaction.
       const step = { type: "remove", file: SPARE_TEMPORARY_FILE } as const;
       if (isFirst) this.#beginBackground([step], effects, () => {});
       this.#flush(effects);
@@ -306,7 +306,7 @@ export class WalCore {
     if (this.#writing !== undefined || this.#staged.parts.length > 0 || this.#claimed) return;
     const { capacity } = this.#segments.at(-1)!;
     if (this.#tail + BATCH_HEADER_BYTES + SEAL_BYTES > capacity) return;
-    // One sync for what was written without; then the empty batch may call it durable.
+    // Sync any unsynced writes first. Only then may an empty batch report them as durable.
     this.#claimed = this.#durableSeq === this.#batchSeq;
     this.#write(0, [], [], []);
     this.#staged.sync = true;
@@ -319,7 +319,7 @@ export class WalCore {
     this.#finish(effects);
   }
 
-  /** Seals once all else is written; says so once nothing is under way. */
+  /** Writes the seal after all other writes, and emits `closed` once idle. */
   #finish(effects: WalEffect[]): void {
     if (this.#closing === "" || this.#closing === "closed") return;
     if (this.#poison === undefined) {
@@ -339,7 +339,7 @@ export class WalCore {
     effects.push({ type: "closed" });
   }
 
-  /** Work that nobody waits for: drops one dead segment, or makes a spare. */
+  /** Starts a background job that drops one obsolete segment or preallocates a spare. */
   #tidy(effects: WalEffect[]): void {
     if (this.#poison !== undefined || this.#background !== undefined || this.#closing !== "") {
       return;

@@ -1,7 +1,7 @@
 import { encodeHex } from "@std/encoding";
 import { ForeignStorageError } from "../../storage_error.ts";
 
-/** Whose log a directory holds. Written once, never changed. */
+/** The immutable identity of a log directory. */
 export interface StorageIdentity {
   /** The format of the directory. */
   readonly version: number;

@@ -1,7 +1,7 @@
 import type { Persist } from "../../log_store.ts";
 import type { Entry, HardState, Index, SnapshotMeta, Term } from "../../core/entry.ts";
 
-/** What the log says of a snapshot that is durable in the snapshot store. */
+/** The log's reference to a durable snapshot. */
 export type SnapshotMark = Omit<SnapshotMeta, "config">;
 
 /** A fresh node's hard state. */
@@ -11,9 +11,8 @@ export const initialHardState: HardState = { term: 0, votedFor: undefined, commi
 const MARKS = 4;
 
 /**
- * What a log means once some batches were read. Entries stand one behind the other; only a cut makes room for another one in the same place.
- *
- * The memory store keeps one; recovery replays into one; tests compare with one.
+ * The logical contents of a log. Entries are contiguous and can be replaced only after truncation.
+ * Used by the memory store, by recovery and as the model in tests.
  */
 export class LogImage {
   /** Contiguous, from {@link LogImage.firstIndex}. */
@@ -39,7 +38,7 @@ export class LogImage {
     });
   }
 
-  /** Where the first entry stands, or would. */
+  /** The index of the first entry, or of the next one if the log is empty. */
   get firstIndex(): Index {
     return this.#firstIndex;
   }
@@ -68,7 +67,10 @@ export class LogImage {
     return true;
   }
 
-  /** Names a snapshot. One that lies beyond the log, or contradicts it, begins the log anew after itself; so does one with `reset`. */
+  /**
+   * Records a snapshot. Resets the log if `reset` is set, or the snapshot is beyond the log or
+   * conflicts with it.
+   */
   mark(mark: SnapshotMark, reset = false): void {
     const term = this.termAt(mark.index);
     if (

@@ -13,11 +13,9 @@ import type { WalOptions } from "./wal_contract.ts";
 
 /** One segment that is being read. */
 export interface OpenSegment {
-  /** Its file. */
+  /** The file name. */
   readonly name: string;
-  /** How it begins. */
   readonly header: SegmentHeader;
-  /** Its batches. */
   readonly reader: BatchReader;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What a batch holds, one after the other.
+ * The encoding of the records in a batch.
  *
  * ```txt
  * 1 entry      u8 1  u8 kind    u16 0  u32 length  u64 index  u64 term    data
@@ -15,14 +15,14 @@ import type { Entry, EntryKind, HardState, Index } from "../../core/entry.ts";
 import type { SnapshotMark } from "./log_image.ts";
 import { getU64, setU64 } from "./segment.ts";
 
-/** What stands in a batch. */
+/** A record in a batch. */
 export type WalRecord =
   | { readonly type: "entry"; readonly entry: Entry }
   | { readonly type: "hardState"; readonly hardState: HardState }
   /** Drops the log at and after `fromIndex`; all of it when 0, the mark after it says where the next begins. */
   | { readonly type: "truncate"; readonly fromIndex: Index }
   | { readonly type: "mark"; readonly mark: SnapshotMark }
-  /** Nothing follows: in this segment (`segment`), or in this life of the store (`clean`). */
+  /** Marks the end of a segment (`segment`) or a clean shutdown (`clean`). */
   | { readonly type: "seal"; readonly kind: "clean" | "segment"; readonly entries: number };
 
 const ENTRY = 1, HARD_STATE = 2, TRUNCATE = 3, MARK = 4, SEAL = 5;

@@ -1,17 +1,17 @@
 /**
- * What a log's files say, and what to do about an unfinished write.
+ * Replays the write-ahead log and repairs torn writes.
  *
- * A crash tears only what was never acknowledged; anything else that does not verify was damaged, and the node must not start. How the two
- * are told apart:
+ * A crash tears only unacknowledged writes. Any other verification failure is corruption, and the
+ * node must not start. An invalid batch is classified as follows:
  *
- * 1. A batch that fails before the last segment in use was made durable before that segment's first batch: damaged.
- * 2. A later header calls the failed batch durable: damaged.
- * 3. Later headers exist and none does: they were under way together with it, and none was acknowledged: torn.
- * 4. Nothing verifies after it: torn.
- * 5. The rest contradicts itself (a file is missing or short, the commit index or a snapshot lies beyond the log): damaged.
+ * 1. It precedes the last segment in use, so it was durable: corrupt.
+ * 2. A later header reports it as durable: corrupt.
+ * 3. Later headers exist but none does, so all were in flight and unacknowledged: torn.
+ * 4. Nothing valid follows it: torn.
+ * 5. A file is missing or short, or the commit index or a snapshot is beyond the log: corrupt.
  *
- * What this cannot see: damage to the very last batch, when nothing was written after it. The `idle` batch and the clean seal make that
- * window small.
+ * Corruption of the final batch is indistinguishable from a torn write. The `idle` batch and the
+ * clean seal keep that window small.
  *
  * @module
  */
@@ -28,7 +28,7 @@ import { SPARE_TEMPORARY_FILE, type WalSegment } from "./segment_list.ts";
 import type { DiskStep } from "./step.ts";
 import type { WalOptions, WalState } from "./wal_contract.ts";
 
-/** What recovery looks at. */
+/** The input of recovery. */
 export interface WalFiles {
   /** Files of the directory, by name. Only those of the log are looked at. */
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -36,17 +36,17 @@ export interface WalFiles {
   readonly spareBytes: number;
   /** Whether there must be a log: the store was opened before. */
   readonly expected: boolean;
-  /** What the snapshot store verified. */
+  /** The verified snapshots. */
   readonly snapshots: readonly SnapshotMeta[];
 }
 
-/** What recovery found. */
+/** The result of recovery. */
 export interface WalRecovery {
   /** For the core of Raft. */
   readonly opened: RecoveredLog;
   /** For the log's core. */
   readonly state: WalState;
-  /** To be performed, all of it, before anything else: nothing of `opened` is durable before. */
+  /** Steps that must complete first. Until then, `opened` is not durable. */
   readonly repair: readonly DiskStep[];
   /** Set when the log does not name the recovered snapshot yet: append its mark before anything else. */
   readonly unmarked: SnapshotMeta | undefined;
@@ -77,7 +77,7 @@ export function recoverWal(
   return new Replay(input, options, checksums, names).recovery();
 }
 
-/** A log that begins. */
+/** Initializes an empty log. */
 function firstSegment({ spareBytes }: WalFiles, options: WalOptions): WalRecovery {
   const birth = {
     seq: 1,
@@ -188,7 +188,7 @@ class Replay {
     const marked = snapshot === undefined || marks.some(({ id }) => id === snapshot.id);
     const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
     const before = last > 0 ? [this.#segments[last - 1]!.name] : [];
-    // A process that died has left what it wrote in memory: only a sync makes it durable.
+    // A crashed process's writes may be only in the page cache.
     const syncs = [...before, name].map((file): DiskStep => ({ type: "sync", file }));
     const rewrites = this.#rewrites(last, tail);
     return {
@@ -215,8 +215,8 @@ class Replay {
   }
 
   /**
-   * What may be in memory and not on disk. After a sync that failed, the pages count as clean: only writing them again makes the next sync
-   * write them.
+   * Rewrites batches that may be only in the page cache. A failed sync marks pages clean, so they
+   * must be dirtied again.
    */
   #rewrites(last: number, tail: number): DiskStep[] {
     const steps: DiskStep[] = [];

@@ -1,5 +1,5 @@
 /**
- * How a segment begins, and what its file is called.
+ * Segment headers and file names.
  *
  * ```txt
  *  0 u32 magic "CKWL"   4 u16 version      6 u16 checksum id
@@ -8,7 +8,7 @@
  * 56 u32 flags         60 u32 CRC of bytes 0 to 59
  * ```
  *
- * All numbers are little-endian. These 64 bytes stay as they are in every later version: whoever finds a later one can say so.
+ * Numbers are little-endian. The 64-byte layout is fixed, so readers can detect newer versions.
  *
  * @module
  */

@@ -5,7 +5,7 @@ import { encodeSegmentHeader, segmentName, WAL_VERSION } from "./segment.ts";
 import type { WalSegment } from "./segment_list.ts";
 import type { WalOptions } from "./wal_contract.ts";
 
-/** What a segment begins with. */
+/** The initial state of a segment. */
 export interface SegmentBirth {
   readonly seq: number;
   readonly firstIndex: Index;

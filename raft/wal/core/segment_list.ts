@@ -12,14 +12,14 @@ export interface WalSegment {
   readonly start: number;
   /** The highest index among its entries, overwritten ones included; 0 when it has none. */
   readonly maxIndex: Index;
-  /** How many entries it has, overwritten ones included. */
+  /** The number of entries, including overwritten ones. */
   readonly entries: number;
 }
 
 /** A file of a segment's size, ready to become the next. */
 export const SPARE_FILE = "spare.log";
 
-/** The same in the making. */
+/** The spare's name during preallocation. */
 export const SPARE_TEMPORARY_FILE = "spare.tmp";
 
 /**

@@ -1,12 +1,12 @@
 /**
- * What the log asks of a disk, as data: a driver performs it with files, a simulator with a disk of its own.
+ * Disk operations as data, performed by the file driver or the simulator.
  *
  * Files are named within the store's one directory.
  *
  * @module
  */
 
-/** One act on files. */
+/** One file operation. */
 export type DiskStep =
   /** Puts bytes into a file, which grows as needed. The bytes are the log's again once the job is done. */
   | {
@@ -30,7 +30,10 @@ export type DiskStep =
 export interface DiskJob {
   /** To be named when it is done, or has failed. */
   readonly operation: number;
-  /** `log`: somebody waits. `background`: nobody does; it may take long, beside a `log` job. At most one of each at a time. */
+  /**
+   * Callers wait for `log` jobs. Slower `background` jobs run alongside. Each lane runs one job at
+   * a time.
+   */
   readonly lane: "log" | "background";
   /** In order. */
   readonly steps: readonly DiskStep[];

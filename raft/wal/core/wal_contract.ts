@@ -1,5 +1,5 @@
 /**
- * What goes into the log's state machine, and what comes out.
+ * The inputs and effects of the write-ahead log's state machine.
  *
  * @module
  */
@@ -10,11 +10,11 @@ import type { SnapshotMark } from "./log_image.ts";
 import type { WalSegment } from "./segment_list.ts";
 import type { DiskJob } from "./step.ts";
 
-/** What the log is told. */
+/** An input to the log. */
 export type WalInput =
   /** Stage one effect, under its token. Followed by `flush` when the caller has no more at hand. */
   | { readonly type: "append"; readonly effect: Persist }
-  /** Write what is staged, unless a write is under way: its end does the same. */
+  /** Writes staged batches. If a write is in flight, its completion does so. */
   | { readonly type: "flush" }
   /** A job is done. */
   | { readonly type: "done"; readonly operation: number }
@@ -27,7 +27,7 @@ export type WalInput =
   /** Seal, and end. */
   | { readonly type: "close" };
 
-/** What the log asks for, in this order. */
+/** An action that the driver must perform, in order. */
 export type WalEffect =
   /** Perform, and answer with `done` or `failed`. */
   | { readonly type: "job"; readonly job: DiskJob }
@@ -38,7 +38,7 @@ export type WalEffect =
   /** All is written and sealed. */
   | { readonly type: "closed" };
 
-/** Where a log stands: what recovery hands over. */
+/** The log's state after recovery. */
 export interface WalState {
   /** Oldest first; batches go to the last. */
   readonly segments: readonly WalSegment[];
@@ -64,6 +64,6 @@ export interface WalOptions {
   readonly storageId: Uint8Array;
   /** Bytes of a segment; a larger batch makes its segment larger. */
   readonly segmentBytes: number;
-  /** What new segments are written with. */
+  /** The checksum for new segments. */
   readonly checksum: Checksum;
 }
