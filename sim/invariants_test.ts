@@ -84,7 +84,7 @@ describe("invariants on broken traces", () => {
   const [a, b] = [fakeLife({ name: "a" }), fakeLife({ name: "b", slot: 1 })];
   const lost = { before: list(peer("a"), peer("b")), peers: list(peer("a")) };
 
-  it("no-blameless-death: a node is lost that nothing can explain", () => {
+  it("no-blameless-death: detects the removal of a healthy node", () => {
     breaks("no-blameless-death", () => {
       made(noBlamelessDeath, fakeFacts([a, b])).viewed(a, lost);
     });
@@ -113,7 +113,7 @@ describe("invariants on broken traces", () => {
     made(noBlamelessDeath, fakeFacts([a, b], { excusedAt: 1e12 - 60e6 })).viewed(a, lost);
   });
 
-  it("incarnations-grow: another one raises it, or the node itself lowers it", () => {
+  it("incarnations-grow: detects an increase by a peer or a decrease by the node", () => {
     const watcher = made(incarnationsGrow, fakeFacts([a, b]));
     watcher.sent(packet(b, alive("b", 1, 1)));
     watcher.sent(packet(b, alive("b", 1, 3)));
@@ -139,7 +139,7 @@ describe("invariants on broken traces", () => {
     }
   });
 
-  it("no-return: a life that is over is believed alive again", () => {
+  it("no-return: detects the revival of an ended process", () => {
     const over = fakeLife({ name: "b", slot: 1, phase: "ended", endedAt: 0 });
     const dead: PacketMessage = { type: "dead", node: "b", incarnation: 1, from: "b" };
     const watcher = made(noReturn, fakeFacts([a, over]));
@@ -154,7 +154,7 @@ describe("invariants on broken traces", () => {
     living.sent(packet(a, alive("b", 1, 1)));
   });
 
-  it("no-return: a record comes back before it was collected, or unheard", () => {
+  it("no-return: detects a revival before collection or without direct contact", () => {
     const viewer = fakeLife({ name: "a" });
     const dead: PacketMessage = { type: "dead", node: "b", incarnation: 1, from: "c" };
     const watcher = made(noReturn, fakeFacts([viewer, b]));
@@ -192,7 +192,7 @@ describe("invariants on broken traces", () => {
     breaks("no-return", () => returned(29_999)(2));
   });
 
-  it("suspected-first: a death at an incarnation at which nobody was suspected", () => {
+  it("suspected-first: detects a death without a suspicion at that incarnation", () => {
     const watcher = made(suspectedFirst, fakeFacts([a, b]));
     const dead: PacketMessage = { type: "dead", node: "b", incarnation: 2, from: "a" };
     watcher.sent(packet(a, { type: "suspect", node: "b", incarnation: 1, from: "a" }));
@@ -213,7 +213,7 @@ describe("invariants on broken traces", () => {
     });
   });
 
-  it("observer-latest: an observer was told of another list last", () => {
+  it("observer-latest: detects a stale last notification", () => {
     const peers = list(peer("a"));
     const watcher = made(observerLatest, fakeFacts([a]));
     watcher.viewed(fakeLife({ name: "a", peers, observed: peers }), { before: [], peers });
@@ -237,7 +237,7 @@ describe("invariants on broken traces", () => {
     ) breaks("view-well-formed", () => watcher.viewed(a, { before: [], peers }));
   });
 
-  it("view-well-formed: what follows on a list that was well formed", () => {
+  it("view-well-formed: checks changes to a well-formed view", () => {
     const [b, self, c, d] = [peer("0"), peer("a", { self: true }), peer("c"), peer("d")];
     const before = list(b, self, c);
     const after = (peers: readonly Peer[], meanwhile: Partial<FakeLife> = {}): void => {

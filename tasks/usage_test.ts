@@ -25,7 +25,7 @@ describe("--help", () => {
   for (const [task, command] of Object.entries(tasks)) {
     const [, file] = /^deno run -A ([^ ]+)/.exec(command) ?? [];
     if (file === undefined || task.startsWith("test:")) continue;
-    it(`deno task ${task} tells how it is called`, () => {
+    it(`deno task ${task} prints its usage`, () => {
       const source = readFileSync(new URL(file, root), "utf8");
       assert(descriptionOf(source).includes(`deno task ${task}`), descriptionOf(source));
       assert(/help\(import\.meta\.url\)|flags\.help/.test(source), "it does not ask for --help");

@@ -28,13 +28,13 @@ describe("draw()", () => {
 });
 
 describe("play()", () => {
-  it("is a function of the plan", { timeout: 300_000 }, () => {
+  it("gives the same outcome for the same plan", { timeout: 300_000 }, () => {
     const plan = draw(swim, { seed: 12 });
     const [first, second] = [play(swim, plan), play(swim, plan)];
     assertEquals([first.traceHash, first.step], [second.traceHash, second.step]);
   });
 
-  it("watching does not change what happens", { timeout: 300_000 }, () => {
+  it("gives the same trace with and without watchers", { timeout: 300_000 }, () => {
     const plan = draw(swim, { seed: 13 });
     assertEquals(play(swim, plan).traceHash, play(swim, plan, { checked: false }).traceHash);
   });
@@ -54,7 +54,7 @@ describe("campaign()", () => {
   });
 
   for (const { name, fixed, plan } of regression) {
-    it(`what was found once stays fixed: ${name}`, {
+    it(`passes the regression case: ${name}`, {
       skip: fixed ? false : "open",
       timeout: 300_000,
     }, () => {
@@ -65,7 +65,7 @@ describe("campaign()", () => {
 });
 
 describe("joined()", () => {
-  it("two halves are the whole", { timeout: 300_000 }, () => {
+  it("merges two halves into the result of the whole campaign", { timeout: 300_000 }, () => {
     const plans = (from: number, count: number) => drawn(swim, { from, count, nodes: 3 });
     const options = { protocol: swim, twiceEvery: 0 };
     const whole = campaign({ ...options, plans: plans(1, 4) });
@@ -89,7 +89,7 @@ describe("joined()", () => {
 describe("patched()", () => {
   const patch = { file: "f.ts", search: "abc", replace: "x" };
 
-  it("replaces what occurs once", () => assertEquals(patched("1abc2", patch), "1x2"));
+  it("replaces a unique match", () => assertEquals(patched("1abc2", patch), "1x2"));
 
   it("fails where the text is missing or ambiguous", () => {
     assertThrows(() => patched("1ab2", patch), RangeError, "f.ts");
@@ -100,7 +100,7 @@ describe("patched()", () => {
 const QUICK = ["suspicion-never-refuted", "label-unchecked", "incarnation-raised-by-others"];
 
 describe("planted bugs", needs("read", "write"), () => {
-  it("fit the sources, each with a name of its own", async () => {
+  it("apply to the source and have unique names", async () => {
     const root = new URL("../../gossip/", import.meta.url);
     for (const { patches, caughtBy } of swimBugs) {
       assert(patches.length > 0 && caughtBy.length > 0);

@@ -4,7 +4,7 @@ import { swim } from "../../gossip/swim/swim.ts";
 import { churn } from "./churn.ts";
 
 describe("churn()", () => {
-  it("600 names through 8 nodes leave nothing behind", { timeout: 300_000 }, () => {
+  it("keeps state bounded as 600 names cycle through 8 nodes", { timeout: 300_000 }, () => {
     const { records } = churn({
       seed: 1,
       strategy: swim("fast"),

@@ -42,7 +42,7 @@ describe("the trace of a seed", needs("read", "run", "env"), () => {
   const versions = { node: /v(2[2-9]|[3-9]\d)\./, bun: /^1\./, deno: /deno 2/ };
   const flags = { node: [], bun: [], deno: ["run", "--no-lock"] } as const;
 
-  it("is the same in every runtime that is there, and when run twice", { timeout: 900_000 }, () => {
+  it("is identical across available runtimes and repeated runs", { timeout: 900_000 }, () => {
     const own = traces();
     const seen: string[] = [];
     // Without `node_modules` (a fresh clone, before any task of the others) Bun and Node cannot run the program at all.

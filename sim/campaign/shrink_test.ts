@@ -37,7 +37,7 @@ describe("shrink()", () => {
     assertEquals(small.outcome.violation?.invariant, "x");
   });
 
-  it("does not take another failure for the same, and keeps to its budget", () => {
+  it("ignores unrelated failures and stays within its budget", () => {
     let runs = 0;
     const play = ({ actions }: Plan): Outcome => {
       runs++;

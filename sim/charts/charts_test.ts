@@ -58,7 +58,7 @@ describe("svgOf()", () => {
     }
   });
 
-  it("short() and escaped() are fit to be read", () => {
+  it("short() abbreviates numbers and escaped() escapes markup", () => {
     assertEquals([short(0.12345), short(1234.5), short(123_456)], ["0.123", "1230", "123k"]);
     assertEquals(escaped('<a> & "b"'), "&lt;a&gt; &amp; &quot;b&quot;");
   });

@@ -24,7 +24,7 @@ describe("SimDisk", () => {
     assertEquals([...disk.read("a")!.subarray(9, 11)], [1, 0]);
   });
 
-  it("loses names that the directory's sync has not promised, and keeps the content they had", () => {
+  it("reverts unsynced directory changes and keeps the previous contents", () => {
     const disk = diskWithFile();
     disk.perform({ type: "rename", from: "a", to: "b" });
     disk.perform({ type: "create", file: "c", sizeBytes: 1 });
@@ -35,7 +35,7 @@ describe("SimDisk", () => {
     assertEquals(other.names, ["b", "c"]);
   });
 
-  it("writes only what is dirty: what a failed sync lost stays lost", () => {
+  it("does not rewrite data lost by a failed sync", () => {
     const disk = diskWithFile();
     for (let sector = 0; sector < 4; sector++) {
       disk.perform({ type: "write", file: "a", offset: sector * SECTOR_BYTES, bytes: bytes(8, 9) });
@@ -50,7 +50,7 @@ describe("SimDisk", () => {
     assertEquals(kept.every((value) => value === 9), false);
   });
 
-  it("never harms what was synced, whatever is drawn", () => {
+  it("preserves synced data under random crashes", () => {
     for (let seed = 1; seed <= 200; seed++) {
       const disk = diskWithFile();
       disk.perform({ type: "write", file: "a", offset: 0, bytes: bytes(700, 5) });
@@ -62,7 +62,7 @@ describe("SimDisk", () => {
     }
   });
 
-  it("is full when it is full, after a short write", () => {
+  it("reports a full disk after a short write", () => {
     const disk = diskWithFile();
     disk.capacityBytes = 4 * SECTOR_BYTES + 3;
     const write = () =>

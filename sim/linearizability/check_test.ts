@@ -184,7 +184,7 @@ describe("checkLinearizable()", () => {
     );
   });
 
-  it("is unknown, not fine, when the steps run out; a violation elsewhere counts more", () => {
+  it("reports unknown at the step limit, unless another key has a violation", () => {
     const rows = known.find(([name]) => name.startsWith("readers that disagree"))![2];
     const operations = operationsOf(history(rows));
     const result = checkLinearizable(operations, { maxSteps: 1 });
@@ -195,7 +195,7 @@ describe("checkLinearizable()", () => {
     assertEquals([verdict, exhausted], [no, ["x"]]);
   });
 
-  it("says which promise stale reads break", () => {
+  it("names the guarantee that stale reads violate", () => {
     const rows = known.find(([name]) => name === "stale reads go back")![2];
     const [violation] = checkLinearizable(operationsOf(history(rows))).violations;
     assertEquals([violation!.promise, violation!.offending.invokedAt], ["monotonic-prefix", 6]);
@@ -292,7 +292,7 @@ describe("mutated histories", () => {
 });
 
 describe("explain()", () => {
-  it("shows only what cannot be explained", () => {
+  it("reports only non-linearizable counterexamples", () => {
     const kinds: readonly OperationKind[] = ["read", "write", "cas", "append", "staleRead"];
     let [shrunk, windows] = [0, 0];
     fc.assert(

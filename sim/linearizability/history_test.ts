@@ -46,7 +46,7 @@ describe("operationsOf()", () => {
 });
 
 describe("inOrder()", () => {
-  it("puts invocations first at one time", () => {
+  it("orders invocations before responses with the same timestamp", () => {
     const one: HistoryEvent[] = [
       { ...write, process: 0, type: "invoke", time: 1 },
       { ...write, process: 0, type: "ok", time: 2 },
@@ -89,7 +89,7 @@ describe("parseHistory()", () => {
     );
   });
 
-  it("calls a cas that replaced nothing failed, as others do, and knows its answer all the same", () => {
+  it("formats an unsuccessful cas as fail and preserves its result", () => {
     const recorder = new Recorder();
     recorder.invoke("a", "cas", "x", [1, 2], 0).ok(1, false);
     recorder.invoke("a", "cas", "x", [null, 2], 2).ok(3, true);

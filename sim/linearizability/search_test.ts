@@ -79,7 +79,7 @@ describe("searchKey()", () => {
     });
   }
 
-  it("needs fewer steps with memory", () => {
+  it("needs fewer steps with memoization", () => {
     // Ten concurrent writes of three values, and a read of a fourth.
     const write = (process: number): Operation => ({
       id: process,
@@ -122,7 +122,7 @@ describe("searchKey()", () => {
     assertEquals([half.verdict, half.order], ["unknown", []]);
   });
 
-  it("tells more than 32 operations under way apart", () => {
+  it("distinguishes more than 32 concurrent operations", () => {
     for (let seed = 1; seed <= 10; seed++) {
       const { events } = atomicHistory(new Streams(seed).named("wide"), {
         clients: 70,

@@ -6,7 +6,7 @@ import { clogging } from "../faults/clogging.ts";
 const COUNT = 1000;
 
 describe("Network in fair weather", () => {
-  it("send() delivers everything once, within the latency, to whoever listens there", () => {
+  it("send() delivers each packet once, within the latency bounds", () => {
     const { simulation, got, send, network } = link(1);
     for (let i = 0; i < COUNT; i++) send(i & 255);
     simulation.run(1e9);
@@ -17,7 +17,7 @@ describe("Network in fair weather", () => {
     assertEquals(got.length, COUNT);
   });
 
-  it("an address that is used again gets what was sent to the one before", () => {
+  it("delivers in-flight packets to the new listener at a reused address", () => {
     const { simulation, network, got, send } = link(1);
     send(1);
     let heir = 0;
@@ -28,7 +28,7 @@ describe("Network in fair weather", () => {
 });
 
 describe("Network in bad weather", () => {
-  it("loses the share that it should", () => {
+  it("drops the configured fraction of packets", () => {
     const { simulation, got, send } = link(2, { loss: 0.3 });
     for (let i = 0; i < COUNT; i++) send(1);
     simulation.run(1e9);
@@ -47,7 +47,7 @@ describe("Network in bad weather", () => {
     assert(got.some(({ packet }, i) => i > 0 && packet.bytes[0]! < got[i - 1]!.packet.bytes[0]!));
   });
 
-  it("repeats packets much later, and excuses everybody until then", () => {
+  it("redelivers packets late and marks all slots as affected until then", () => {
     const { simulation, network, got, send } = link(4, { echoes: 1, echoUs: () => 60_000_000 });
     send(9);
     simulation.run(1e9);
@@ -69,7 +69,7 @@ describe("Network in bad weather", () => {
     }
   });
 
-  it("cuts one way alone, for as long as it lasts", () => {
+  it("blocks only one direction during a one-way partition", () => {
     const { simulation, network, got, send } = link(6);
     const end = network.skies.begin({ cut: true, covers: (from, to) => from === 0 && to === 1 });
     assert(network.skies.cut(0, 1) && !network.skies.cut(1, 0) && network.skies.parted);
@@ -106,7 +106,7 @@ describe("Network in bad weather", () => {
     assert(got[8]!.at > 560_000 && got[8]!.at <= 562_000);
   });
 
-  it("a burst is told once, to whom it reaches", () => {
+  it("reports a burst once per receiver", () => {
     const { simulation, network, send } = link(10, { heldUntilUs: () => 500_000 });
     for (let i = 0; i < 3; i++) send(i);
     simulation.run(500_000);
@@ -114,7 +114,7 @@ describe("Network in bad weather", () => {
     assertEquals([skies.bursts(0), skies.bursts(1), skies.bursts(1)], [false, true, false]);
   });
 
-  it("weather excuses whom it touches, up to its end", () => {
+  it("marks slots as affected until their network fault ends", () => {
     const { simulation, network } = link(8);
     const end = network.skies.begin({ cut: true, touches: new Set([1]) });
     simulation.run(5000);

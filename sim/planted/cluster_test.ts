@@ -8,7 +8,7 @@ import { plantInCluster } from "./load.ts";
 import { patched } from "./patch.ts";
 
 describe("planted bugs of clusters", needs("read", "write"), () => {
-  it("fit the sources in every scenario, each with a name of its own", async () => {
+  it("apply to the source and have unique names in every scenario", async () => {
     const root = new URL("../../", import.meta.url);
     for (const file of await readdir(new URL("sim/cluster/scenarios/", root))) {
       if (file.endsWith("_test.ts")) continue;

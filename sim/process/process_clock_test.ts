@@ -64,7 +64,7 @@ describe("ProcessClock", () => {
     assertEquals([fired, simulation.pending], [0, 0]);
   });
 
-  it("a timer that rounding leaves a rest of comes up again, and time goes on", () => {
+  it("reschedules a timer that rounding made early, without stalling time", () => {
     const simulation = new Simulation(1);
     const clock = clockIn(simulation, 1.1);
     let due = 0;

@@ -7,7 +7,7 @@ import { raft } from "./raft.ts";
 
 describe("raft in the simulator", () => {
   for (const { name, fixed, plan } of regression) {
-    it(`what was found once stays fixed: ${name}`, {
+    it(`passes the regression case: ${name}`, {
       skip: fixed ? false : "open",
       timeout: 120_000,
     }, () => {

@@ -43,7 +43,7 @@ describe("scuttlebutt in the simulator", () => {
     assert(most >= 100, `${most}`);
   });
 
-  it("holds every invariant for twelve seeds, and tries much", LONG, () => {
+  it("holds every invariant for twelve seeds and reaches many situations", LONG, () => {
     const lines: string[] = [];
     const { exitCode, situations } = campaign({
       protocol: scuttlebutt,
@@ -56,7 +56,7 @@ describe("scuttlebutt in the simulator", () => {
   });
 
   for (const { name, fixed, plan } of regression) {
-    it(`what was found once stays fixed: ${name}`, {
+    it(`passes the regression case: ${name}`, {
       skip: fixed ? false : "open",
       ...LONG,
     }, () => {
@@ -78,7 +78,7 @@ describe("scuttlebutt in the simulator", () => {
 });
 
 describe("planted bugs of scuttlebutt", needs("read"), () => {
-  it("fit the sources, each with a name of its own", async () => {
+  it("apply to the source and have unique names", async () => {
     const root = new URL("../../gossip/", import.meta.url);
     for (const { patches, caughtBy } of scuttlebuttBugs) {
       assert(patches.length > 0 && caughtBy.length > 0);
@@ -181,7 +181,7 @@ function breaks(invariant: string, run: () => void): void {
 describe("invariants of scuttlebutt", () => {
   const [x, y] = [key(1, "x", "1"), key(2, "y", "2")];
 
-  it("what is held is a prefix of what the owner wrote", () => {
+  it("accepts a replica that is a prefix of the owner's writes", () => {
     const { tell, hold } = scene(x, y);
     tell({ type: "join" });
     tell({ type: "upsertKey", key: "x", value: "1" });
@@ -209,7 +209,7 @@ describe("invariants of scuttlebutt", () => {
     breaks("prefix", () => gone.hold({ entries: [x, y] }));
   });
 
-  it("versions-grow: back, ahead of the owner, of a life that never was", () => {
+  it("versions-grow: detects a decrease, a version ahead of the owner and an unknown generation", () => {
     const { tell, hold } = scene(x, y);
     tell({ type: "join" });
     tell({ type: "upsertKey", key: "x", value: "1" });
@@ -223,7 +223,7 @@ describe("invariants of scuttlebutt", () => {
     breaks("versions-grow", () => other.hold({ generation: 7, version: 1 }));
   });
 
-  it("events-replay: what the grammar forbids, and what no event told", () => {
+  it("events-replay: detects invalid event sequences and missing events", () => {
     for (const type of ["leave", "down", "up", "expired", "upsertKey", "deleteKey"]) {
       breaks("events-replay", () => scene().tell({ type, key: "x", value: "1" }));
     }
@@ -261,7 +261,7 @@ describe("invariants of scuttlebutt", () => {
     });
   });
 
-  it("no-ghosts: a removed life without a new sign of life, or one that left", () => {
+  it("no-ghosts: detects a return without a new heartbeat or after a leave", () => {
     const { tell, hold, viewer } = scene();
     tell({ type: "join" });
     hold({ heartbeat: 4 });
@@ -277,7 +277,7 @@ describe("invariants of scuttlebutt", () => {
     breaks("no-ghosts", () => tell({ type: "join" }));
   });
 
-  it("own-keys: keys that nobody wrote", () => {
+  it("own-keys: detects keys that the application did not write", () => {
     const { life, held } = new Holder("a", 0);
     const watcher = ownKeys();
     watcher.stepped!(life);
@@ -305,7 +305,7 @@ describe("invariants of scuttlebutt", () => {
     breaks("deadline", () => look({}, {}, Infinity));
   });
 
-  it("maps-agree and falls-silent: what is still to come in the end", () => {
+  it("maps-agree and falls-silent: report unfinished replication", () => {
     const { owner, viewer } = scene(x);
     const lives = [owner.life, viewer.life];
     const cluster = { now: 60_000_000, alive: () => lives } as unknown as Cluster;

@@ -26,7 +26,7 @@ function sim(
 }
 
 describe("deno task sim", needs("read", "run", "env"), () => {
-  it("tells in one line what it cannot do, with status 2", { timeout: 60_000 }, () => {
+  it("reports a usage error in one line and exits with 2", { timeout: 60_000 }, () => {
     for (
       const args of [
         ["--seeds", "0"],
@@ -47,14 +47,14 @@ describe("deno task sim", needs("read", "run", "env"), () => {
     }
   });
 
-  it("ends with status 6 when it fails itself, not with that of a broken invariant", {
+  it("exits with 6 when the simulator itself fails", {
     timeout: 60_000,
   }, () => {
     const { status, text } = sim("--seeds", "1", "--nodes", "3", "--json", join(program, "x"));
     assertEquals(status, 6, text);
   });
 
-  it("understands the commands that failures are told with", { timeout: 60_000 }, async () => {
+  it("accepts the replay commands printed for failures", { timeout: 60_000 }, async () => {
     const [found] = await regression("swim");
     const options = { nodes: 3, only: [], quietAtMs: 8000 };
     const commands = [
@@ -78,7 +78,7 @@ describe("deno task sim", needs("read", "run", "env"), () => {
 });
 
 describe("doAll()", needs("read", "run", "env"), () => {
-  it("threads change neither what comes out nor the order of what is said", {
+  it("gives the same results and output order with multiple threads", {
     timeout: 60_000,
   }, async () => {
     const seeds = (from: number, nodes: number): Job => ({
@@ -102,7 +102,7 @@ describe("doAll()", needs("read", "run", "env"), () => {
 });
 
 describe("doRest()", needs("read", "write", "run", "env"), () => {
-  it("plays what is not kept yet, and the outcome is as if all had been played at once", {
+  it("resumes a campaign with the same outcome as an uninterrupted run", {
     timeout: 60_000,
   }, async () => {
     const job = (from: number): Job => ({

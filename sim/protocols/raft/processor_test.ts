@@ -18,13 +18,13 @@ function processorAt(stepMs: number) {
 }
 
 describe("Processor", () => {
-  it("does at once what takes no time", () => {
+  it("runs tasks immediately when steps take no time", () => {
     const { did, enter } = processorAt(0);
     enter("a");
     assertEquals(did, [["a", 0, 0]]);
   });
 
-  it("a slow machine does one thing after the other, by the clock as each began", () => {
+  it("runs slow tasks in order, each with the clock reading from its start", () => {
     const { simulation, did, enter } = processorAt(10);
     enter("a");
     enter("b");
@@ -34,7 +34,7 @@ describe("Processor", () => {
     assertEquals(did, [["a", 10, 0], ["b", 20, 10], ["c", 30, 20]]);
   });
 
-  it("a machine that is slow no more catches up after the step that it is at", () => {
+  it("catches up after the current step when the slowdown ends", () => {
     const { simulation, machine, did, enter } = processorAt(10);
     for (const name of ["a", "b", "c"]) enter(name);
     simulation.run(5000);
@@ -44,7 +44,7 @@ describe("Processor", () => {
     assertEquals(did, [["a", 10, 0], ["b", 10, 10], ["c", 10, 10], ["d", 10, 10]]);
   });
 
-  it("tells that it fell behind, and loses messages rather than remember all", () => {
+  it("reports a backlog and drops messages to bound its queue", () => {
     const { simulation, counted, did, enter } = processorAt(1);
     for (let i = 0; i < 3000; i++) enter("message", true);
     enter("timeout");
@@ -53,7 +53,7 @@ describe("Processor", () => {
     assertEquals([did.length, did.at(-1)![0]], [2001, "timeout"]);
   });
 
-  it("stands still in mid-step, and goes on where it was", () => {
+  it("pauses and resumes in the middle of a step", () => {
     const { simulation, processor, did, enter } = processorAt(10);
     enter("a");
     simulation.run(5000);
