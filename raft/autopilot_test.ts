@@ -28,7 +28,7 @@ const decided = (
     { ...rules, ...more },
   );
 
-/** What a leader shows whose only learner holds the log up to `match`. */
+/** The status of a leader whose only learner has replicated through `match`. */
 function leadingWithLearner(
   { commitIndex, match }: { readonly commitIndex: number; readonly match: number },
 ): RaftNodeStatus {
@@ -130,7 +130,7 @@ describe("Autopilot", () => {
     await autopilot.close();
   });
 
-  it("gives no vote to who never held anything, though it counts as just heard", async () => {
+  it("does not promote a learner that never acknowledged an entry", async () => {
     const clock: Clock = { now: () => 0, setTimer: () => () => {} };
     const status = leadingWithLearner({ commitIndex: 7, match: 0 });
     let asked = 0;

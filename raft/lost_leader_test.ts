@@ -43,7 +43,7 @@ describe("forgetLostLeaders()", () => {
     await group.close();
   });
 
-  it("deposes nobody whom only one has given up, or who never gossiped", async () => {
+  it("keeps a leader that only one member declared dead or that never gossiped", async () => {
     const group = new Group();
     await group.found(abc, slow);
     const leader = await group.leader();

@@ -91,7 +91,7 @@ describe("raftMetrics()", () => {
     await group.close();
   });
 
-  it("tells a leader that lost its majority, and who would be elected and is refused", async () => {
+  it("counts lost quorums and rejected pre-votes", async () => {
     const group = new Group();
     await group.found(["a", "b", "c"]);
     const leader = await group.leader();

@@ -89,7 +89,9 @@ export class StoragePoisonedError extends Error {
    */
   constructor(cause: unknown) {
     super(
-      `Storage has failed and takes no more: ${cause instanceof Error ? cause.message : cause}`,
+      `Storage has failed and accepts no more writes: ${
+        cause instanceof Error ? cause.message : cause
+      }`,
       { cause },
     );
     this.full = isFull(cause);

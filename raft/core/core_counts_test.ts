@@ -52,7 +52,7 @@ describe("a core counts the pre-votes that it refuses", () => {
 });
 
 describe("a core counts the quorums that it lost", () => {
-  it("when it steps down as nobody answers, not when another leads", () => {
+  it("when it steps down without a quorum, but not when it is deposed", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.append(solo.core.status.term + 1, [1, 1], []);

@@ -153,7 +153,7 @@ describe("Applier", () => {
     const logs: Record<string, Uint8Array[]> = {
       // A repetition is news of its client: another is forgotten first.
       repeated: [of("a", 1), of("b", 1), of("a", 1)],
-      // What is no longer needed is forgotten, also when it was just applied.
+      // Acknowledged results are evicted even if just applied.
       acknowledged: [of("a", 1), of("a", 2, 2)],
       // The oldest result makes room.
       many: [...Array.from({ length: 1025 }, (_, i) => of("a", i + 1)), of("a", 1), of("a", 2)],

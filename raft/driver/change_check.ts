@@ -106,10 +106,10 @@ export async function stillMissing(
   const isEarly = progress.some(({ id, silentMs }) =>
     silent.includes(id) && silentMs < maxSilenceMs
   );
-  const detail = `of the new voters ${voters.join(", ")} no majority is heard now, as ${
+  const detail = `of the new voters ${voters.join(", ")} no majority is reachable, as ${
     silent.join(", ")
   } did not answer, and the group would stop`;
   if (isEarly) return { reason: "configPending", detail };
-  const remedy = "Start them first, take out who is down instead, or say 'force'";
+  const remedy = "Start them first, remove the unreachable members instead, or pass 'force'";
   return { reason: "configIllegal", detail: `${detail}. ${remedy}` };
 }

@@ -77,7 +77,7 @@ export async function foundation(
     throw new AlreadyBootstrappedError(
       `Cannot bootstrap a Raft group of ${
         names(bootstrap)
-      } as the log was founded with other members, or joined another group`,
+      } as the log was bootstrapped with other members, or joined another group`,
     );
   }
   return opened;

@@ -218,7 +218,7 @@ export class Engine<Result> {
     if (this.#state !== "running") return;
     this.failure = error;
     this.#stop("halted");
-    this.options.logger.error("the node takes part no more", { id: this.options.id, error });
+    this.options.logger.error("the Raft node halted", { id: this.options.id, error });
     void this.transport.close().catch(() => {});
     this.announcer.tell("halted", error);
     this.announcer.end();

@@ -49,7 +49,7 @@ async function refused<T>(group: Group, promise: Promise<T>): Promise<readonly s
 }
 
 describe("Engine", () => {
-  it("appends nothing that somebody hands on who is no member", async () => {
+  it("does not append a command forwarded by a non-member", async () => {
     const group = new Group();
     await group.found(abc);
     const leader = await group.leader();
@@ -136,7 +136,7 @@ describe("Engine", () => {
     await group.close();
   });
 
-  it("does not apply twice what it handed on, where a snapshot hides that it was applied and the group forgot it", async () => {
+  it("applies a forwarded command once when a snapshot hides it and its session expires", async () => {
     const group = new Group();
     let cut: string | undefined;
     const wrapLog = (log: LogStore): LogStore =>
@@ -172,7 +172,7 @@ describe("Engine", () => {
     await group.close();
   });
 
-  it("does not apply twice the first command that it hands on, though the group forgets it between two copies", async () => {
+  it("applies the first forwarded command once when its session expires between attempts", async () => {
     const group = new Group();
     await group.found(abc, { forwardProposals: true });
     const leader = await group.leader();

@@ -35,7 +35,7 @@ function world({ firstRequest = 1 } = {}) {
 }
 
 describe("Forwarding", () => {
-  it("sends to the leader, and is answered by the own state machine", () => {
+  it("sends to the leader and takes the result from the local state machine", () => {
     const { told, sent, forwarding, add, answer } = world();
     add("x");
     assertEquals(sent, []);
@@ -75,7 +75,7 @@ describe("Forwarding", () => {
     assertEquals(sent.length, 5);
   });
 
-  it("takes no refusal for its own that answers a former life of the node", () => {
+  it("ignores a rejection meant for a previous incarnation", () => {
     const { told, sent, forwarding, add } = world({ firstRequest: 7_000 });
     forwarding.leader("b");
     add("x");
@@ -107,7 +107,7 @@ describe("Forwarding", () => {
     assertEquals(told.at(-1), "once lost, once refused unknown timeout");
   });
 
-  it("does not take a refusal of the own log for the fate of what was handed on", () => {
+  it("keeps a forwarded command pending after a local rejection", () => {
     // Another leader may have appended it already.
     const { bench, told, own, forwarding, add } = world();
     forwarding.leader("b");
@@ -122,7 +122,7 @@ describe("Forwarding", () => {
     assertEquals(told, ["x unknown timeout"]);
   });
 
-  it("does not take what replaced its entry in the own log for the fate of what was handed on", () => {
+  it("keeps a forwarded command pending after its local entry is overwritten", () => {
     const { told, own, forwarding, add, answer } = world();
     forwarding.leader("b");
     add("x");
@@ -133,7 +133,7 @@ describe("Forwarding", () => {
     assertEquals(told, ["x@41=rx"]);
   });
 
-  it("proposes again what the own log could not take for a while", () => {
+  it("retries a command that the local log temporarily rejected", () => {
     const { bench, told, own, forwarding, add, answer } = world();
     add("x");
     forwarding.leads();
@@ -150,7 +150,7 @@ describe("Forwarding", () => {
     assertEquals(told.slice(1), ["y not-proposed enqueueTimeout"]);
   });
 
-  it("sends a caller's session as it is, and answers all who asked with it", () => {
+  it("forwards a caller's session unchanged and resolves every call that shares it", () => {
     const { told, sent, forwarding, answer } = world();
     forwarding.leader("b");
     const times = { enqueueBy: 1_000, doneBy: 2_000 };
@@ -230,7 +230,7 @@ describe("Forwarding", () => {
     assertEquals(told, ["x@41=rx", "y unknown closed"]);
   });
 
-  it("gives its commands to the own log, whose failures say nothing of copies sent before", () => {
+  it("appends locally, without applying local failures to earlier attempts", () => {
     const { bench, told, sent, own, forwarding, add, answer } = world();
     forwarding.leader("b");
     add("sent");
@@ -258,7 +258,7 @@ describe("Forwarding", () => {
     assertEquals(forwarding.pending, 0);
   });
 
-  it("is bounded, gives its commands to the own log, and ends with its node", () => {
+  it("is bounded, appends locally as leader, and closes with its node", () => {
     const { told, own, forwarding, add } = world();
     for (const name of ["a", "b", "c", "d", "e"]) add(name);
     assertEquals(told, ["e not-proposed overloaded"]);

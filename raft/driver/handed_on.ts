@@ -45,10 +45,12 @@ export class HandedOn<Result> {
   /** A member asks for a command to be appended. */
   take(from: NodeId, { request, data }: Extract<Forwarded, { type: "propose" }>): void {
     const { view, clock, refuse, maxCommandBytes } = this.#options;
-    if (!hasSession(data)) return refuse("forwarded", `${from} handed on no command`);
+    if (!hasSession(data)) {
+      return refuse("forwarded", `${from} forwarded a command without a session`);
+    }
     if (view.role !== "leader") return this.#reply(from, request, "notLeader");
     if (!isMember(view.config, from)) {
-      refuse("forwarded", `${from} handed a command on and is no member`);
+      refuse("forwarded", `${from} forwarded a command but is not a member`);
       return this.#reply(from, request, "notLeader");
     }
     if (data.length > maxCommandBytes + COMMAND_OVERHEAD_BYTES) {

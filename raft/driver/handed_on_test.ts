@@ -80,10 +80,10 @@ describe("HandedOn", () => {
     handedOn.take("b", { type: "propose", request: 4, data: encodeCommand(new Uint8Array(1)) });
     assertEquals(said, [
       "b 1 tooLarge",
-      "forwarded: c handed a command on and is no member",
+      "forwarded: c forwarded a command but is not a member",
       "c 2 notLeader",
       "b 3 notLeader",
-      "forwarded: b handed on no command",
+      "forwarded: b forwarded a command without a session",
     ]);
     assertEquals(added, []);
   });

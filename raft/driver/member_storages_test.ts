@@ -49,7 +49,7 @@ describe("MemberStorages", () => {
     assert(await storages.admit("b", "") !== undefined, "one that tells no more is another");
   });
 
-  it("remembers who comes just as another one was remembered", async () => {
+  it("persists a member admitted just as another write completes", async () => {
     for (let late = 0; late < 12; late++) {
       const { disk, storages } = world();
       const saving = Promise.withResolvers<void>();
@@ -74,7 +74,7 @@ describe("MemberStorages", () => {
     assertEquals(disk.holds.length, 1);
   });
 
-  it("remembers members only, and who becomes one while its streams are open", async () => {
+  it("records only members, including peers added while connected", async () => {
     const { disk, failures, storages } = world();
     assertEquals(await storages.admit("d", "0d"), undefined);
     assertEquals(await storages.admit("e", ""), undefined);
@@ -88,7 +88,7 @@ describe("MemberStorages", () => {
     assertEquals(failures, [disk.fault]);
   });
 
-  it("does not forget who was taken out and in again before the removal is applied", async () => {
+  it("keeps a member that is re-added before its removal is applied", async () => {
     for (const meets of ["while his streams are open", "at his next hello"]) {
       const { storages } = world([{ id: "b", storageId: "0b", since: 1 }]);
       storages.changed(of("a", "c"), 65, [["b", "0b"]]);
@@ -100,7 +100,7 @@ describe("MemberStorages", () => {
     }
   });
 
-  it("forgets who was taken out by a leader that cut the change off in which he was met", async () => {
+  it("forgets a removed member first seen in a truncated configuration", async () => {
     const { storages } = world();
     storages.changed(of("a", "b", "c"), 68, [["b", "0b"]]);
     storages.changed(of("a", "b", "c"), 60, []);
@@ -110,7 +110,7 @@ describe("MemberStorages", () => {
     assertEquals(await storages.admit("b", "xx"), undefined);
   });
 
-  it("forgets who was taken out, and not who joined after a configuration that is applied again", async () => {
+  it("forgets removed members, but not those newer than a replayed configuration", async () => {
     const before = [
       { id: "b", storageId: "0b", since: 1 },
       { id: "d", storageId: "0d", since: 9 },

@@ -63,7 +63,7 @@ describe("Reads", () => {
     assertEquals(told, ["x@9", "y@9", "leads@9"]);
   });
 
-  it("are asked for again when leadership moved, at once when somebody leads", () => {
+  it("are retried as soon as a new leader is known", () => {
     const { bench, told, reads, add, asked } = world();
     add("x");
     add("leads", { retries: false });
@@ -96,7 +96,7 @@ describe("Reads", () => {
     assertEquals(bench.timers, 0);
   });
 
-  it("that nobody waits for any more are not asked for again", () => {
+  it("are not retried once abandoned", () => {
     const { bench, told, add, asked } = world();
     add("x", { doneBy: 50 });
     bench.turn();

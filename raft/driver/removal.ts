@@ -40,7 +40,7 @@ export function removalOf(
   if (asOf === 0 || asOf > applied.configIndex) return undefined;
   if (isMember(latest.config, id) || isMember(applied.config, id)) return undefined;
   return [
-    `Member '${id}' belongs to the group no more: the configuration at ${applied.configIndex} is without it, and it knows that of ${asOf}.`,
+    `Member '${id}' was removed from the group: the configuration at ${applied.configIndex} excludes it, and its latest is at ${asOf}.`,
     `Remedy: stop it and delete its directory, or add '${id}' again`,
   ].join(" ");
 }

@@ -197,7 +197,7 @@ export class Snapshots {
   /** Stops taking and sending snapshots. */
   close(): void {
     this.#closed = true;
-    this.#giveUp(new Error("Cannot take a snapshot as the node takes part no more"));
+    this.#giveUp(new Error("Cannot take a snapshot as the node has stopped"));
   }
 
   /** Prunes snapshots older than a marked and applied one, subject to `retained`. */

@@ -103,7 +103,7 @@ const decoder = new TextDecoder();
 /** A list of texts; the result of a command is its place in the list. */
 export class Journal implements StateMachine<number> {
   lines: readonly string[] = [];
-  /** What `apply` waits for. */
+  /** Blocks `apply`. */
   gate: Promise<void> | undefined;
 
   apply(commands: readonly AppliedCommand[]): readonly number[] | Promise<readonly number[]> {
@@ -141,7 +141,7 @@ export interface Member {
   node: RaftNode<number> | undefined;
 }
 
-/** What a member is started with, beside the defaults. */
+/** Overrides of a member's default options. */
 export type MemberOptions = Partial<RaftNodeOptions<number>> & {
   /** Puts something in front of a store. */
   readonly wrapLog?: (log: LogStore) => LogStore;
@@ -156,7 +156,7 @@ export class Group {
   readonly #conns = new Set<{ readonly from: string; readonly to: string; readonly conn: Conn }>();
   readonly #cut = new Set<string>();
   #seed = 1;
-  /** How long a write takes to the other end, drawn for each. */
+  /** The network latency, drawn for each write. */
   latencyMs: (() => number) | undefined;
 
   /** Opens or reopens a member. */
@@ -311,7 +311,7 @@ export function founders(ids: readonly string[]): readonly Founder[] {
   return ids.map((id) => ({ id, address: `${id}:1` }));
 }
 
-/** What a proposal fails with, while time passes. */
+/** Advances time and returns a proposal's error. */
 export async function refused<T>(group: Group, promise: Promise<T>): Promise<ProposalError> {
   const { error } = await group.time.settled(promise);
   if (error instanceof ProposalError) return error;

@@ -98,14 +98,14 @@ describe("resolveRaftNodeOptions()", () => {
     assertThrows(() => resolve(logOf("a", "tset")), RangeError, `${message} a in tset`);
   });
 
-  it("refuses founders without an address, or named twice", () => {
+  it("rejects initial voters that are duplicated or have no address", () => {
     const a = { id: "a", address: "a:1" };
     for (const other of [a, { id: "b", address: "" }]) {
       assertThrows(() => resolve({ bootstrap: [a, other] }), RangeError, "'bootstrap'");
     }
   });
 
-  it("refuses addresses that nobody can dial: those of founders are written down for good", () => {
+  it("rejects addresses that cannot be dialed, since bootstrap persists them", () => {
     for (const address of ["8080", "10.0.0.1", "http://10.0.0.1:8080", "10.0.0.1:0"]) {
       assertThrows(() => resolve({ address }), RangeError, "'address' must be host:port");
       const bootstrap = [{ id: "a", address: "a:1" }, { id: "b", address }];

@@ -35,7 +35,7 @@ async function move(group: Group, id: string, address: string, options = {}) {
 }
 
 describe("addresses of members", () => {
-  it("are refused where nobody can be dialled, before anything is proposed", async () => {
+  it("are rejected before proposing if they cannot be dialed", async () => {
     const { group, leader } = await founded();
     const { configIndex, lastIndex } = leader.status;
     for (const address of WRONG) {
@@ -70,7 +70,7 @@ describe("addresses of members", () => {
     await group.close();
   });
 
-  it("can be that of a member which is gone, for who takes its place", async () => {
+  it("can be reused by a dead member's replacement", async () => {
     const { group, leader } = await founded();
     const gone = group.others(leader)[0]!.id;
     await group.stop(gone);
@@ -84,7 +84,7 @@ describe("addresses of members", () => {
     await group.close();
   });
 
-  it("of founders are checked as well, but not where they founded a group long ago", async () => {
+  it("of initial voters are validated only at the first bootstrap", async () => {
     const group = new Group();
     const shared = [...founders(["a"]), { id: "b", address: "A:1" }];
     const listening = [{ id: "a", address: "0.0.0.0:1" }];
@@ -118,7 +118,7 @@ describe("addresses of members", () => {
 });
 
 describe("a change that would stop the group", () => {
-  it("is refused: the healthy one of three is not taken out while another is down", async () => {
+  it("is rejected when removing a healthy voter of three while another is down", async () => {
     const { group, leader } = await founded();
     const [healthy, down] = group.others(leader).map(({ id }) => id) as [string, string];
     await group.stop(down);
@@ -153,7 +153,7 @@ describe("a change that would stop the group", () => {
     await group.close();
   });
 
-  it("is refused: a vote for who does not run, or never answered", async () => {
+  it("is rejected when adding a voter that is down or never responded", async () => {
     const { group, leader } = await founded(["a"]);
     const vote = [{ type: "addVoter", id: "b", address: "b:1" }] as const;
     const { message } = await refused(group, leader.changeMembership(vote));
@@ -171,7 +171,7 @@ describe("a change that would stop the group", () => {
 });
 
 describe("members at new addresses", () => {
-  it("find each other when they move one after the other, and nobody is told", async () => {
+  it("find each other unaided when they move one at a time", async () => {
     const { group } = await founded();
     for (const round of [1, 2]) {
       for (const id of abc) {
@@ -234,7 +234,7 @@ describe("members at new addresses", () => {
     await group.close();
   });
 
-  it("are not written down where they are none, or of who is no member", async () => {
+  it("are not recorded if invalid or for a non-member", async () => {
     const { group } = await founded();
     await group.stop("a");
     const { log } = group.members.get("a")!;

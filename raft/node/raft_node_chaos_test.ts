@@ -7,7 +7,7 @@ import type { LogStore } from "../log_store.ts";
 import type { RaftNode } from "./raft_node.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 
-/** What became of a command. */
+/** A command's outcome. */
 type Fate = { readonly place: number } | "not-proposed" | "dropped" | "unknown";
 
 /**

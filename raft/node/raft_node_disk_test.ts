@@ -19,7 +19,7 @@ import { filesOn } from "../wal/_harness_files.ts";
 import { Machine } from "../wal/_harness_store.ts";
 import { FileLogStore } from "../wal/file_log_store.ts";
 
-/** What node `a` keeps on a disk. */
+/** The disk storage of node `a`. */
 function on(disk: SimDisk): MemberOptions {
   const files = filesOn(disk);
   return {
@@ -39,7 +39,7 @@ function on(disk: SimDisk): MemberOptions {
   };
 }
 
-/** Proposes until the node takes no more. */
+/** Proposes until the node rejects. */
 async function fill(group: Group, acknowledged: string[], most: number): Promise<unknown> {
   const node = await group.leader();
   for (let i = 0; i < most; i++) {

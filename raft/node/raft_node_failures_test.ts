@@ -83,7 +83,7 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
-  it("are told to whoever listens as soon as it has the node", async () => {
+  it("reach a listener added immediately after open", async () => {
     const group = new Group();
     await group.found(["a"]);
     await group.time.value((await group.leader()).propose(line("x")));
@@ -195,7 +195,7 @@ describe("RaftNode failures", () => {
     await assertRejects(() => one, Error, "no patience");
     await assertRejects(() => node.snapshot({ signal: abort.signal }), Error, "no patience");
     await node.close();
-    await assertRejects(() => other, Error, "takes part no more");
+    await assertRejects(() => other, Error, "has stopped");
     await group.close();
   });
 
@@ -209,7 +209,7 @@ describe("RaftNode failures", () => {
     await group.time.pass(1);
     await node.close();
     const { error } = await snapshot;
-    assertEquals(String(error), "Error: Cannot take a snapshot as the node takes part no more");
+    assertEquals(String(error), "Error: Cannot take a snapshot as the node has stopped");
   });
 
   it("end what is pending when a node closes, and what comes after", async () => {

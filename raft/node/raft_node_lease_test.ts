@@ -31,7 +31,7 @@ async function answersFor(group: Group, leader: RaftNode<number>): Promise<numbe
 }
 
 describe("RaftNode with lease reads", () => {
-  it("needs to be asked for: without it a leader answers nobody alone", async () => {
+  it("is opt-in: by default a leader needs a quorum for reads", async () => {
     const { group, leader } = await calm({});
     assertEquals(await answersFor(group, leader), 0);
     await group.close();

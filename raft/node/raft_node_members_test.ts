@@ -192,7 +192,7 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("tells a member by the log that it was taken out, if it is soon back", async () => {
+  it("replicates a removal to a member that returns soon", async () => {
     const { group, gone } = await removedWhileAway();
     const node = await group.start(gone);
     await group.time.until("it knows", () => !node.status.config.voters.includes(gone));
@@ -201,7 +201,7 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("tells a member that it was taken out while it was away, and takes it again once it is added", async () => {
+  it("notifies a member removed while offline, and admits it once re-added", async () => {
     const { group, leader, gone } = await removedWhileAway();
     const { term } = leader.status;
     await group.time.pass(2_000); // the leader gives up to tell it
@@ -211,7 +211,7 @@ describe("RaftNode membership", () => {
       if (detail.reason === "removed") told.push(detail.detail);
     });
     await group.time.until("it is told", () => told.length > 0);
-    assert(told[0]!.startsWith(`Member '${gone}' belongs to the group no more`), told[0]);
+    assert(told[0]!.startsWith(`Member '${gone}' was removed from the group`), told[0]);
     await group.time.pass(1_000);
     assertEquals([node.status.role, node.status.leader], ["preCandidate", undefined]);
     assertEquals([leader.status.role, leader.status.term], ["leader", term]);

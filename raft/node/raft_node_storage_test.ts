@@ -6,7 +6,7 @@ import type { RaftNode } from "./raft_node.ts";
 
 const founding: MemberOptions = { bootstrap: founders(abc) };
 
-/** What a node refuses because of a storage, from now on. */
+/** Collects a node's storage rejections from now on. */
 function refusals(node: RaftNode<number>): string[] {
   const heard: string[] = [];
   node.events.addEventListener("refused", ({ detail }) => {
@@ -30,7 +30,7 @@ async function halfKnown() {
 }
 
 describe("a member whose disk was wiped, under its old id", () => {
-  it("elects nobody who lacks what it acknowledged, and the group has it in the end", async () => {
+  it("elects no leader that lacks its acknowledged entries, which survive", async () => {
     const { group, leader, near, far } = await halfKnown();
     await group.stop(leader.id);
     await group.stop(near);
@@ -76,7 +76,7 @@ describe("a member whose disk was wiped, under its old id", () => {
     await group.close();
   });
 
-  it("is refused also by who was away while it was taken out and in again with its disk", async () => {
+  it("is also rejected by a peer that missed its removal and re-addition", async () => {
     const group = new Group();
     const ids = [...abc, "d"];
     await group.found(ids);

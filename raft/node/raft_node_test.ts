@@ -46,7 +46,7 @@ describe("RaftNode alone", () => {
     await group.close();
   });
 
-  it("refuses to be founded twice with different lists, and takes the same list for the same group", async () => {
+  it("accepts a repeated bootstrap only with the same list", async () => {
     const group = new Group();
     await group.found(["a"]);
     await group.leader();
@@ -77,7 +77,7 @@ describe("RaftNode alone", () => {
     await group.close();
   });
 
-  it("does not mix with a group that was founded with another list", async () => {
+  it("does not mix with a group that was bootstrapped with another list", async () => {
     const group = new Group();
     const alone = await group.start("c", { bootstrap: founders(["c"]) }); // forgot the others
     await group.leader(["c"]);
@@ -95,7 +95,10 @@ describe("RaftNode alone", () => {
     await group.time.pass(1_000);
     await group.agree(["mine"], ["c"]);
     assertEquals([alone.status.role, alone.failure], ["leader", undefined]);
-    assert(refusals.some((detail) => detail.includes("founded with other members")), refusals[0]);
+    assert(
+      refusals.some((detail) => detail.includes("bootstrapped with other members")),
+      refusals[0],
+    );
     await group.close();
   });
 
@@ -107,7 +110,7 @@ describe("RaftNode alone", () => {
     await assertRejects(() => group.start("d", { sesion: 1 } as never), TypeError);
   });
 
-  it("waits to be added when it was not founded", async () => {
+  it("waits to be added when it was not bootstrapped", async () => {
     const group = new Group();
     const node = await group.start("a");
     await group.time.pass(1_000);
@@ -203,7 +206,7 @@ describe("RaftNode in a group", () => {
     await group.time.pass(50);
     assertEquals(old.status.lastIndex, lastIndex + 1);
     group.isolate(old.id);
-    // Who lacks y cannot be elected by who has it.
+    // A node with y does not vote for one without it.
     slow.clear();
     for (const { id } of rest) await group.stop(id);
     group.heal(witness!.id);
@@ -248,7 +251,7 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("says who leads, on the leader as on the others, and tells callers only of another one", async () => {
+  it("reports the leader on every node, and hints only at other nodes", async () => {
     const group = new Group();
     await group.found(abc);
     const leader = await group.leader();
@@ -329,7 +332,7 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("applies a command with a session once, whoever leads", async () => {
+  it("applies a command with a session once across leader changes", async () => {
     const group = new Group();
     await group.found(abc);
     const old = await group.leader();
@@ -344,7 +347,7 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("applies a command once that was handed on and whose answer was lost, wherever it is tried again", async () => {
+  it("applies a forwarded command once when retried on any node after a lost response", async () => {
     const group = new Group();
     let cut: string | undefined;
     const wrapLog = (log: LogStore): LogStore =>

@@ -68,7 +68,7 @@ async function group() {
 }
 
 describe("RaftNode over mutual TLS", needs("net", "sys", "env", "read"), () => {
-  it("elects and replicates, and hears nobody who shows no certificate of the authority", async () => {
+  it("elects and replicates, and rejects peers without a certificate from the CA", async () => {
     const { nodes, journals, bootstrap, refused, close } = await group();
     await Promise.all(nodes.map((node) => node.propose(line(node.id))));
     await Promise.all(nodes.map((node) => node.readIndex()));

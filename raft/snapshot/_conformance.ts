@@ -1,4 +1,4 @@
-/** What every snapshot store must do; each implementation runs it. */
+/** The conformance suite for snapshot stores. */
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { sha256 } from "@noble/hashes/sha2.js";

@@ -27,7 +27,9 @@ function stores(disk: SimDisk, boot: number): { log: FileLogStore; snapshots: Fi
   };
 }
 
-/** What a member does: appends, takes two snapshots, receives a third. `said` collects what it was told is durable. */
+/**
+ * Appends, takes two snapshots and receives a third. `said` collects durability acknowledgements.
+ */
 async function live(disk: SimDisk, said: { last: number; mark: number }): Promise<void> {
   const { log, snapshots } = stores(disk, 1);
   await log.open(await snapshots.open());

@@ -25,13 +25,13 @@ export const heartbeat = (term: number): Message => ({
 export interface End {
   readonly raft: RaftTransport;
   readonly snapshots: MemorySnapshotStore;
-  /** What was heard, as `type` or `type detail`. */
+  /** Received events, as `type` or `type detail`. */
   readonly heard: string[];
   /** Every message in full. */
   readonly messages: unknown[];
   /** Resolves once something heard satisfies `wanted`. */
   until(wanted: (line: string) => boolean): Promise<string>;
-  /** What a snapshot that arrives is answered with; by default it goes to `snapshots`. */
+  /** The response to an incoming snapshot, which by default goes to `snapshots`. */
   intake: ((message: SnapshotMessage) => Promise<SnapshotIntake>) | undefined;
   /** Whether its disk has enough to write. */
   full: boolean;

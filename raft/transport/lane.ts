@@ -99,7 +99,7 @@ export class Lane {
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > maxQueuedBytes) {
       counts.framesDropped++;
       if (this.#state === "writing" && now - this.#writingSince > writeTimeoutMs) {
-        this.#lost(new Error(`The stream took nothing for ${writeTimeoutMs} ms`));
+        this.#lost(new Error(`The stream was blocked for ${writeTimeoutMs} ms`));
       } else this.#options.failed(new Error("The queue of the stream is full"));
       return;
     }
@@ -107,7 +107,7 @@ export class Lane {
     this.#queuedBytes += bytes;
     if (this.#state === "writing") {
       if (now - this.#writingSince > writeTimeoutMs) {
-        this.#lost(new Error(`The stream took nothing for ${writeTimeoutMs} ms`));
+        this.#lost(new Error(`The stream was blocked for ${writeTimeoutMs} ms`));
       }
     } else if (this.#state === "idle") void this.#open();
     else if (this.#state === "open" && !this.#flushing) {
@@ -156,7 +156,9 @@ export class Lane {
   async #listen(stream: OpenStream): Promise<void> {
     let cause: unknown = new Error("The member ended the stream");
     try {
-      if (await stream.reader.next() !== undefined) cause = new Error("The member spoke");
+      if (await stream.reader.next() !== undefined) {
+        cause = new Error("The peer sent data on a one-way stream");
+      }
     } catch (error) {
       cause = error;
     }

@@ -325,7 +325,7 @@ export class RaftTransport {
 
   async #open(to: NodeId, lane: LaneName, signal: AbortSignal): Promise<OpenStream> {
     const known = this.#addresses.of(to);
-    if (known === undefined) throw new Error(`Nobody knows where ${to} is reached`);
+    if (known === undefined) throw new Error(`No address is known for ${to}`);
     try {
       const stream = await this.#openAt(known, { to, lane, signal });
       this.#setFailure(to, undefined);

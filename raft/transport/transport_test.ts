@@ -69,7 +69,7 @@ const kinds = [
   { name: "HTTP/2", pair: http2Pair, needed: needs("net", "sys", "env", "read") },
 ];
 
-describe("raft transport, news of commits", () => {
+describe("raft transport, commit notifications", () => {
   it("travels with entries that follow soon; on Deno by itself", async () => {
     const network = memoryNetwork();
     const deferred: (() => void)[] = [];
@@ -107,7 +107,7 @@ for (const { name, pair, needed } of kinds) {
       await close();
     });
 
-    it("answers a sender that the own configuration does not know", async () => {
+    it("responds to a sender outside the local configuration", async () => {
       const { a, b, close } = await pair();
       a.raft.send(heartbeat(1));
       await b.until((line) => line === "heartbeat 1");

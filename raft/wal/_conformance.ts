@@ -1,4 +1,4 @@
-/** What every log store must do; each implementation runs it. */
+/** The conformance suite for log stores. */
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";

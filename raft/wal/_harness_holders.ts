@@ -7,7 +7,9 @@ import { fileURLToPath } from "node:url";
 const main = fileURLToPath(new URL("./testdata/hold_main.ts", import.meta.url));
 const isDeno = "Deno" in globalThis;
 
-/** How a process may see others: `inside` goes before its command, `permissions` is what Deno grants it. */
+/**
+ * A process's isolation: `inside` prefixes its command, and `permissions` are its Deno permissions.
+ */
 export interface Sight {
   readonly inside?: readonly string[];
   readonly permissions?: (directory: string) => readonly string[];
@@ -18,7 +20,7 @@ export interface Sight {
 /** A process number 1 of its own, as in a container, which sees no other. */
 const container = ["unshare", "-Urpf", "--mount-proc", "--kill-child"];
 
-/** What this machine and runtime offer. */
+/** The isolation modes available on this machine and runtime. */
 export const sights: ReadonlyMap<string, Sight> = new Map<string, Sight>([
   ["that sees the others", {}],
   ["with a child that outlives it", { parent: true }],
@@ -40,7 +42,7 @@ export const sights: ReadonlyMap<string, Sight> = new Map<string, Sight>([
 /** One process. */
 export class Holder {
   readonly #child: ChildProcess;
-  /** What it said of the directory: `open`, or why not. */
+  /** The result of opening the directory: `open` or the error. */
   readonly answer: Promise<string>;
 
   constructor(directory: string, { inside = [], permissions = () => ["-A"], parent }: Sight) {

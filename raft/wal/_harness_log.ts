@@ -19,7 +19,7 @@ export const smallLog: WalOptions = {
   checksum: ieee,
 };
 
-/** What a log says, without what compaction may leave or take. */
+/** A log's contents, independent of compaction. */
 export function meaning({ hardState, snapshot, entries }: Omit<RecoveredLog, "tornBytes">): string {
   const from = (snapshot?.index ?? 0) + 1;
   const after = entries.filter(({ index }) => index >= from);
@@ -36,7 +36,7 @@ export function meaning({ hardState, snapshot, entries }: Omit<RecoveredLog, "to
 export class LogModel {
   /** All that was handed over. */
   readonly effects: Persist[] = [];
-  /** What the snapshot store holds. */
+  /** The snapshot store's contents. */
   snapshots: SnapshotMeta[] = [];
   /** The log after all effects. */
   image = new LogImage();
@@ -47,7 +47,7 @@ export class LogModel {
     this.image.persist(effect);
   }
 
-  /** What the first `count` effects mean. */
+  /** The expected state after the first `count` effects. */
   meaningAfter(count: number): string {
     const image = new LogImage();
     for (const effect of this.effects.slice(0, count)) image.persist(effect);
@@ -61,7 +61,7 @@ export class LogModel {
     });
   }
 
-  /** How many effects make up what was recovered, at least `least`. @throws {AssertionError} None do. */
+  /** Counts the recovered effects, at least `least`. @throws {AssertionError} None match. */
   countOf(opened: RecoveredLog, least: number): number {
     const found = meaning(opened);
     for (let count = this.effects.length; count >= least; count--) {
@@ -87,7 +87,7 @@ export class LogModel {
 export class LogLives {
   /** The disk. */
   readonly disk: SimDisk;
-  /** What must be on it. */
+  /** The expected contents. */
   readonly model = new LogModel();
   /** Effects, counted from the start of the model, that were answered as durable. */
   acknowledged = 0;
@@ -268,7 +268,7 @@ export class LogLives {
   }
 }
 
-/** What some lives saw. */
+/** Observations across restarts. */
 export interface LivesReport {
   /** Crashes of the machine or of the process. */
   crashes: number;

@@ -9,7 +9,7 @@ import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "./_harness_files.ts";
 import { FileLogStore, type FileLogStoreOptions } from "./file_log_store.ts";
 
-/** What all of them are opened with. */
+/** The options shared by all test stores. */
 export const own = { cluster: "c", nodeId: "a", segmentBytes: 4096, reserveBytes: 0 };
 
 /** Processes of one machine, as a test wants them. */

@@ -79,7 +79,7 @@ describe("a damaged log", () => {
           if (typeof result === "string") continue;
           const count = model.countOf(result.opened, 0);
           if (count === model.effects.length) continue;
-          // What was written last, and nothing after it: it looks torn.
+          // Corruption of the final write looks like a torn write.
           assert(last && at < tail, `${name}:${at}`);
           assertEquals(count, model.effects.length - 1, `${name}:${at}`);
           lost++;
@@ -177,7 +177,7 @@ describe("a damaged log", () => {
     assert(repair.slice(at).some((later) => later.type === "sync" && later.file === last));
   });
 
-  it("ignores what an earlier life of a recycled file has left after the end", () => {
+  it("ignores stale batches at the end of a recycled segment", () => {
     const { files, model, tail } = written("idle");
     const [first] = segmentsOf(files);
     const last = segmentsOf(files).at(-1)!;

@@ -93,7 +93,7 @@ export function decodeHello(frame: Frame): Hello {
   const reader = opened(frame, FrameType.hello);
   const min = reader.u8();
   const max = reader.u8();
-  if (min > max) reader.fail("its versions are none", "version");
+  if (min > max) reader.fail("its version range is empty", "version");
   const lane = LANES[reader.u8()];
   if (lane === undefined) return reader.fail("there is no such lane", "type");
   const cluster = reader.string(1024);
@@ -168,7 +168,7 @@ export function answerHello(hello: Hello, self: HelloReceiver): HelloReply {
   if (hello.founding !== self.founding && hello.founding !== 0 && self.founding !== 0) {
     return refuse(
       "cluster",
-      `'${hello.from}' and '${self.id}' were founded with other members, as two groups: one of them had another 'bootstrap' list. Remedy: wipe that one and add it under a new id`,
+      `'${hello.from}' and '${self.id}' were bootstrapped with other members, as two groups: one of them had another 'bootstrap' list. Remedy: wipe that one and add it under a new id`,
     );
   }
   return { ok: true, version, storage: self.storage };

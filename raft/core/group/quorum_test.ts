@@ -88,7 +88,7 @@ describe("votes", () => {
     }));
   });
 
-  it("ignore who has none", () => {
+  it("ignore non-voters", () => {
     assertEquals(majorityVote(["a", "b", "c"], new Map([["x", true], ["y", true]])), "pending");
   });
 });

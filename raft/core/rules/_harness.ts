@@ -18,7 +18,7 @@ export function bytesOf(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** How a {@link Cluster} behaves. */
+/** Options of {@link Cluster}. */
 export interface ClusterInit {
   /** Founding members. Ids alone are voters. */
   readonly members: readonly (NodeId | BootstrapMember)[];
@@ -105,7 +105,7 @@ export class Cluster {
     return effects;
   }
 
-  /** What a step causes comes after its last effect: writes begin in the order of their tokens. */
+  /** Inputs caused by a step follow its last effect, so writes start in token order. */
   #run(task: () => void): void {
     this.#tasks.push(task);
     if (this.#isRunning) return;

@@ -41,7 +41,7 @@ export function change(
 export const reason = (effects: readonly RaftEffect[]): RejectReason | undefined =>
   of(effects, "rejected")[0]?.reason;
 
-/** Who votes, as a member sees it. */
+/** The voters in a member's view. */
 export const voters = (cluster: Cluster, id: NodeId): string =>
   cluster.at(id).core.status.config.voters.join(" ");
 

@@ -9,7 +9,7 @@ import type { Entry, HardState, Index, NodeId, SnapshotMeta } from "../entry.ts"
 
 type Persist = Extract<RaftEffect, { type: "persist" }>;
 
-/** What a disk keeps through a crash. */
+/** The durable state. */
 export class Disk {
   /** Term, vote, commit. */
   hard: HardState;
@@ -47,7 +47,7 @@ export class Disk {
     this.entries = this.entries.filter((entry) => entry.index > through);
   }
 
-  /** What a start finds. */
+  /** The state recovered at startup. */
   recover(): Recovered {
     return { hardState: this.hard, entries: [...this.entries], snapshot: this.snapshot };
   }
@@ -64,11 +64,11 @@ export class Member {
   core: RaftCore;
   /** Whether it runs. */
   isUp = true;
-  /** What the disk holds once all writes are done: the log as the core has it, but for what it compacted. */
+  /** The disk once all writes complete: the core's log, apart from compaction. */
   written: Disk;
   /** Writes that are not durable, and what waits behind each. */
   writes: { effect: Persist; then: readonly RaftEffect[] }[] = [];
-  /** What its state machine holds, in order. */
+  /** The state machine's contents, in order. */
   applied: Entry[] = [];
   /** Handed out, not yet applied. */
   applying: Entry[] = [];

@@ -12,7 +12,7 @@ import type { RaftOptions } from "../options.ts";
 
 type Body<M> = M extends Message ? Omit<M, "to" | "from"> & { readonly from?: NodeId } : never;
 
-/** What a {@link Solo} begins with. */
+/** The initial state of a {@link Solo}. */
 export interface SoloInit {
   /** Voters; the first is the core's. @default {["a", "b", "c"]} */
   readonly members?: readonly NodeId[];
@@ -43,7 +43,7 @@ export class Solo {
       random: () => 0.5,
       now: 0,
     });
-    // What was committed before is applied first.
+    // Apply previously committed entries first.
     this.step({ type: "timeout" });
   }
 

@@ -9,7 +9,7 @@ import type { Message } from "../message.ts";
 
 const decoder = new TextDecoder();
 
-/** What a member is told. */
+/** Formats an input. */
 export function inputText(input: RaftInput): string {
   switch (input.type) {
     case "message":
@@ -48,7 +48,7 @@ function changeText(change: ConfigChange): string {
   return `${change.changes.map((c) => sign[c.type] + c.id).join(" ")} (${change.transition})`;
 }
 
-/** What it does. */
+/** Formats an effect. */
 export function effectText(effect: RaftEffect): string {
   switch (effect.type) {
     case "send":

@@ -198,7 +198,7 @@ class Player {
     this.#read = 0;
     this.#proposal = 0;
     this.#cluster.onStep = (member, input, effects) => this.#tell(member, input, effects);
-    // What was committed before is applied, so that no deadline is due.
+    // Apply previously committed entries, so that no deadline is due.
     for (const id of ids) this.#cluster.at(id).core.step({ type: "forgetLeader" }, 0);
     for (const member of this.#cluster.members.values()) {
       const { commitIndex } = member.core.status;
@@ -242,7 +242,7 @@ class Player {
 
   #tell(member: Member, input: RaftInput, effects: readonly RaftEffect[]): void {
     if (this.#isQuiet) return;
-    // What only says that work was done is not worth a line.
+    // Omit plain completion notices.
     const isBookkeeping = input.type === "applied" || input.type === "persisted";
     if (isBookkeeping && effects.length === 0) return;
     this.#out.push(`${member.id} ${inputText(input)}`);

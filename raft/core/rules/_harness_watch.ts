@@ -9,7 +9,7 @@ import type { RaftEffect, RaftInput } from "../contract.ts";
 import type { ClusterConfig, Entry, Index, NodeId, Term } from "../entry.ts";
 import type { Message } from "../message.ts";
 
-/** What a walk saw: a walk that saw nothing proves nothing. */
+/** Coverage counters, which show that a walk was not vacuous. */
 export type Sightings = Record<string, number>;
 
 /** Checks every step of a cluster. A violation throws. */
@@ -101,7 +101,7 @@ export class Watch {
     if (disk.hard.term > status.term) this.#fail("term order", `the disk of ${id} is ahead`);
   }
 
-  /** I3: the same index and term mean the same entry after the same entry. */
+  /** Log Matching: the same index and term imply the same entry and predecessor. */
   #enter(entries: readonly Entry[], prevIndex: Index, prevTerm: Term): void {
     let before = prevTerm;
     let at = prevIndex;
@@ -116,7 +116,7 @@ export class Watch {
     }
   }
 
-  /** I6 and I9: what only grows, and what a commit needs. */
+  /** Checks monotonic values, and that commits are durable on a quorum. */
   #progress(member: Member, input: RaftInput): void {
     const { id, written } = member;
     const {
@@ -178,7 +178,7 @@ export class Watch {
     }
   }
 
-  /** I4: who is elected holds all that was ever committed. */
+  /** Leader Completeness: a new leader has every committed entry. */
   #complete(member: Member): void {
     for (const [index, term] of this.#committed) {
       const held = termIn(member.written, index, true);
@@ -191,7 +191,7 @@ export class Watch {
     }
   }
 
-  /** I5: applied is what is committed, in order, without gaps. */
+  /** State Machine Safety: committed entries are applied in order, without gaps. */
   #apply(member: Member, entries: readonly Entry[]): void {
     let next = (member.applying.at(-1) ?? member.applied.at(-1))?.index ?? 0;
     for (const { index, term } of entries) {
@@ -214,21 +214,27 @@ export class Watch {
     }
   }
 
-  /** I7: what leaves is on the disk already. */
+  /** Checks that state is durable before a message asserts it. */
   #sent(member: Member, m: Message): void {
     const { hard } = member.disk;
     if (m.type === "vote" && !m.preVote) {
       if (hard.term < m.term || (hard.term === m.term && hard.votedFor !== m.from)) {
-        this.#fail("I7", `${m.from} campaigns in term ${m.term} that is not durable`);
+        this.#fail(
+          "durable before send",
+          `${m.from} campaigns in term ${m.term} that is not durable`,
+        );
       }
     } else if (m.type === "voteReply" && !m.preVote && m.granted) {
       if (hard.term < m.term || (hard.term === m.term && hard.votedFor !== m.to)) {
-        this.#fail("I7", `the vote of ${m.from} for ${m.to} is not durable`);
+        this.#fail("durable before send", `the vote of ${m.from} for ${m.to} is not durable`);
       }
     } else if (m.type === "appendReply" && !m.rejected && m.index > 0) {
       const held = termIn(member.disk, m.index, true);
       if (held === undefined || hard.term < m.term) {
-        this.#fail("I7", `${m.from} acknowledges ${m.index}, which is not durable`);
+        this.#fail(
+          "durable before send",
+          `${m.from} acknowledges ${m.index}, which is not durable`,
+        );
       }
     }
   }

@@ -6,7 +6,7 @@ import { entriesAfter, of, order, sent, Solo } from "./_harness_solo.ts";
 import { RaftCore } from "../core.ts";
 import { RecoveredStateError } from "../recovery.ts";
 
-describe("only entries of the own term are counted (Figure 8)", () => {
+describe("only entries of the current term are counted (Figure 8)", () => {
   it("those before are committed with them", () => {
     const solo = new Solo({ terms: [2, 2], hard: { term: 4 } });
     solo.lead();
@@ -32,7 +32,7 @@ describe("only entries of the own term are counted (Figure 8)", () => {
   });
 });
 
-describe("who counts", () => {
+describe("the commit quorum", () => {
   it("a leader counts itself once its own disk holds the entry", () => {
     const solo = new Solo();
     solo.leadAndCommit();
@@ -103,7 +103,7 @@ describe("who counts", () => {
     assertEquals(cluster.at("a").core.status.commitIndex, 2);
   });
 
-  it("the append leaves before the own write begins (thesis §10.2.1)", () => {
+  it("the append is sent before the local write begins (thesis §10.2.1)", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.acknowledge("c");
@@ -173,7 +173,7 @@ describe("the commit index never falls", () => {
 });
 
 describe("a write acknowledged late proves nothing about what overwrote it", () => {
-  it("what was durable is so no more once it is cut off", () => {
+  it("truncation lowers the durable index", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2, 2]);
     solo.flush();

@@ -135,7 +135,7 @@ describe("what is legal when", () => {
     assertEquals(reason(change(lone, "~a")), "configIllegal");
   });
 
-  it("nobody joins whom nobody could reach", () => {
+  it("rejects a new member without a usable address", () => {
     const { config } = new Solo({ members: ["a"] }).core.status;
     for (const type of ["addVoter", "addLearner"] as const) {
       const result = changedConfig(config, {
@@ -171,7 +171,7 @@ describe("after a switch", () => {
     assertEquals(cluster.texts("a"), ["x"]);
   });
 
-  it("who is new is probed at once, and its silence counts from then", () => {
+  it("a new member is probed immediately and counts as recently active", () => {
     const solo = new Solo({ members: ["a"] });
     solo.lead();
     solo.flush();
@@ -184,7 +184,7 @@ describe("after a switch", () => {
     assertEquals(solo.core.status.role, "follower");
   });
 
-  it("a transfer to who is gone has ended: no change begins during one", () => {
+  it("no change starts during a transfer, so its target cannot be removed", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.step({ type: "transferLeadership", to: "c" });
@@ -302,7 +302,7 @@ describe("a learner is promoted", () => {
     assertEquals(cluster.leader!.id, "l");
   });
 
-  it("its vote counts though it has not heard of it, and is given", () => {
+  it("it grants a vote that counts before it learns of its promotion", () => {
     const cluster = led(["a", "b"], ["l"]);
     change(cluster, "~l");
     cluster.settle();
@@ -333,7 +333,7 @@ describe("ids are not reused", () => {
     assertEquals(cluster.texts("c"), []);
   });
 
-  it("one that is taken out and in again begins as new: its disk may be empty", () => {
+  it("a re-added member starts over, since its disk may be empty", () => {
     const cluster = led(["a", "b", "c"]);
     cluster.propose("a", "x");
     cluster.settle();
@@ -353,7 +353,7 @@ describe("ids are not reused", () => {
 describe("bootstrap", () => {
   const members = [{ id: "b", address: "b:1" }, { id: "a", address: "a:1" }];
 
-  it("gives all founders the same bytes, in whatever order", () => {
+  it("gives all initial members the same bytes, regardless of order", () => {
     const state = bootstrapState(members);
     assertEquals(state, bootstrapState([...members].reverse()));
     const [entry] = state.entries;
@@ -381,7 +381,7 @@ describe("bootstrap", () => {
     assertThrows(() => bootstrapState([{ id: "a", address: "a", voter: false }]), TypeError);
   });
 
-  it("a blank node elects nobody, and waits to be taken in", () => {
+  it("a blank node does not campaign and waits to be added", () => {
     const cluster = new Cluster({ members: ["a"], blank: ["x"] });
     cluster.advance(20_000);
     assertEquals(cluster.at("x").core.status.term, 0);

@@ -9,7 +9,7 @@ import type { Message } from "../message.ts";
 import { maxTerm } from "../message_check.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-describe("who may campaign", () => {
+describe("eligibility to campaign", () => {
   it("one whose removal is not committed: it may hold the only copy of it", () => {
     const cluster = new Cluster({ members: ["a", "b"] });
     cluster.elect("a");
@@ -92,7 +92,7 @@ describe("who may campaign", () => {
 });
 
 describe("learners vote when asked", () => {
-  it("for one may have been given a vote that it has not heard of", () => {
+  it("because a learner may not know of its promotion yet", () => {
     const recovered = stateWith(["b", "c"], []);
     const effects = new Solo({ recovered }).receive({
       type: "vote",
@@ -202,7 +202,7 @@ describe("election timeouts", () => {
     for (const count of counts) assertAlmostEquals(count, 200, 60);
   });
 
-  it("are drawn anew for each leader: those who lost to it had drawn the longer ones", () => {
+  it("are randomized again for each leader, since the losers had longer ones", () => {
     let drawn = 0.9;
     const core = new RaftCore({
       id: "a",
@@ -242,7 +242,7 @@ describe("election timeouts", () => {
     assertEquals([solo.core.status.role, solo.core.status.term], ["candidate", 4]);
   });
 
-  it("end early once somebody with an older log asks for votes: this node could win", () => {
+  it("expire early when a candidate with a stale log requests votes", () => {
     const ask = { type: "vote", lastTerm: 1, preVote: true, transfer: false } as const;
     const deadlineAfter = (members: readonly string[], silentMs: number, lastIndex: number) => {
       const solo = new Solo({ members, terms: [1, 1] });
@@ -256,7 +256,7 @@ describe("election timeouts", () => {
     // Within the shortest timeout a leader may still be there.
     assertEquals(deadlineAfter(three, 999, 1), drawn);
     assertEquals(deadlineAfter(three, 1000, 1), 1000);
-    // Who holds as much gets the vote, and may win.
+    // An up-to-date candidate gets the vote and may win.
     assertEquals(deadlineAfter(three, 1000, 3), drawn);
     // Two more may do the same: up to two heartbeats of 100 ms later, of which half are drawn.
     assertEquals(deadlineAfter([...three, "d", "e"], 1000, 1), 1100);

@@ -92,7 +92,7 @@ describe("joint decisions need both halves", () => {
     });
   }
 
-  it("reads, of who is the only one in one half", () => {
+  it("reads on the sole voter of one half", () => {
     const cluster = led(["a", "b", "c"]);
     change(cluster, "-b -c", "explicit");
     cluster.settle();
@@ -139,7 +139,7 @@ describe("a joint phase ends by itself", () => {
     assertEquals(cluster.at("a").written.entries.length, 4);
   });
 
-  it("under whoever leads then", () => {
+  it("under any leader", () => {
     const cluster = led(["a", "b", "c"], ["d", "e"]);
     // The joint entry reaches all; that it is committed reaches nobody but the leader, which dies.
     cluster.filter = (m) => m.type !== "appendReply";

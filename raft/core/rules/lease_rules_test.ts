@@ -61,7 +61,7 @@ describe("lease reads", () => {
     assertEquals(ready(read(solo, 1)), []);
   });
 
-  it("are over for the reign once a successor was told", () => {
+  it("are disabled for the term after TimeoutNow is sent", () => {
     const solo = begin();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
@@ -72,7 +72,7 @@ describe("lease reads", () => {
     assertEquals(ready(read(solo, 2)), []);
   });
 
-  it("a voter that restarted, and may have promised one, votes for nobody for T", () => {
+  it("a restarted voter grants no vote for one election timeout", () => {
     const vote = {
       type: "vote",
       term: 5,
@@ -105,7 +105,7 @@ describe("lease reads", () => {
     assertEquals(solo.core.status.leader, "b");
   });
 
-  it("a new reign begins without one", () => {
+  it("a new term starts without a lease", () => {
     const solo = begin();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
@@ -115,7 +115,7 @@ describe("lease reads", () => {
     assertEquals(ready(read(solo, 2)), []);
   });
 
-  it("a later reign has leases again, though the one before ended them", () => {
+  it("a later term re-enables leases", () => {
     const solo = begin();
     solo.step({ type: "transferLeadership", to: "b" });
     reignAgain(solo);

@@ -84,7 +84,7 @@ describe("the check of an append", () => {
     }
   });
 
-  it("a leader of another group stops a founder", () => {
+  it("another group's leader halts an initial voter", () => {
     const effects = new Solo().receive({
       type: "append",
       term: 2,

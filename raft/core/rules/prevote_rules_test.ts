@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Cluster } from "./_harness.ts";
 import { order, sent, Solo } from "./_harness_solo.ts";
 
-describe("who hears a leader helps nobody to depose it", () => {
+describe("a node with leader contact ignores vote requests", () => {
   const vote = (preVote: boolean, transfer: boolean): Parameters<Solo["receive"]>[0] => ({
     type: "vote",
     from: "c",
@@ -26,13 +26,13 @@ describe("who hears a leader helps nobody to depose it", () => {
     }
   });
 
-  it("unless the leader wished it", () => {
+  it("except during a leadership transfer", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], []);
     assertEquals(sent(solo.receive(vote(false, true)), "voteReply")[0]!.granted, true);
   });
 
-  it("and a leader that hears its quorum holds itself to it", () => {
+  it("as does a leader with quorum contact", () => {
     const solo = new Solo();
     solo.lead();
     assertEquals(order(solo.receive(vote(false, false))), []);
@@ -61,7 +61,7 @@ describe("pre-votes", () => {
     assertEquals(solo.core.status.votedFor, "c");
   });
 
-  it("are refused with the own term, which a pre-candidate adopts if it is later", () => {
+  it("are rejected with the local term, which a pre-candidate adopts if higher", () => {
     const refused = new Solo({ hard: { term: 5 }, terms: [5] });
     const [reply] = sent(
       refused.receive({ ...ask, term: 6, lastIndex: 1, lastTerm: 1, preVote: true }),
@@ -87,7 +87,7 @@ describe("pre-votes", () => {
     assertEquals(cluster.leader!.core.status.term, 2);
   });
 
-  it("that come late count in a later round of the same term, and elect nobody: real votes do", () => {
+  it("that arrive late count in a later round of the same term, but elect no leader", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("b");
     // Everybody has forgotten b when a asks; the grant of c stays on its way, and all follow b again.
@@ -147,7 +147,7 @@ describe("pre-votes and leases", () => {
 });
 
 describe("disruption", () => {
-  it("a member that was removed and does not know deposes nobody", () => {
+  it("a member unaware of its removal does not depose the leader", () => {
     const cluster = new Cluster({ members: ["a", "b", "c", "d"] });
     cluster.elect("a");
     cluster.partition(["a", "b", "c"], ["d"]);
@@ -162,7 +162,7 @@ describe("disruption", () => {
     assertEquals([cluster.leader!.id, cluster.leader!.core.status.term], ["a", 2]);
   });
 
-  it("a member that does not hear the leader deposes nobody, however good its log, and comes back in the same term", () => {
+  it("an up-to-date member without leader contact causes no election and rejoins in the same term", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
     cluster.filter = (m) => m.from !== "a" || m.to !== "c";

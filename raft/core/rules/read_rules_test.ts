@@ -38,7 +38,7 @@ describe("a quorum answers a round that began after the read", () => {
     assertEquals(ready(beat(solo, round)), [[1, 2]]);
   });
 
-  it("one round serves all that came before it; who comes meanwhile waits for the next", () => {
+  it("a round serves earlier reads, and later ones wait for the next", () => {
     const solo = leader();
     const first = sent(read(solo, 1), "heartbeat")[0]!.round;
     assertEquals(order(read(solo, 2)), []);
@@ -59,7 +59,7 @@ describe("a quorum answers a round that began after the read", () => {
     }
   });
 
-  it("who waits for the next one goes with the next heartbeat, if the round is lost", () => {
+  it("waiting reads use the next heartbeat if the round is lost", () => {
     const solo = leader();
     const first = sent(read(solo, 1), "heartbeat")[0]!.round;
     read(solo, 2);
@@ -139,7 +139,7 @@ describe("the index is the commit index when the read came, or later", () => {
   });
 });
 
-describe("who decides alone answers at once", () => {
+describe("a sole voter serves reads immediately", () => {
   it("after its first entry", () => {
     const solo = new Solo({ members: ["a"] });
     solo.lead();
@@ -200,7 +200,7 @@ describe("reads of followers", () => {
     assertEquals(failed(solo.wait(100)), [[1, "noLeader"]]);
   });
 
-  it("fail when nobody leads, when another does, when the leader cannot", () => {
+  it("fail when the leader is unknown, changes or cannot serve them", () => {
     const solo = new Solo();
     assertEquals(failed(read(solo, 1)), [[1, "noLeader"]]);
     const other = follower();
@@ -234,7 +234,7 @@ describe("reads of followers", () => {
     assertEquals(ready(cluster.at("c").events), [[1, 3]]);
   });
 
-  it("who is no leader, or knows not the asker, answers 0", () => {
+  it("a non-leader, or a leader that does not know the sender, returns index 0", () => {
     const reply = (solo: Solo, from: string) =>
       sent(solo.receive({ type: "readIndex", from, term: 0, read: 8 }), "readIndexReply")
         .map((m) => [m.read, m.index]);
@@ -245,7 +245,7 @@ describe("reads of followers", () => {
 });
 
 describe("reads are bounded", () => {
-  it("on leaders, for the own and for others", () => {
+  it("on leaders, for local and forwarded reads", () => {
     const solo = leader({ options: { maxPendingReads: 2 } });
     read(solo, 1);
     solo.receive({ type: "readIndex", term: 0, read: 7 });

@@ -95,7 +95,7 @@ describe("a full window does not block", () => {
     assertEquals(toB(solo.acknowledge("b", 3)).length, 0, "an old one frees nothing");
   });
 
-  it("stays full for who acknowledges a part of what is under way", () => {
+  it("stays full after a partial acknowledgement", () => {
     const solo = new Solo({ options: { maxInflightMessages: 1 } });
     solo.leadAndCommit();
     const toB = (effects: ReturnType<Solo["step"]>) =>
@@ -155,7 +155,7 @@ describe("the quota of what is not applied", () => {
     assertEquals(reason(solo.propose("0123456789")), undefined);
   });
 
-  it("is counted anew by each reign, and never below zero", () => {
+  it("resets in each term and never goes negative", () => {
     const solo = new Solo({ options: { maxUncommittedBytes: 10 } });
     solo.leadAndCommit();
     solo.propose("0123456789");
@@ -203,7 +203,7 @@ describe("silent members are sent no snapshots", () => {
     assertEquals(toC(answer(solo)), [["c", 3]]);
   });
 
-  it("nor those that were never heard in this reign", () => {
+  it("nor those that have not responded in this term", () => {
     const solo = ahead(false);
     assertEquals(toC(solo.step({ type: "transferLeadership", to: "c" })), []);
     assertEquals(toC(answer(solo)), [["c", 3]]);

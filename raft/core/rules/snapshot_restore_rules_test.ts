@@ -37,7 +37,7 @@ describe("taking a snapshot over", () => {
     assertEquals(solo.core.status.lastIndex, 4);
   });
 
-  it("one from before the own log is no reason to begin anew", () => {
+  it("a snapshot older than the local log does not reset it", () => {
     const recovered = {
       hardState: { term: 5, votedFor: undefined, commit: 10 },
       snapshot: meta(10, 4),

@@ -14,7 +14,7 @@ describe("transfers", () => {
   const ended = (cluster: Cluster, id = "a") =>
     of(cluster.at(id).events, "transferEnded").map((e) => `${e.ok} ${e.reason}`.trim());
 
-  it("go to the most caught-up voter of those that were heard lately", () => {
+  it("go to the most up-to-date recently active voter", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.now = 900;
@@ -122,7 +122,7 @@ describe("transfers", () => {
     assertEquals(of(solo.effects, "transferEnded").map((e) => e.reason), ["timeout"]);
   });
 
-  it("wished again do not last longer; another wish replaces them", () => {
+  it("are not extended by a repeated request, and are replaced by a new target", () => {
     const cluster = begin();
     cluster.filter = (m) => m.to !== "b";
     cluster.step("a", { type: "transferLeadership", to: "b" });

@@ -2,7 +2,7 @@ import { crc32, crc32c } from "../../../kit/pure/crc32.ts";
 
 /** A checksum that a segment may be written with. */
 export interface Checksum {
-  /** What the segment's header calls it: 1 is CRC-32C, 2 is CRC-32 as in zlib. */
+  /** The ID in the segment header: 1 is CRC-32C, 2 is zlib's CRC-32. */
   readonly id: 1 | 2;
   /** That of `bytes[start, end)`, going on from `before`. */
   compute(bytes: Uint8Array, start: number, end: number, before: number): number;
