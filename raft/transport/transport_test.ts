@@ -12,8 +12,6 @@ import type { Message } from "../core/message.ts";
 import { entriesAfter } from "../wire/_harness_fuzz.ts";
 import { bytesOf, type End, end, heartbeat, stored } from "./_harness.ts";
 
-const isDeno = "Deno" in globalThis;
-
 interface Pair {
   readonly a: End;
   readonly b: End;
@@ -70,7 +68,7 @@ const kinds = [
 ];
 
 describe("raft transport, commit notifications", () => {
-  it("travels with entries that follow soon; on Deno by itself", async () => {
+  it("are piggybacked on entries that follow soon", async () => {
     const network = memoryNetwork();
     const deferred: (() => void)[] = [];
     const a = end({
@@ -86,10 +84,10 @@ describe("raft transport, commit notifications", () => {
     a.raft.send(append(7, 0, 0));
     for (let turn = 0; turn < 2; turn++) deferred.splice(0).forEach((callback) => callback());
     await b.until((line) => line === "append 7");
-    assertEquals(b.heard, [...(isDeno ? ["append 5"] : []), "append 6", "append 7"]);
+    assertEquals(b.heard, ["append 6", "append 7"]);
     a.raft.send(append(8, 0, 0));
     await a.raft.close();
-    assertEquals(deferred.splice(0).length, isDeno ? 0 : 1);
+    assertEquals(deferred.splice(0).length, 1);
     await b.raft.close();
   });
 });
