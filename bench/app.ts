@@ -11,7 +11,7 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
-import { runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
+import { packages, runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { soak } from "./app/soak.ts";
@@ -23,6 +23,7 @@ import { type Redis, startRedis } from "./objects/redis.ts";
 import { head, MIB, row, sum, timed } from "./objects/table.ts";
 
 help(import.meta.url);
+await packages();
 const ACTION = "measure the example";
 const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
 const { values, positionals } = understood(ACTION, () =>

@@ -13,7 +13,7 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { fromFileUrl } from "../tests/interop/paths.ts";
-import { rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
+import { packages, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
 
 /** What one process showed. */
@@ -56,6 +56,7 @@ async function measure(command: readonly string[]): Promise<Seen> {
 }
 
 help(import.meta.url);
+await packages();
 const action = "measure";
 const { values, positionals } = understood(action, () =>
   parseArgs({

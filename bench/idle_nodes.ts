@@ -9,7 +9,7 @@
 import { delay } from "@std/async";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
-import { rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
+import { packages, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
 
@@ -75,6 +75,7 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
 }
 
 help(import.meta.url);
+await packages();
 const { values, positionals } = understood("measure", () =>
   parseArgs({
     args: Deno.args,

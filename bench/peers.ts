@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { median } from "../kit/pure/median.ts";
-import { runtime } from "../tasks/runtimes.ts";
+import { packages, runtime } from "../tasks/runtimes.ts";
 import { type Case, cases, npmCases, type NpmTask, sizes } from "./peers/cases.ts";
 import { showRatio, showTime } from "./peers/show.ts";
 import { type Measurement, start, type Subject } from "./peers/subject.ts";
@@ -28,6 +28,7 @@ interface Recorded {
 const root = fileURLToPath(new URL("../", import.meta.url));
 const recordedFile = `${root}bench/peers/go.json`;
 help(import.meta.url);
+await packages();
 const { rounds, peerCommand, peerName } = options();
 
 function options() {

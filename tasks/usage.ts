@@ -6,12 +6,25 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 
-/** With `--help` or `-h` on the command line, prints the comment that the module at `url` begins with, and ends the process. */
-export function help(url: string): void {
-  const asks = process.argv.slice(2).some((arg) => arg === "--help" || arg === "-h");
-  if (!asks) return;
+/**
+ * With `--help` or `-h`, prints the first comment of the module at `url`, and exits.
+ *
+ * @param family Also lists the tasks named `family:…`.
+ */
+export function help(url: string, family?: string): void {
+  if (!process.argv.slice(2).some((arg) => arg === "--help" || arg === "-h")) return;
   console.log(descriptionOf(readFileSync(new URL(url), "utf8")));
+  if (family !== undefined) {
+    console.log("\nRelated tasks, each with its own --help:");
+    for (const name of tasksOf(family)) console.log(`  deno task ${name}`);
+  }
   process.exit(0);
+}
+
+/** The tasks named `family:…`, sorted. */
+export function tasksOf(family: string): string[] {
+  const { tasks } = JSON.parse(readFileSync(new URL("../deno.json", import.meta.url), "utf8"));
+  return Object.keys(tasks).filter((name) => name.startsWith(`${family}:`)).sort();
 }
 
 /** The text of the comment that a module begins with. */

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { needs } from "../tests/_needs.ts";
-import { descriptionOf } from "./usage.ts";
+import { descriptionOf, tasksOf } from "./usage.ts";
 
 const root = new URL("../", import.meta.url);
 const reading = needs("read");
@@ -22,13 +22,17 @@ describe("--help", () => {
     assertEquals(descriptionOf("x();\n/** Not the first. */\n"), "");
   });
 
+  it("lists the members of a family of tasks", reading, () => {
+    assertEquals(tasksOf("sim"), ["sim:ci", "sim:cluster"]);
+  });
+
   for (const [task, command] of Object.entries(tasks)) {
     const [, file] = /^deno run -A ([^ ]+)/.exec(command) ?? [];
     if (file === undefined || task.startsWith("test:")) continue;
     it(`deno task ${task} prints its usage`, () => {
       const source = readFileSync(new URL(file, root), "utf8");
       assert(descriptionOf(source).includes(`deno task ${task}`), descriptionOf(source));
-      assert(/help\(import\.meta\.url\)|flags\.help/.test(source), "it does not ask for --help");
+      assert(/help\(import\.meta\.url[,)]|flags\.help/.test(source), "it does not ask for --help");
     });
   }
 });

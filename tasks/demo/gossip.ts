@@ -13,7 +13,7 @@ import { freePorts } from "../../tests/_free_ports.ts";
 import { fromSource, packages, rootFolder, runtime } from "../runtimes.ts";
 import { help } from "../usage.ts";
 
-help(import.meta.url);
+help(import.meta.url, "demo");
 const unknown = Deno.args.find((arg) => arg !== "--once");
 if (unknown !== undefined) {
   console.error(

@@ -32,7 +32,7 @@ import { doRest } from "./kept.ts";
 import { writeReport } from "./report.ts";
 import { help, understood, usage, whole as wholeNumber } from "../usage.ts";
 
-help(import.meta.url);
+help(import.meta.url, "sim");
 const { values, positionals, tokens } = understood("simulate", () =>
   parseArgs({
     allowPositionals: true,
