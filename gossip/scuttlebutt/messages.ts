@@ -2,15 +2,15 @@ import type { Entry } from "./state/model.ts";
 
 /** One line of a digest: what its sender holds of one node. */
 export interface DigestEntry {
-  /** Which node. */
+  /** The node id. */
   readonly id: string;
-  /** Which life of it. */
+  /** The node's generation. */
   readonly generation: number;
-  /** How often it was heard to live; only grows within a life. */
+  /** The heartbeat counter; monotonic within a generation. */
   readonly heartbeat: number;
   /** The highest version of its entries that is held. */
   readonly version: number;
-  /** The node said goodbye. */
+  /** The node left gracefully. */
   readonly left: boolean;
   /** The sender considers the node down, so it has no fresh information about it. */
   readonly down: boolean;
@@ -20,15 +20,15 @@ export interface DigestEntry {
 
 /** Entries of one node, in ascending order of version: all its sender has after version `from`, or the first of them. */
 export interface Block {
-  /** Which node. */
+  /** The node id. */
   readonly id: string;
-  /** Which life of it. */
+  /** The node's generation. */
   readonly generation: number;
   /** Where it listens. */
   readonly addr: string;
-  /** How often it was heard to live; only grows within a life. */
+  /** The heartbeat counter; monotonic within a generation. */
   readonly heartbeat: number;
-  /** The node said goodbye. */
+  /** The node left gracefully. */
   readonly left: boolean;
   /** The sender believes that the node is down. */
   readonly down: boolean;
@@ -42,9 +42,9 @@ export interface Block {
 
 /** The sender of a message. */
 export interface Source {
-  /** Which node. */
+  /** The node id. */
   readonly id: string;
-  /** Which life of it. */
+  /** The node's generation. */
   readonly generation: number;
   /** Where it listens. */
   readonly addr: string;
@@ -65,13 +65,13 @@ export interface Prefix {
  * 5 closed.
  */
 export interface Reject {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "reject";
   /** The reason. */
   readonly code: number;
-  /** What the reason says it is; 0 else. */
+  /** A parameter of the code, or 0. */
   readonly a: number;
-  /** What the reason says it is; 0 else. */
+  /** A parameter of the code, or 0. */
   readonly b: number;
 }
 

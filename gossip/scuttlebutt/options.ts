@@ -119,8 +119,8 @@ export function scuttlebuttSettings(options: ScuttlebuttOptions = {}): Scuttlebu
   const { gossipIntervalMs = 500, suspicionThreshold = 20 } = options;
   // Half the expiry must be four times the detection time under the prior alone, or updates about
   // dead nodes could outlast their removal.
-  const leastDownExpiryMs = 16 * suspicionThreshold * gossipIntervalMs;
-  const downExpiryMs = options.downExpiryMs ?? Math.max(900_000, leastDownExpiryMs);
+  const minDownExpiryMs = 16 * suspicionThreshold * gossipIntervalMs;
+  const downExpiryMs = options.downExpiryMs ?? Math.max(900_000, minDownExpiryMs);
   const settings: ScuttlebuttSettings = {
     gossipIntervalMs,
     maxPacketBytes: options.maxPacketBytes ?? 1400,
@@ -157,9 +157,9 @@ export function scuttlebuttSettings(options: ScuttlebuttOptions = {}): Scuttlebu
       );
     }
   }
-  if (downExpiryMs < leastDownExpiryMs) {
+  if (downExpiryMs < minDownExpiryMs) {
     throw new RangeError(
-      `Cannot configure Scuttlebutt as 'downExpiryMs' must be at least ${leastDownExpiryMs}, 16 times suspicionThreshold times gossipIntervalMs: current value is ${downExpiryMs}`,
+      `Cannot configure Scuttlebutt as 'downExpiryMs' must be at least ${minDownExpiryMs}, 16 times suspicionThreshold times gossipIntervalMs: current value is ${downExpiryMs}`,
     );
   }
   if (settings.graveyardMs < downExpiryMs) {

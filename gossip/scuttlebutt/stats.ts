@@ -2,14 +2,14 @@ import type { DurationStats } from "../../kit/pure/durations.ts";
 import type { ScuttlebuttEvent } from "./state/model.ts";
 
 /**
- * What became of an exchange by stream that this node began:
+ * The result of an outbound stream exchange:
  *
  * - `answered`: another node took it and answered;
  * - `self`: the address is the node's own;
- * - `overloaded`: the peer had no time;
- * - `unreachable`: there was no whole answer in time, or none that could be understood;
+ * - `overloaded`: the peer rejected it because of load;
+ * - `unreachable`: no complete, valid response arrived in time;
  * - `cluster`: the peer belongs to another cluster;
- * - `name`: the peer has the own name.
+ * - `name`: the peer has the local node's name.
  */
 export type ExchangeResult =
   | "answered"
@@ -19,7 +19,10 @@ export type ExchangeResult =
   | "cluster"
   | "name";
 
-/** What a core counts, and holds, beyond what all gossip protocols have. Read when scraped. Counts are since creation. */
+/**
+ * Counters and gauges specific to Scuttlebutt, read at scrape time. Counters start when the core is
+ * created.
+ */
 export interface ScuttlebuttStats {
   /** Rounds begun. */
   readonly rounds: number;
@@ -39,11 +42,11 @@ export interface ScuttlebuttStats {
   readonly streamBytesOutbound: number;
   /** Bytes of requests and replies received: Kite's `stream_bytes_inbound_total`. */
   readonly streamBytesInbound: number;
-  /** Exchanges by stream that this node began and that ended, by what became of them. */
+  /** Completed outbound stream exchanges, by result. */
   readonly exchanges: Readonly<Record<ExchangeResult, number>>;
-  /** What watchers were told, by type. */
+  /** Watcher events, by type. */
   readonly events: Readonly<Record<ScuttlebuttEvent["type"], number>>;
-  /** How long it took until the next heartbeat of the same node was heard, of all others together. */
+  /** Intervals between consecutive heartbeats of a node, across all peers. */
   readonly heartbeatGaps: DurationStats;
   /** Lines of digests written. */
   readonly digestEntriesOutbound: number;
@@ -55,7 +58,7 @@ export interface ScuttlebuttStats {
   readonly deltaEntriesInbound: number;
   /** Bytes of a digest of all nodes: above `maxPacketBytes` it goes by pages. */
   readonly digestBytes: number;
-  /** Part of the nodes that a page of a peer's digest tells of, on average: 1 when digests are whole. */
+  /** Mean fraction of nodes that a peer's digest page covers; 1 with full digests. */
   readonly digestCoverage: number;
   /** Bytes of all entries of all nodes. */
   readonly stateBytes: number;
@@ -69,17 +72,17 @@ export interface ScuttlebuttStats {
   readonly nodesUp: number;
   /** Nodes held that are believed down. */
   readonly nodesDown: number;
-  /** Nodes held that said goodbye. */
+  /** Known nodes that left gracefully. */
   readonly nodesLeft: number;
-  /** Removed lives that are remembered. */
+  /** Tombstones of removed nodes. */
   readonly graves: number;
-  /** Own compactions. */
+  /** Compactions of the local state. */
   readonly compactions: number;
   /** About the largest number of bytes that did not fit into a message since the last round. */
   readonly backlogBytes: number;
   /** The greatest score `t/μ` among peers that are up. */
   readonly worstSuspicion: number;
-  /** Milliseconds of silence that were held against nobody, as this process slept. */
+  /** Milliseconds excluded from failure detection because this process was paused. */
   readonly stalledMs: number;
 }
 
@@ -106,7 +109,7 @@ export function counts(): Counts {
   };
 }
 
-/** How many nodes are believed to be what. */
+/** Counts nodes by liveness. */
 export function populationOf(
   records: Iterable<{ readonly left: boolean; readonly down: boolean }>,
 ): Pick<ScuttlebuttStats, "nodesUp" | "nodesDown" | "nodesLeft"> {

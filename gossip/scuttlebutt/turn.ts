@@ -5,20 +5,23 @@ import type { ScuttlebuttEvent } from "./state/model.ts";
 /** Refusals that one step reports. */
 const MAX_REFUSALS = 256;
 
-/** What the parts of one core share: the instant, the clock of silence, the round, randomness, and the effects of the step under way. */
+/**
+ * State shared by a core's components: the clocks, the round, randomness and the current step's
+ * effects.
+ */
 export class Turn {
-  /** The instant of the step under way. */
+  /** The time of the current step. */
   now: number;
   /**
-   * Milliseconds for failure detection and expiry: a step that comes late adds two intervals at most, so that nobody else is held to
-   * be silent for the time in which this process slept.
+   * The clock for failure detection and expiry, in milliseconds. A late step adds at most two
+   * intervals, so a process pause does not count against peers.
    */
   clock = 0;
   /** Rounds begun. */
   round = 0;
   /** Changes of records so far. */
   changes = 0;
-  /** What the watchers were told so far, by type. */
+  /** Watcher events emitted, by type. */
   readonly events: Record<ScuttlebuttEvent["type"], number> = {
     join: 0,
     leave: 0,
@@ -35,7 +38,6 @@ export class Turn {
   #effects: GossipEffect[] = [];
   #refusals = 0;
 
-  /** Begins at an instant. */
   constructor(options: { now: number; random: Prng; gossipIntervalMs: number }) {
     this.now = options.now;
     this.random = options.random;
@@ -51,7 +53,7 @@ export class Turn {
     return stalledMs;
   }
 
-  /** What the clock would show at `now` without a step before. */
+  /** Returns the value that {@link clock} would have if the next step were at `now`. */
   clockAt(now: number): number {
     return this.clock + Math.min(Math.max(0, now - this.now), this.#maxStepMs);
   }
@@ -66,7 +68,7 @@ export class Turn {
     this.#effects.push(effect);
   }
 
-  /** Tells the watchers. */
+  /** Emits a watcher event. */
   event(event: ScuttlebuttEvent): void {
     this.events[event.type]++;
     this.#effects.push({ type: "event", event: Object.freeze(event) });
@@ -77,13 +79,16 @@ export class Turn {
     this.#effects.push({ type: "counted", counter, by: 1 });
   }
 
-  /** Reports something that had no effect; within one step only so often, as one message may hold many such things. */
+  /**
+   * Reports a rejected input. Capped per step, because one message may contain many invalid
+   * entries.
+   */
   refuse(reason: string, detail: string): void {
     if (this.#refusals++ >= MAX_REFUSALS) return;
     this.#effects.push({ type: "refused", refusal: { reason, detail } });
   }
 
-  /** The effects so far, in order; the next ones start anew. */
+  /** Returns the pending effects in order and clears them. */
   flush(): readonly GossipEffect[] {
     if (this.#effects.length === 0) return NOTHING;
     const effects = this.#effects;

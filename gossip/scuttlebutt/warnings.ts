@@ -3,17 +3,19 @@ import type { Parts } from "./parts.ts";
 /** Rounds for which a write may be known elsewhere and missing here: most take less than ten. */
 const MAX_MISSING_ROUNDS = 30;
 
-/** Tells of what will not go well for ever: once, and again only after it was well in between. */
+/**
+ * Warns about approaching limits and replication lag. A warning repeats only after its condition
+ * has cleared.
+ */
 export class Warnings {
   readonly #parts: Pick<Parts, "settings" | "turn" | "self" | "table" | "pager">;
   readonly #told = new Set<string>();
 
-  /** Watches the parts of one core. */
   constructor(parts: Pick<Parts, "settings" | "turn" | "self" | "table" | "pager">) {
     this.#parts = parts;
   }
 
-  /** Looks at everything. Once a sweep: it walks over all nodes. */
+  /** Checks every condition. Called once per sweep, because it scans all nodes. */
   check(): void {
     const { settings: { maxPacketBytes, maxKeys, maxNodeBytes }, self, pager } = this.#parts;
     const { liveKeys } = self.record;
@@ -37,13 +39,17 @@ export class Warnings {
     this.#missing();
   }
 
-  /** Where nodes write more than packets and streams carry, what they wrote gets older and older until it arrives. */
+  /**
+   * Detects replication lag, which grows when nodes write faster than packets and streams can
+   * carry.
+   */
   #missing(): void {
     const { turn, table } = this.#parts;
     let worst = "";
     let rounds = 0;
     for (const record of table.records) {
-      // What nobody shows any more went with its owner, who is about to be down.
+      // A version that no peer advertises any more was lost with its owner, which will soon be
+      // marked down.
       const shown = table.isLive(record) && table.isBehind(record);
       const missing = shown ? record.missingFor(turn.round) : 0;
       if (missing <= rounds) continue;

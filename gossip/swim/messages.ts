@@ -10,7 +10,7 @@
  * HTTP.
  */
 export interface Ping {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "ping";
   /** uint32, echoed by the ack. */
   readonly seqNo: number;
@@ -26,15 +26,15 @@ export interface Ping {
 
 /** Asks a helper to ping `node` at `target`:`port` for the sender. */
 export interface IndirectPing {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "indirectPing";
-  /** Which probe this belongs to, uint32. */
+  /** The probe's sequence number, uint32. */
   readonly seqNo: number;
   /** IP address to ping, 4 or 16 bytes. */
   readonly target: Uint8Array;
   /** Port that the node listens on. */
   readonly port: number;
-  /** The node that it is about. */
+  /** The subject node. */
   readonly node: string;
   /** Whether the sender wants a nack when the target stays silent. */
   readonly nack: boolean;
@@ -48,9 +48,9 @@ export interface IndirectPing {
 
 /** Answers a ping, directly or relayed. */
 export interface Ack {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "ack";
-  /** Which probe this belongs to, uint32. */
+  /** The probe's sequence number, uint32. */
   readonly seqNo: number;
   /** `undefined` is msgpack nil, what ckit sends. */
   readonly payload: Uint8Array | undefined;
@@ -58,43 +58,43 @@ export interface Ack {
 
 /** A relay received no ack from the target. */
 export interface Nack {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "nack";
-  /** Which probe this belongs to, uint32. */
+  /** The probe's sequence number, uint32. */
   readonly seqNo: number;
 }
 
 /** `from` suspects `node` at `incarnation`. */
 export interface Suspect {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "suspect";
-  /** How often the node refuted before, uint32. */
+  /** The node's incarnation, uint32. */
   readonly incarnation: number;
-  /** The node that it is about. */
+  /** The subject node. */
   readonly node: string;
-  /** Who says so. */
+  /** The reporting node. */
   readonly from: string;
 }
 
 /** `from` declares `node` dead; `from === node` means that it left on purpose. */
 export interface Dead {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "dead";
-  /** How often the node refuted before, uint32. */
+  /** The node's incarnation, uint32. */
   readonly incarnation: number;
-  /** The node that it is about. */
+  /** The subject node. */
   readonly node: string;
-  /** Who says so. */
+  /** The reporting node. */
   readonly from: string;
 }
 
 /** `node` is alive at `addr`:`port`. */
 export interface Alive {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "alive";
-  /** How often the node refuted before, uint32. */
+  /** The node's incarnation, uint32. */
   readonly incarnation: number;
-  /** The node that it is about. */
+  /** The subject node. */
   readonly node: string;
   /** IP address, 4 bytes for IPv4, 16 for IPv6. */
   readonly addr: Uint8Array;
@@ -108,7 +108,7 @@ export interface Alive {
 
 /** Opaque bytes for the layer above (ckit's state messages). */
 export interface User {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "user";
   /** The bytes. */
   readonly payload: Uint8Array;
@@ -130,7 +130,7 @@ export interface PushNodeState {
   readonly port: number;
   /** Metadata; `undefined` is msgpack nil. */
   readonly meta: Uint8Array | undefined;
-  /** How often the node refuted before, uint32. */
+  /** The node's incarnation, uint32. */
   readonly incarnation: number;
   /** A {@link NodeState}, or an unknown number. */
   readonly state: number;
@@ -140,7 +140,7 @@ export interface PushNodeState {
 
 /** A whole state, exchanged both ways over a stream. */
 export interface PushPull {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "pushPull";
   /** Whether the sender is joining. */
   readonly join: boolean;
@@ -152,7 +152,7 @@ export interface PushPull {
 
 /** The acceptor could not read the request. */
 export interface RemoteError {
-  /** Which message this is. */
+  /** The message type. */
   readonly type: "error";
   /** A human-readable error message. */
   readonly error: string;

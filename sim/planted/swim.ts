@@ -76,7 +76,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     patches: [{
       file: "swim/dissemination/exchanges.ts",
       search: "mergeNodes(message.nodes, { transitions, self: self.name });",
-      replace: "void [mergeNodes, verdicts, self];",
+      replace: "void [mergeNodes, transitions, self];",
     }],
   },
   {

@@ -5,9 +5,9 @@ import type { Turn } from "../turn.ts";
 import { varintLength } from "../wire/lengths.ts";
 
 /** Bytes that every node gets in the first pass, if there are any. */
-const LEAST_SHARE_BYTES = 256;
+const MIN_SHARE_BYTES = 256;
 /** No block is shorter: two names of one byte, flags, and four numbers. */
-const LEAST_BLOCK_BYTES = 9;
+const MIN_BLOCK_BYTES = 9;
 /** Backlog, in packets, above which a stream is used. */
 const MAX_BACKLOG_PACKETS = 8;
 
@@ -59,12 +59,12 @@ export function packDelta(lacks: readonly Lack[], options: PackOptions): Delta {
   let nodes = ordered.length;
   const taken: Draft[] = [];
   for (const draft of ordered) {
-    const share = Math.max(LEAST_SHARE_BYTES, Math.floor(left / nodes--));
+    const share = Math.max(MIN_SHARE_BYTES, Math.floor(left / nodes--));
     left -= draft.fill(Math.min(share, left), left);
     draft.checkSize(budget);
     if (draft.oversize && draft.bytes === 0) left -= draft.announce(left);
     if (draft.bytes > 0) taken.push(draft);
-    if (left < LEAST_BLOCK_BYTES) break;
+    if (left < MIN_BLOCK_BYTES) break;
   }
   for (const draft of taken) left -= draft.fill(draft.bytes + left, draft.bytes + left);
   const bytes = budget - left;
@@ -232,7 +232,7 @@ function byTurns(drafts: readonly Draft[], options: PackOptions): readonly Draft
   const ordered: Draft[] = [];
   const own = rest.findIndex(({ lack }) => lack.record === self);
   if (own >= 0) ordered.push(...rest.splice(own, 1));
-  const most = Math.ceil(budget / LEAST_BLOCK_BYTES);
+  const most = Math.ceil(budget / MIN_BLOCK_BYTES);
   for (let smallest = true; rest.length > 0 && ordered.length < most; smallest = !smallest) {
     ordered.push(...rest.splice(smallest ? 0 : turn.below(rest.length), 1));
   }

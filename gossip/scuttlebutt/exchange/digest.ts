@@ -10,7 +10,7 @@ export interface Page {
   readonly bytes: number;
 }
 
-/** What {@link DigestPager} works on. */
+/** Dependencies of {@link DigestPager}. */
 export interface DigestPagerOptions {
   readonly turn: Turn;
   readonly table: NodeTable;

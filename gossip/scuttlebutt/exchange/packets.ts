@@ -24,7 +24,7 @@ const MAX_REFUSED = 256;
 /** Bytes by which the length before a digest may grow beyond that of an empty one, within a packet. */
 const SECTION_BYTES = 2;
 
-/** What {@link Packets} works on. */
+/** Dependencies of {@link Packets}. */
 export interface PacketsOptions extends Parts {
   /** A peer has more than packets should carry. */
   readonly more: (from: Address) => void;
@@ -40,7 +40,6 @@ export class Packets {
   #exchange = 0;
   #backlogBytes = 0;
 
-  /** Works on the parts of one core. */
   constructor(options: PacketsOptions) {
     this.#parts = options;
   }

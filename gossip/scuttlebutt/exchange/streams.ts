@@ -35,7 +35,7 @@ interface OwnExchange {
   readonly ended: (result: StreamResult) => void;
 }
 
-/** What {@link Streams} works on. */
+/** Dependencies of {@link Streams}. */
 export interface StreamsOptions extends Parts {
   /** A peer that joins or syncs has more than it was asked for yet. */
   readonly ask: (to: Address, wants: readonly DigestEntry[]) => void;
@@ -58,7 +58,6 @@ export class Streams {
   readonly #syncing = new Set<Address>();
   #exchange = 0;
 
-  /** Works on the parts of one core. */
   constructor(options: StreamsOptions) {
     this.#parts = options;
   }

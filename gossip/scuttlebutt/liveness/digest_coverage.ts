@@ -73,7 +73,7 @@ export class DigestCoverage {
   }
 
   /** Lower bound on the mean heartbeat interval: `1/c - 0.5` gossip intervals. */
-  get leastMeanMs(): number {
+  get minMeanMs(): number {
     return this.#intervalMs * (1 / this.#part - 0.5);
   }
 }

@@ -35,16 +35,16 @@ function among(count: number): { readonly solo: Solo; readonly beat: (ids: strin
 describe("DigestCoverage", () => {
   it("whole pages need half an interval, the least that was ever needed", () => {
     const hearing = new DigestCoverage(500);
-    assertEquals([hearing.part, hearing.leastMeanMs], [1, 250]);
+    assertEquals([hearing.part, hearing.minMeanMs], [1, 250]);
     for (let i = 0; i < 100; i++) hearing.page(page(20), 20, 19);
-    assertEquals([hearing.part, hearing.leastMeanMs], [1, 250]);
+    assertEquals([hearing.part, hearing.minMeanMs], [1, 250]);
   });
 
   it("pages of a tenth need ten intervals less a half", () => {
     const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) hearing.page(page(20), 200, 200);
     assert(Math.abs(hearing.part - 0.1) < 1e-6, `${hearing.part}`);
-    assert(Math.abs(hearing.leastMeanMs - 4750) < 0.1, `${hearing.leastMeanMs}`);
+    assert(Math.abs(hearing.minMeanMs - 4750) < 0.1, `${hearing.minMeanMs}`);
   });
 
   it("what is asked for is no news, and a newcomer's short page is whole", () => {

@@ -12,7 +12,7 @@ const PACED = 10;
 /** Addresses that were joined and are kept. */
 const MAX_SEEDS = 256;
 
-/** What {@link Joins} works on. */
+/** Dependencies of {@link Joins}. */
 export interface JoinsOptions {
   readonly turn: Turn;
   readonly streams: Streams;
@@ -43,7 +43,6 @@ export class Joins {
   readonly #seeds = new Set<Address>();
   #paced: Address[] = [];
 
-  /** Works on the parts of one core. */
   constructor(options: JoinsOptions) {
     this.#parts = options;
   }

@@ -6,7 +6,7 @@ import type { Turn } from "../turn.ts";
 /** Number of peers to notify. */
 const ENOUGH = 3;
 
-/** What {@link Leaving} works on. */
+/** Dependencies of {@link Leaving}. */
 export interface LeavingOptions {
   readonly turn: Turn;
   readonly streams: Streams;
@@ -29,7 +29,6 @@ export class Leaving {
   readonly #parts: LeavingOptions;
   readonly #calls = new Set<Call>();
 
-  /** Works on the parts of one core. */
   constructor(options: LeavingOptions) {
     this.#parts = options;
   }

@@ -5,7 +5,7 @@ import type { Turn } from "../turn.ts";
 
 const STATES: readonly PeerState[] = Object.freeze(["viewer", "participant", "terminating"]);
 
-/** What {@link StateAnnouncer} works on. */
+/** Dependencies of {@link StateAnnouncer}. */
 export interface StateAnnouncerOptions {
   readonly turn: Turn;
   readonly self: Self;
@@ -17,7 +17,6 @@ export class StateAnnouncer {
   readonly #parts: StateAnnouncerOptions;
   #declared: { readonly operation: number; readonly version: number }[] = [];
 
-  /** Works on the parts of one core. */
   constructor(options: StateAnnouncerOptions) {
     this.#parts = options;
   }

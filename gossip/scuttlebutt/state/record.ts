@@ -15,15 +15,16 @@ const STATES: ReadonlySet<string> = new Set<PeerState>(["viewer", "participant",
 const MIN_STALE = 32;
 
 /**
- * What is held of one life of one node.
+ * The replicated state of one generation of a node.
  *
- * Invariant (PREFIX): for every key whose current version at the owner is at most {@link version}, exactly that entry is held; any other
- * entry held is an older write of the owner. So `version` alone says what is missing: everything above.
+ * Prefix invariant: for every key whose current version at the owner is at most {@link version},
+ * the record has exactly that entry; any other entry is an older write by the owner. The missing
+ * entries are therefore exactly those above `version`.
  */
 export class NodeRecord {
   readonly id: string;
   readonly addr: string;
-  /** The greatest version held; of the own record: the last one issued. */
+  /** The highest version stored; for the local record, the last one issued. */
   version = 0;
   /** The greatest heartbeat heard. */
   heartbeat = 0;
@@ -31,19 +32,19 @@ export class NodeRecord {
   down = false;
   /** Whether a heartbeat was heard since the node went down. */
   heard = false;
-  /** On the clock of silence; set while left or down. */
+  /** Removal time on the failure detector's clock; set while left or down. */
   expiry: number | undefined;
-  /** The round in which the life, its version or its leaving became known. */
+  /** The last round in which the generation, version or leave flag changed. */
   changedRound = 0;
-  /** Which of all changes that was: later ones have greater numbers. */
+  /** The sequence number of that change. */
   changedOrder = 0;
   /** The round in which a peer had more of it. */
   behindRound = -Infinity;
-  /** The least version that peers were seen to hold and that was missing here then; 0: there was none. */
+  /** The lowest version seen on a peer and missing locally at the time; 0 if none. */
   missedVersion = 0;
   /** The round in which it was first missed. */
   missedRound = 0;
-  /** Judges its silence; the own record has none. */
+  /** The failure detector. The local record has none. */
   detector: PhiEstimator | undefined;
   /** Live keys of the user. */
   liveKeys = 0;
@@ -60,7 +61,6 @@ export class NodeRecord {
   #log: StoredEntry[] = [];
   #snapshot: readonly Entry[] | undefined;
 
-  /** Begins a life of which nothing is held. */
   constructor(identity: { id: string; generation: number; addr: string }) {
     this.id = identity.id;
     this.addr = identity.addr;
@@ -69,7 +69,6 @@ export class NodeRecord {
     this.generation = identity.generation;
   }
 
-  /** Which life of the name. */
   get generation(): number {
     return this.#generation;
   }
@@ -94,7 +93,7 @@ export class NodeRecord {
     return this.#entries.size;
   }
 
-  /** What the node declared; a viewer as long as it has not. */
+  /** The declared state; `viewer` by default. */
   get state(): PeerState {
     const entry = this.#entries.get(STATE_KEY)?.entry;
     return entry !== undefined && entry.internal && STATES.has(entry.value)
@@ -125,7 +124,7 @@ export class NodeRecord {
     }
   }
 
-  /** Notes that the life, its version or its leaving became known just now. */
+  /** Records that the generation, version or leave flag just changed. */
   touch(turn: Turn): void {
     this.changedRound = turn.round;
     this.changedOrder = ++turn.changes;
@@ -165,7 +164,7 @@ export class NodeRecord {
     return bytes;
   }
 
-  /** A peer holds `version`, which is above the own one. */
+  /** Records that a peer has `version`, which is missing locally. */
   miss(version: number, round: number): void {
     this.behindRound = round;
     if (this.missedVersion <= this.version) {

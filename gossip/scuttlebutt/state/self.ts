@@ -13,23 +13,22 @@ import type { Turn } from "../turn.ts";
 import { MAX_KEY_BYTES } from "../wire/body.ts";
 import { utf8Length } from "../wire/lengths.ts";
 
-/** The generation is raised at most so often … */
+/** Maximum generation increases per {@link RAISES_MS}. */
 const MAX_RAISES = 3;
-/** … in this time. */
 const RAISES_MS = 60_000;
 /** Above this a generation cannot be raised and still be written. */
 const MAX_GENERATION = Number.MAX_SAFE_INTEGER;
 
-/** Somebody's claim about the own id. */
+/** A peer's claim about the local id. */
 export interface Claim {
   readonly generation: number;
   readonly version: number;
   readonly heartbeat: number;
-  /** Where the claimant is, when it speaks itself. */
+  /** The claimant's address, if it sent the claim itself. */
   readonly addr?: string;
 }
 
-/** What {@link Self} works on. */
+/** Dependencies of {@link Self}. */
 export interface SelfOptions {
   readonly settings: ScuttlebuttSettings;
   readonly turn: Turn;
@@ -38,13 +37,13 @@ export interface SelfOptions {
   readonly addr: string;
 }
 
-/** The own record: the only one that is written to, and only here. */
+/** The sole writer of the local record. */
 export class Self {
   /** The record. */
   readonly record: NodeRecord;
   /** Compactions so far. */
   compactions = 0;
-  /** The greatest own version that another node is known to hold. */
+  /** The highest local version that a peer is known to have. */
   confirmed = 0;
   readonly #settings: ScuttlebuttSettings;
   readonly #turn: Turn;
@@ -52,7 +51,6 @@ export class Self {
   readonly #raises: number[] = [];
   #reported = -Infinity;
 
-  /** Begins a life at version 0. */
   constructor(options: SelfOptions) {
     this.#settings = options.settings;
     this.#turn = options.turn;
@@ -105,13 +103,13 @@ export class Self {
     return this.#written(true, false);
   }
 
-  /** Declares a state; the version that tells of it. */
+  /** Declares a state and returns its entry's version. */
   declare(state: PeerState): number {
     this.#put({ key: STATE_KEY, value: state, internal: true });
     return this.record.version;
   }
 
-  /** Says goodbye, once. */
+  /** Writes the leave marker. Idempotent. */
   leave(): void {
     if (this.record.left) return;
     this.#put({ key: LEFT_KEY, value: "", internal: true });
@@ -130,8 +128,9 @@ export class Self {
   }
 
   /**
-   * Drops tombstones by giving all else new versions and, last of all, the version before that as a marker: whoever holds the marker holds
-   * all that is kept, and may forget what is older.
+   * Drops tombstones by rewriting all other entries with new versions, followed by a marker with
+   * the previous version. A replica that has the marker has every retained entry and can discard
+   * older ones.
    */
   #renumber(): void {
     const { record } = this;
@@ -144,8 +143,8 @@ export class Self {
   }
 
   /**
-   * Somebody speaks of the own id. The owner knows best: a claim of more than it ever issued is another life, or a forgery, and the own
-   * generation goes above it.
+   * Handles a claim about the local id. A claim beyond anything this node issued comes from another
+   * process or is forged, so the local generation is raised above it.
    */
   claimed(claim: Claim): void {
     const { record } = this;
@@ -226,7 +225,7 @@ function textBytes(action: string, name: string, text: string): number {
       `Cannot ${action} as the ${name} must be a string: current value is of type ${typeof text}`,
     );
   }
-  // UTF-8 cannot carry half a character: others would hold another text.
+  // UTF-8 cannot encode a lone surrogate, so peers would store a different string.
   if (LONE_SURROGATE.test(text)) {
     throw new TypeError(`Cannot ${action} as the ${name} must be well-formed Unicode`);
   }

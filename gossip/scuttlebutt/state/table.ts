@@ -13,25 +13,25 @@ import type { Turn } from "../turn.ts";
 /** Rounds for which a node counts as one that others have more of. */
 const BEHIND_ROUNDS = 10;
 
-/** Expiries for which the expired are kept while most are down. */
+/** Additional expiry periods for which down nodes are kept while most nodes are down. */
 const MAX_ISOLATION_EXPIRIES = 3;
 
 /** How an entry of a peer's digest compares with what is held here. */
 export type Standing =
-  /** Nothing is held of this life, and all of it is wanted. */
+  /** This generation is unknown locally. */
   | "unknown"
   /** The peer holds more. */
   | "behind"
-  /** The peer holds less of the same life. */
+  /** The peer has an older version of the same generation. */
   | "ahead"
-  /** The peer holds an older life. */
+  /** The peer has an older generation. */
   | "older"
   /** Neither has what the other lacks. */
   | "same"
   /** Nothing may be learnt from it. */
   | "ignored";
 
-/** What {@link NodeTable} works on. */
+/** Dependencies of {@link NodeTable}. */
 export interface NodeTableOptions {
   readonly settings: ScuttlebuttSettings;
   readonly turn: Turn;
@@ -40,17 +40,16 @@ export interface NodeTableOptions {
   readonly appeared: (record: NodeRecord) => void;
 }
 
-/** All that is known of all nodes, and every rule by which it changes. */
+/** The records of all known nodes and their state transitions. */
 export class NodeTable {
   /** The peers: those that are up. */
   readonly view: PeerView = new PeerView();
-  /** How much of the cluster the peers' pages tell of. */
   readonly hearing: DigestCoverage;
   readonly #settings: ScuttlebuttSettings;
   readonly #turn: Turn;
   readonly #self: Self;
   readonly #appeared: (record: NodeRecord) => void;
-  readonly #graveyard: Tombstones;
+  readonly #tombstones: Tombstones;
   readonly #records = new Map<string, NodeRecord>();
   readonly #down = new Set<NodeRecord>();
 
@@ -60,7 +59,7 @@ export class NodeTable {
     this.#turn = options.turn;
     this.#self = options.self;
     this.#appeared = options.appeared;
-    this.#graveyard = new Tombstones(options.settings.maxGraves);
+    this.#tombstones = new Tombstones(options.settings.maxGraves);
     this.hearing = new DigestCoverage(options.settings.gossipIntervalMs);
     this.#records.set(options.self.record.id, options.self.record);
     this.list(options.self.record);
@@ -76,9 +75,9 @@ export class NodeTable {
     return this.#records.size;
   }
 
-  /** Lives that were removed and are remembered. */
+  /** Number of node tombstones. */
   get graves(): number {
-    return this.#graveyard.size;
+    return this.#tombstones.size;
   }
 
   /** The record of an id. */
@@ -86,9 +85,9 @@ export class NodeTable {
     return this.#records.get(id);
   }
 
-  /** The latest life of another node that is held, or was removed and is remembered. */
+  /** Returns a node's latest generation, from its record or tombstone. */
   latestOf(id: string): number | undefined {
-    return this.#records.get(id)?.generation ?? this.#graveyard.generationOf(id);
+    return this.#records.get(id)?.generation ?? this.#tombstones.generationOf(id);
   }
 
   /** Whether a record is that of another node that is up. */
@@ -97,21 +96,22 @@ export class NodeTable {
   }
 
   /**
-   * Whether a record may be listed, and served to those who list that life already. One that is down stops halfway to its removal:
-   * else those who remove it first would learn of it again from those who remove it last.
+   * Whether a record may appear in digests and be sent to peers that already list its generation. A
+   * down node is unlisted halfway to its expiry; otherwise the first peers to remove it would
+   * relearn it from the last.
    */
   isListed(record: NodeRecord): boolean {
     return !record.down || this.#turn.clock < record.expiry! - this.#settings.downExpiryMs / 2;
   }
 
-  /** How many records may be listed. Asked for with every message, and so without a look at each of them. */
+  /** Number of listed records. Every message needs it, so it scans only down nodes. */
   get listed(): number {
     let count = this.#records.size;
     for (const record of this.#down) if (!this.isListed(record)) count--;
     return count;
   }
 
-  /** Whether a record may be taught to those who know nothing of it. */
+  /** Whether a record may be sent to peers that do not know the node. */
   isTaught(record: NodeRecord): boolean {
     return !record.left && !record.down;
   }
@@ -121,7 +121,9 @@ export class NodeTable {
     return record !== this.#self.record && this.#turn.round - record.behindRound < BEHIND_ROUNDS;
   }
 
-  /** A peer showed what it holds of a node: takes what it says of heartbeat and leaving, and compares the rest. */
+  /**
+   * Applies a digest entry's heartbeat and leave flag, and compares its version with the local one.
+   */
   observe(entry: DigestEntry): Standing {
     const { id, generation, heartbeat, version } = entry;
     const own = this.#self.record;
@@ -174,24 +176,24 @@ export class NodeTable {
     if (block.left) this.#markLeft(record);
   }
 
-  /** A node said goodbye itself. */
+  /** Handles a node's leave message. */
   left(id: string, generation: number): void {
     const record = this.#records.get(id);
     if (record?.generation === generation && record !== this.#self.record) this.#markLeft(record);
   }
 
-  /** Judges the silence of all others. Once a round. */
+  /** Runs failure detection for all peers. Called once per round. */
   judge(): void {
     const { clock } = this.#turn;
     const { suspicionThreshold, downExpiryMs } = this.#settings;
-    const { leastMeanMs } = this.hearing;
+    const { minMeanMs } = this.hearing;
     const live = [...this.#records.values()].filter((record) => this.isLive(record));
     const meanMs = commonMeanMs(live.map(({ detector }) => detector!));
     const changed: NodeRecord[] = [];
     for (const record of this.#records.values()) {
       const { detector } = record;
       if (detector === undefined || record.left) continue;
-      detector.minMeanMs = leastMeanMs;
+      detector.minMeanMs = minMeanMs;
       if (meanMs !== undefined) detector.assume(meanMs, COMMON_WEIGHT);
       if (record.down ? !record.heard : !detector.exceeds(suspicionThreshold, clock)) continue;
       if (record.down && detector.exceeds(suspicionThreshold, clock)) continue;
@@ -219,8 +221,8 @@ export class NodeTable {
   }
 
   /**
-   * Removes records whose time has come. While most are down, this node is probably the isolated one, and those that are down wait: for
-   * three more expiries, as most may be gone for good.
+   * Removes expired records. If most peers are down, this node is probably isolated, so it keeps
+   * them for three more expiry periods, but no longer, because they may be gone permanently.
    */
   expire(): void {
     const { clock } = this.#turn;
@@ -234,12 +236,12 @@ export class NodeTable {
       known++;
       if (record.down) down++;
     }
-    this.#graveyard.prune(clock);
+    this.#tombstones.prune(clock);
     const isolated = known >= 4 && down * 2 > known;
     const overdue = clock - MAX_ISOLATION_EXPIRIES * this.#settings.downExpiryMs;
     for (const record of due.sort(byId)) {
       if (isolated && record.down && record.expiry! > overdue) continue;
-      this.#graveyard.bury(record.id, {
+      this.#tombstones.bury(record.id, {
         generation: record.generation,
         heartbeat: record.heartbeat,
         left: record.left,
@@ -255,7 +257,7 @@ export class NodeTable {
   }
 
   #admits(sign: { id: string; generation: number; heartbeat: number }): boolean {
-    if (this.#graveyard.suppresses(sign)) return false;
+    if (this.#tombstones.suppresses(sign)) return false;
     if (this.#records.size < this.#settings.maxNodes) return true;
     this.#turn.refuse("limit", `There are ${this.#records.size} nodes, ${sign.id} is one too many`);
     return false;
@@ -269,12 +271,12 @@ export class NodeTable {
     record.touch(this.#turn);
     record.detector = new PhiEstimator({
       priorMs: 2 * gossipIntervalMs,
-      minMeanMs: this.hearing.leastMeanMs,
+      minMeanMs: this.hearing.minMeanMs,
       maxGapMs: Math.max(10_000, 20 * gossipIntervalMs),
       windowSize,
     }, clock);
     this.#records.set(record.id, record);
-    this.#graveyard.open(record.id);
+    this.#tombstones.open(record.id);
     this.#turn.count("eventNodeJoin");
     this.#turn.event({ type: "join", id: record.id, generation: record.generation });
     this.list(record);
@@ -353,7 +355,10 @@ export class NodeTable {
     }
   }
 
-  /** What an honest owner would never send; nothing after it can be taken, as that would leave a hole. */
+  /**
+   * Detects an entry that a correct owner never sends. Later entries must be dropped too, or they
+   * would leave a gap.
+   */
   #fault(record: NodeRecord, entry: Entry): readonly [reason: string, detail: string] | undefined {
     const { key, value, internal, deleted, version } = entry;
     if (internal !== key.startsWith(INTERNAL_PREFIX)) {

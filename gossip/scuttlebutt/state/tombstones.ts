@@ -1,12 +1,12 @@
-/** One removed life. */
-export interface Grave {
+/** The last known state of a removed node. */
+export interface Tombstone {
   readonly generation: number;
   readonly heartbeat: number;
   readonly left: boolean;
   readonly until: number;
 }
 
-/** What shows a sign of life. */
+/** Evidence that a node may be alive. */
 export interface Sign {
   readonly id: string;
   readonly generation: number;
@@ -14,25 +14,25 @@ export interface Sign {
 }
 
 /**
- * Lives that were removed, so that old news of them teaches nobody again. A life returns with a greater generation, or with a greater
- * heartbeat unless it left. As a dead node's heartbeat is bounded, so is its number of returns.
+ * Keeps stale updates from resurrecting removed nodes. A node is readmitted with a higher
+ * generation, or with a higher heartbeat unless it left. A dead node's heartbeat is bounded, so it
+ * can return only finitely often.
  */
 export class Tombstones {
-  readonly #graves = new Map<string, Grave>();
+  readonly #graves = new Map<string, Tombstone>();
   readonly #maxGraves: number;
 
-  /** Remembers at most so many, the latest. */
+  /** Keeps the latest `maxGraves` tombstones. */
   constructor(maxGraves: number) {
     this.#maxGraves = maxGraves;
   }
 
-  /** Lives remembered. */
   get size(): number {
     return this.#graves.size;
   }
 
-  /** Remembers a removed life. */
-  bury(id: string, grave: Grave): void {
+  /** Adds a tombstone, evicting the oldest at capacity. */
+  bury(id: string, grave: Tombstone): void {
     this.#graves.delete(id);
     this.#graves.set(id, grave);
     if (this.#graves.size <= this.#maxGraves) return;
@@ -42,7 +42,7 @@ export class Tombstones {
     }
   }
 
-  /** Whether this is no sign of new life. */
+  /** Whether a tombstone marks this evidence as stale. */
   suppresses(sign: Sign): boolean {
     const grave = this.#graves.get(sign.id);
     if (grave === undefined || sign.generation > grave.generation) return false;
@@ -50,17 +50,16 @@ export class Tombstones {
     return sign.heartbeat <= grave.heartbeat;
   }
 
-  /** Which life of an id is remembered. */
   generationOf(id: string): number | undefined {
     return this.#graves.get(id)?.generation;
   }
 
-  /** Forgets one: it lives again. */
+  /** Removes the tombstone of a readmitted node. */
   open(id: string): void {
     this.#graves.delete(id);
   }
 
-  /** Forgets those that are old enough. */
+  /** Removes expired tombstones. */
   prune(clock: number): void {
     for (const [id, { until }] of this.#graves) if (until <= clock) this.#graves.delete(id);
   }

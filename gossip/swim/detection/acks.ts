@@ -1,6 +1,6 @@
 import type { Turn } from "../turn.ts";
 
-/** Acknowledgements waited for at a time; beyond it nothing more is promised to others. */
+/** Maximum pending acks; further indirect probes are rejected. */
 const MAX_PENDING = 2048;
 
 /** Sequence numbers, and what to do when each is acknowledged. */

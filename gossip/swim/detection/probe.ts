@@ -16,7 +16,7 @@ import type { FailureTransitions } from "../members/failure_transitions.ts";
 /** The first protocol version whose speakers send nacks. */
 const NACK_PROTOCOL = 4;
 
-/** What a {@link Prober} works on. */
+/** Dependencies of {@link Prober}. */
 export interface ProberOptions {
   readonly turn: Turn;
   readonly settings: SwimSettings;
@@ -55,7 +55,7 @@ export class Prober {
   #tickMissed = false;
   #stopped = false;
 
-  /** Works on the parts of one core; the first probe is begun within one interval. */
+  /** Schedules the first probe within one interval. */
   constructor(options: ProberOptions) {
     this.#parts = options;
     const { turn, settings } = options;
@@ -74,7 +74,7 @@ export class Prober {
     this.#probe = undefined;
   }
 
-  /** A helper heard nothing from the target. */
+  /** Records that a relay received no ack from the target. */
   nacked(nack: Nack): void {
     const probe = this.#probe;
     if (probe?.seqNo !== nack.seqNo || probe.nacks >= probe.nacksWanted) return;
@@ -82,7 +82,10 @@ export class Prober {
     this.#parts.turn.count("nack");
   }
 
-  /** Grants the probe under way more time, a few times: this process slept, and the ack may wait to be read. */
+  /**
+   * Extends the current probe after a process pause, a limited number of times, because its ack may
+   * be waiting unread.
+   */
   postpone(ms: number): void {
     const probe = this.#probe;
     if (probe === undefined || probe.postponed++ >= MAX_POSTPONED) return;
@@ -171,7 +174,7 @@ export class Prober {
     acks.forget(seqNo);
     turn.count("probeFailed");
     awareness.apply(nacksWanted > 0 ? nacksWanted - nacks : 1);
-    // A newer life that evicted the silent one meanwhile was not asked.
+    // The probe says nothing about a generation that has since replaced its target.
     if (target.generation === generation) {
       failures.suspect({ type: "suspect", incarnation, node: target.name, from: self.name }, true);
     }
@@ -185,7 +188,7 @@ export class Prober {
     this.#begin();
   }
 
-  // Gives up after as many entries as the list has, the wrap counted as one: a tick may probe nobody.
+  // Checks at most `table.size` entries, counting the wrap as one, so a tick may find no target.
   #next(): Member | undefined {
     const { self, table } = this.#parts;
     for (let checked = 0; checked < table.size; checked++) {
@@ -216,7 +219,7 @@ export class Prober {
   }
 }
 
-/** A ping that can be answered: it says where to. */
+/** Builds a ping with the local return address. */
 export function pingFrom(
   self: Self,
   probe: { readonly seqNo: number; readonly node: string },

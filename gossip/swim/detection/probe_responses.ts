@@ -21,11 +21,10 @@ export interface ProbeResponderOptions {
   readonly acks: Acks;
 }
 
-/** What a node does for the probes of others: acks, relayed probes with acks or nacks, and questions to collected names. */
+/** Acknowledges pings, relays indirect probes, and checks whether tombstoned nodes are alive. */
 export class ProbeResponder {
   readonly #parts: ProbeResponderOptions;
 
-  /** Works on the parts of one core. */
   constructor(options: ProbeResponderOptions) {
     this.#parts = options;
   }
@@ -63,7 +62,7 @@ export class ProbeResponder {
     dissemination.send(target, pingFrom(self, { seqNo, node: request.node }));
   }
 
-  /** Asks a collected name at its address whether it lives, and lets `believe` have the news if so. */
+  /** Pings a tombstoned node, and passes the update to `believe` if it responds. */
   ask(news: Alive, believe: (news: Alive) => void): void {
     const { turn, settings, self, dissemination, collected, acks } = this.#parts;
     const port = news.port === 0 ? DEFAULT_PORT : news.port;
@@ -82,7 +81,7 @@ export class ProbeResponder {
   #source(message: Ping | IndirectPing): Address | undefined {
     const { sourceAddr: addr, sourcePort: port, sourceNode } = message;
     const known = this.#parts.table.named(sourceNode);
-    // Nearly always: no text has to be made.
+    // Fast path: reuse the formatted address.
     if (known !== undefined && known.port === port && sameBytes(known.addr, addr)) {
       return known.address;
     }

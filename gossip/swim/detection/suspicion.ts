@@ -1,10 +1,10 @@
 import { confirmationsWanted, remainingSuspicionMs, suspicionTimeoutMs } from "../formulas.ts";
 import type { Timer } from "../timers.ts";
 
-/** How often one verdict, of a probe or a suspicion, waits for a process that stalled. */
+/** Maximum times that process pauses can extend one probe or suspicion. */
 export const MAX_POSTPONED = 8;
 
-/** What a {@link Suspicion} is begun with. */
+/** Options of {@link Suspicion}. */
 export interface SuspicionOptions {
   /** Records held, see `formulas.ts`. */
   readonly n: number;
@@ -21,7 +21,7 @@ export class Suspicion {
   timer: Timer | undefined;
   #start: number;
   #deadline: number;
-  /** No earlier, whoever confirms: what waited for this process has to be read first. */
+  /** Lower bound on the deadline after a pause, so that queued messages are read first. */
   #readUntil = -Infinity;
   #postponed = 0;
   readonly #minMs: number;
@@ -49,7 +49,10 @@ export class Suspicion {
     return this.#accusers.size - 1;
   }
 
-  /** Another accuser. `false` when it is no news: known, or enough already. News moves {@link deadline}, perhaps into the past. */
+  /**
+   * Adds an accuser and moves {@link deadline}, possibly into the past. Returns `false` for a
+   * duplicate or surplus confirmation.
+   */
   confirm(accuser: string, now: number): boolean {
     if (this.confirmations >= this.#wanted || this.#accusers.has(accuser)) return false;
     this.#accusers.add(accuser);
@@ -65,8 +68,9 @@ export class Suspicion {
   }
 
   /**
-   * Takes time out of the account that this process slept through, and leaves it time to read what waited: a refutation may be
-   * among it. Only {@link MAX_POSTPONED} times, so that a process which is always late still finds the dead.
+   * Excludes a process pause and allows time to read queued messages, which may include a
+   * refutation. Applies at most {@link MAX_POSTPONED} times, so a process that is always late still
+   * detects failures.
    */
   postpone(
     stall: { readonly now: number; readonly lateMs: number; readonly graceMs: number },

@@ -12,16 +12,15 @@ import { COMPOUND_HEADER_BYTES, COMPOUND_PART_OVERHEAD_BYTES } from "../wire/com
 import { encodeMessage } from "../wire/messages_codec.ts";
 import type { PacketCodec } from "../wire/packet.ts";
 
-/** What a checksum costs. */
 const CRC_BYTES = 5;
 /** Room below which memberlist does not ask the layer above for more. */
-const LEAST_ROOM_BYTES = 3;
+const MIN_ROOM_BYTES = 3;
 /** Broadcasts that each queue holds at most. */
 const MAX_BROADCASTS = 65_536;
 /** The first protocol version whose speakers check CRCs. */
 const CRC_PROTOCOL = 5;
 
-/** What {@link Dissemination} works on. */
+/** Dependencies of {@link Dissemination}. */
 export interface DisseminationOptions {
   readonly turn: Turn;
   readonly settings: SwimSettings;
@@ -30,20 +29,19 @@ export interface DisseminationOptions {
   readonly codec: PacketCodec;
 }
 
-/** What goes out as packets: direct messages, and news by gossip and on the back of those. */
+/** Sends direct messages, and disseminates updates by gossip and piggybacking. */
 export class Dissemination {
   readonly #parts: DisseminationOptions;
   readonly #members: BroadcastQueue;
   readonly #states: BroadcastQueue;
   readonly #phase: number;
   #timer: Timer | undefined;
-  /** For news that does not wait for the round. */
+  /** Timer for gossiping before the next round. */
   #early: Timer | undefined;
-  /** Whether there is news that was never gossiped. */
+  /** Whether any update has not been gossiped yet. */
   #fresh = false;
   #gossipedAt = -Infinity;
 
-  /** Works on the parts of one core. */
   constructor(options: DisseminationOptions) {
     this.#parts = options;
     const { turn, settings } = options;
@@ -57,7 +55,7 @@ export class Dissemination {
     return this.#members.size + this.#states.size;
   }
 
-  /** Spreads news about a member, in place of older news under the same name. */
+  /** Queues an update about a member, replacing any older one. */
   broadcast(name: string, news: PacketMessage, finished?: () => void): void {
     const bytes = encodeMessage(news);
     this.#members.enqueue({ name, bytes, ...(finished && { finished }) });
@@ -71,18 +69,18 @@ export class Dissemination {
     this.#fresh = true;
   }
 
-  /** Spreads no more news of a name that was collected: where there was nobody to tell, it would pile up. */
+  /** Drops a removed member's broadcasts, which would accumulate on a node without peers. */
   drop(name: string): void {
     this.#members.drop(name);
     this.dropState(name);
   }
 
-  /** Spreads no more what a node declared. */
+  /** Drops a node's state broadcast. */
   dropState(name: string): void {
     this.#states.drop(name);
   }
 
-  /** Sends one message, and news in the room that it leaves. */
+  /** Sends a message and piggybacks updates in the remaining space. */
   send(to: Address, message: Exclude<PacketMessage, User>): void {
     if (this.size === 0) {
       const { turn, codec } = this.#parts;
@@ -98,10 +96,11 @@ export class Dissemination {
   }
 
   /**
-   * Sets the timers for the next gossip round, if there is anything to tell and anybody to tell it to.
+   * Schedules the next gossip round if there are broadcasts and peers.
    *
-   * Fresh news does not wait for the round: with a fan-out of 3 the first wave alone, x = 1 − e^(−3x), reaches 94 % of the cluster as fast as
-   * packets travel, and rounds are left with the rest. How often each piece of news is sent stays the same.
+   * New updates go out early. With a fan-out of 3, the first wave alone (x = 1 − e^(−3x)) reaches
+   * 94% of the cluster at network speed, and rounds reach the rest. The number of transmissions per
+   * update is unchanged.
    */
   arm(): void {
     const { table } = this.#parts;
@@ -135,10 +134,10 @@ export class Dissemination {
     });
   }
 
-  /** When the next round is, whether or not anybody will wake up for it. */
+  /** The time of the next round, whether or not it is scheduled. */
   #nextRound(): number {
     const { turn, settings } = this.#parts;
-    // Rounds keep their phase while the queues are empty and nobody wakes up for them.
+    // Rounds keep their phase while idle.
     const rounds = Math.floor((turn.now - this.#phase) / settings.gossipIntervalMs) + 1;
     const at = this.#phase + Math.max(0, rounds) * settings.gossipIntervalMs;
     // Rounding may find the instant of the round that just was.
@@ -169,7 +168,7 @@ export class Dissemination {
     const overhead = COMPOUND_PART_OVERHEAD_BYTES;
     const news = this.#members.take(overhead, { maxBytes, n: table.size });
     for (const part of news) maxBytes -= overhead + part.length;
-    if (maxBytes <= LEAST_ROOM_BYTES || this.#states.size === 0) return news;
+    if (maxBytes <= MIN_ROOM_BYTES || this.#states.size === 0) return news;
     const peers = table.count(ALIVE) + table.count(SUSPECT);
     return [...news, ...this.#states.take(overhead, { maxBytes, n: peers })];
   }

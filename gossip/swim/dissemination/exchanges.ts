@@ -19,19 +19,19 @@ import type { StreamCodec } from "../wire/stream.ts";
 
 /** Accepted push/pulls whose answer is being written; memberlist's counter stays below 128. */
 const MAX_ACCEPTED = 127;
-/** What those may hold until they are merged; one that came in some kilobytes, compressed, may hold 300 MB. */
+/** Memory limit for unmerged push/pulls. A few compressed kilobytes can expand to 300 MB. */
 const MAX_ACCEPTED_BYTES = 256 * 2 ** 20;
-/** What one entry of a push/pull holds besides its name and metadata (measured on V8). */
+/** Memory per push/pull entry, excluding its name and metadata (measured on V8). */
 const ENTRY_BYTES = 300;
 
 /**
- * Who joins while others do misses those whose news was spread before the newcomer was known, until the next push/pull: memberlist's
- * comes two minutes later at 150 nodes. Here the first one after a join comes within one to two tenths of an interval, and the waits
- * then grow by this factor up to memberlist's.
+ * Backoff factor for push/pulls after a join. A joining node misses concurrent joins until its next
+ * push/pull, which in memberlist takes two minutes at 150 nodes. Here the first follows after 10 to
+ * 20% of an interval, and the delay then grows to memberlist's.
  */
 const SETTLING_GROWTH = 4;
 
-/** What {@link Exchanges} work on. */
+/** Dependencies of {@link Exchanges}. */
 export interface ExchangesOptions {
   readonly turn: Turn;
   readonly settings: SwimSettings;
@@ -58,7 +58,7 @@ interface Accepted {
   readonly since: number;
 }
 
-/** What goes over streams: joins, periodic push/pulls, and the answers to those of others. */
+/** Inbound and outbound stream exchanges: joins and periodic push/pulls. */
 export class Exchanges {
   readonly #parts: ExchangesOptions;
   readonly #own = new Map<number, Own>();
@@ -69,7 +69,7 @@ export class Exchanges {
   #settlingMs = Infinity;
   #stopped = false;
 
-  /** Works on the parts of one core; the first push/pull comes within one interval. */
+  /** Schedules the first push/pull within one interval. */
   constructor(options: ExchangesOptions) {
     this.#parts = options;
     const { turn, settings } = options;
@@ -84,7 +84,7 @@ export class Exchanges {
     this.#parts.turn.timers.cancel(this.#timer);
   }
 
-  /** Joins through addresses, the own one skipped. */
+  /** Joins through the addresses, skipping the local one. */
   join(operation: number, addresses: readonly Address[]): void {
     const { turn, self } = this.#parts;
     const join = new Join(operation, turn);
@@ -145,7 +145,7 @@ export class Exchanges {
     turn.emit({ type: "hangUp", exchange });
   }
 
-  /** The answer to a peer's request was taken, or not: then nothing is merged. */
+  /** Merges a peer's request if the response was sent successfully. */
   replied(exchange: number, ok: boolean): void {
     const accepted = this.#accepted.get(exchange);
     this.#accepted.delete(exchange);
@@ -154,7 +154,7 @@ export class Exchanges {
     if (mismatch !== undefined) this.#parts.turn.refuse("version", mismatch);
   }
 
-  /** The answer to an own exchange was read. */
+  /** Handles the response to an outbound exchange. */
   response(exchange: number, bytes: Uint8Array): void {
     if (!this.#own.has(exchange)) return;
     const message = this.#open(bytes, false);
@@ -177,12 +177,15 @@ export class Exchanges {
     this.#ended(exchange, mismatch);
   }
 
-  /** An own exchange failed. */
+  /** Handles the failure of an outbound exchange. */
   failed(exchange: number, reason: string): void {
     this.#ended(exchange, reason);
   }
 
-  /** Exchanges states soon: this process slept, and the others may think it dead. */
+  /**
+   * Brings the next push/pull forward after a process pause, because peers may consider this node
+   * dead.
+   */
   hurry(): void {
     const { turn, settings } = this.#parts;
     this.#advance(turn.random() * settings.gossipIntervalMs);
@@ -196,14 +199,14 @@ export class Exchanges {
     this.#schedule(afterMs);
   }
 
-  // One alone may always hold what the limits of the wire allow.
+  // A single exchange is bounded only by the wire limits.
   #hasRoom(bytes: number): boolean {
     if (this.#accepted.size === 0) return true;
     for (const { heldBytes } of this.#accepted.values()) bytes += heldBytes;
     return this.#accepted.size < MAX_ACCEPTED && bytes <= MAX_ACCEPTED_BYTES;
   }
 
-  // Answers of which the driver never said what became of them.
+  // Expires responses whose outcome the driver never reported.
   #giveUpAccepted(): void {
     const { turn, settings } = this.#parts;
     for (const [exchange, { since }] of this.#accepted) {

@@ -47,7 +47,7 @@ export class Join {
     if (this.#reasons.length < MAX_REASONS) this.#reasons.push(`${address}: ${reason}`);
   }
 
-  /** Ends the operation once nothing is under way. */
+  /** Completes the operation once no dial is pending. */
   settle(): void {
     if (this.#dialling > 0 || this.#waiting.size > 0) return;
     const operation = this.#operation;

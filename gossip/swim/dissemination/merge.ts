@@ -2,23 +2,26 @@ import { ALIVE, DEAD, LEFT, SUSPECT } from "../members/member.ts";
 import type { PushNodeState } from "../messages.ts";
 import type { Transitions } from "../members/transitions.ts";
 
-/** What {@link mergeNodes} works on. */
+/** Dependencies of {@link mergeNodes}. */
 export interface MergeOptions {
   readonly transitions: Transitions;
-  /** The own name. */
+  /** The local name. */
   readonly self: string;
 }
 
-/** Takes each entry as the news that memberlist makes of it: the dead are only suspected, so that they can object. */
+/**
+ * Applies push/pull entries as memberlist does: dead nodes are only suspected, so that they can
+ * refute.
+ */
 export function mergeNodes(nodes: readonly PushNodeState[], options: MergeOptions): void {
   const { transitions, self } = options;
   for (const entry of nodes) {
     const { name: node, incarnation, state, addr, port, meta, vsn } = entry;
-    // A life that beats the own one must be outlived also where it is believed dead.
+    // A higher generation of the local name must be superseded even if it is reported dead.
     if (
       state !== ALIVE && node === self && transitions.refuter.supersede(entry, state === SUSPECT)
     ) continue;
-    // The end of a former life says nothing of the newer one.
+    // The failure of an earlier generation does not affect the current one.
     if (state !== ALIVE && node !== self && transitions.admission.isFormer(entry)) continue;
     switch (state) {
       case ALIVE:

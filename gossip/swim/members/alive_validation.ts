@@ -1,5 +1,5 @@
 import { DEFAULT_PORT, formatAddress } from "./address.ts";
-import { isName, tellLength } from "./member.ts";
+import { describeInvalidName, isName } from "./member.ts";
 import type { Alive } from "../messages.ts";
 import { MAX_INCARNATION } from "./self.ts";
 import type { Turn } from "../turn.ts";
@@ -28,7 +28,7 @@ export function validateAlive(update: Alive, turn: Turn): string | undefined {
   } else if (!isName(update.node)) {
     turn.refuse(
       "limit",
-      `The node at ${address} is not listed, as its name ${tellLength(update.node)}`,
+      `The node at ${address} is not listed, as its name ${describeInvalidName(update.node)}`,
     );
   } else if ((update.meta?.length ?? 0) > MAX_META_BYTES) {
     turn.refuse("limit", `${update.node} has more than ${MAX_META_BYTES} bytes of metadata`);

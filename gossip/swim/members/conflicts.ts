@@ -4,12 +4,11 @@ import type { Turn } from "../turn.ts";
 const REPORT_EVERY_MS = 30_000;
 const MAX_NAMES = 1024;
 
-/** Reports names that two nodes claim: each claim is counted, but told at most once a name and 30 s. */
+/** Reports name conflicts. Each is counted, but emitted at most once per name every 30 s. */
 export class ConflictReports {
   readonly #turn: Turn;
   readonly #told = new Map<string, number>();
 
-  /** Reports through a turn. */
   constructor(turn: Turn) {
     this.#turn = turn;
   }

@@ -1,11 +1,14 @@
-/** One hundred years: no generation further ahead of what is known is believed, so that one bad clock cannot outrun a name for good. */
+/**
+ * One hundred years. Larger jumps are rejected, so that one bad clock cannot block a name
+ * permanently.
+ */
 export const MAX_GENERATION_JUMP = 100 * 365.25 * 24 * 3600 * 1000;
 
 const TAG_BYTES = 11;
 
 /**
- * A life's generation as memberlist metadata: `ck`, version 1, the number as 8 bytes big-endian. Nodes that do not know it store it
- * and gossip it on as it is.
+ * Encodes a generation as memberlist metadata: `ck`, version 1, and 8 big-endian bytes. Other
+ * implementations store and forward it unchanged.
  */
 export function generationTag(generation: number): Uint8Array {
   const tag = new Uint8Array(TAG_BYTES);

@@ -2,8 +2,8 @@
 const GUARD = 1n << 32n;
 const LIMIT = (1n << 64n) - GUARD;
 /**
- * How far one message may be ahead. Declarations and push/pulls advance a cluster's clock by some dozens a second at the very most:
- * no cluster lives the thousand years that two honest clocks would take to be so far apart.
+ * Maximum lead of a received time. A cluster's clock advances by at most dozens per second, so
+ * correct clocks would need a thousand years to diverge this far.
  */
 const MAX_JUMP = 1n << 40n;
 
@@ -33,10 +33,11 @@ export class LamportClock {
   }
 
   /**
-   * Moves past `time` unless it is in the past; the equal time advances too.
+   * Advances past `time` if it is at or after the current time.
    *
-   * A time more than 2⁴⁰ ahead is not taken, but moves the clock by 2⁴⁰: a liar needs 16 million messages to use a clock up, and a
-   * clock that a liar moved is caught up with, after a few messages, by all who hear of it. Within 2³² of 2⁶⁴ nothing moves.
+   * A time more than 2⁴⁰ ahead is rejected but advances the clock by 2⁴⁰. An attacker therefore
+   * needs 16 million messages to exhaust a clock, and peers catch up with an inflated clock in a
+   * few messages. Within 2³² of 2⁶⁴ the clock does not advance.
    *
    * @returns Whether the time was taken as it is.
    */

@@ -23,8 +23,8 @@ export function isName(name: string): boolean {
   return name !== "" && name.length <= MAX_NAME_LENGTH;
 }
 
-/** What is wrong with a name that may not, for the log. */
-export function tellLength(name: string): string {
+/** Describes an invalid name for the log. */
+export function describeInvalidName(name: string): string {
   return `has ${name.length} characters, not 1 to ${MAX_NAME_LENGTH}: ${name.slice(0, 32)}…`;
 }
 
@@ -38,7 +38,7 @@ export interface Member {
   address: Address;
   /** The metadata, unless it is a generation: see {@link metaOf}. */
   otherMeta: Uint8Array | undefined;
-  /** What the metadata says. */
+  /** The generation decoded from the metadata. */
   generation: number | undefined;
   /** Six bytes. */
   vsn: Uint8Array;
@@ -47,8 +47,8 @@ export interface Member {
   /** Instant of the last change of `state`. */
   changedAt: number;
   /**
-   * Up to this incarnation only the own probes count, not what others say of suspicions and deaths: they speak of a former life that a
-   * newer generation evicted, or the member could not refute them. −1: all counts.
+   * Peers' suspect and dead messages are ignored up to this incarnation, because they concern an
+   * evicted generation or cannot be refuted. Local probes still count. −1 ignores none.
    */
   formerIncarnation: number;
   suspicion: Suspicion | undefined;

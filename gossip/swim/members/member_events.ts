@@ -2,16 +2,16 @@ import type { StrategyEvent } from "../../strategy.ts";
 import { LEFT, type Member } from "./member.ts";
 
 /**
- * Tells of other nodes in the words that all protocols share. For each life of a name `join` comes first and `expired` last; `down` and
- * `up` alternate; `leave` comes once.
+ * Produces the protocol-independent events about peers. For each generation, `join` comes first and
+ * `expired` last, `down` and `up` alternate, and `leave` occurs at most once.
  */
 export class MemberEventTracker {
   readonly #self: string;
   /** Records that are no peers, until they are collected. */
   readonly #absent = new Map<string, "down" | "left">();
-  #told: LifeEvent[] = [];
+  #told: MemberEvent[] = [];
 
-  /** Tells of everybody but the own name. */
+  /** Emits no events about `self`. */
   constructor(self: string) {
     this.#self = self;
   }
@@ -20,7 +20,7 @@ export class MemberEventTracker {
   joined(member: Member): void {
     const absent = this.#absent.get(member.name);
     this.#absent.delete(member.name);
-    // Who comes back after a goodbye, without a generation that would tell its lives apart, lives anew.
+    // A node that returns after leaving counts as a new member even without a new generation.
     if (absent === "left") this.#tell("expired", member);
     this.#tell(absent === "down" ? "up" : "join", member);
   }
@@ -32,13 +32,13 @@ export class MemberEventTracker {
     this.#tell(left ? "leave" : "down", member);
   }
 
-  /** A record is removed, or a newer life takes it over. */
+  /** A record was removed or replaced by a newer generation. */
   ended(member: Member): void {
     this.#absent.delete(member.name);
     this.#tell("expired", member);
   }
 
-  /** What happened since the last time. */
+  /** Returns the pending events and clears them. */
   take(): readonly StrategyEvent[] {
     if (this.#told.length === 0) return this.#told;
     const told = this.#told;
@@ -46,15 +46,15 @@ export class MemberEventTracker {
     return told;
   }
 
-  #tell(type: LifeEvent["type"], { name: id, generation = 0 }: Member): void {
+  #tell(type: MemberEvent["type"], { name: id, generation = 0 }: Member): void {
     if (id !== this.#self) this.#told.push(Object.freeze({ type, id, generation }));
   }
 }
 
-interface LifeEvent extends StrategyEvent {
+interface MemberEvent extends StrategyEvent {
   readonly type: "join" | "leave" | "up" | "down" | "expired";
   readonly id: string;
-  /** 0: the node tells none, as ckit's do not. */
+  /** 0 if the node advertises none, like ckit nodes. */
   readonly generation: number;
 }
 

@@ -29,7 +29,7 @@ export class MemberTable {
     return this.#byName.get(name);
   }
 
-  /** How many are in a state. */
+  /** Returns the number of members in a state. */
   count(state: NodeState): number {
     return this.#counts[state];
   }
@@ -65,8 +65,8 @@ export class MemberTable {
   }
 
   /**
-   * Up to `count` different records that are wanted. A large table is drawn from, up to three draws a record, so that the list is
-   * never copied; a small one is searched whole from a random order, so that nobody is missed.
+   * Picks up to `count` distinct matching records. A large table is sampled, with up to three draws
+   * per record, to avoid a copy. A small one is scanned in random order, so no match is missed.
    */
   pick(count: number, wanted: (member: Member) => boolean): readonly Member[] {
     const list = this.#list;

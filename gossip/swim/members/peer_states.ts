@@ -2,7 +2,7 @@ import type { Peer, PeerState } from "../../../shard/peer.ts";
 import type { Dissemination } from "../dissemination/dissemination.ts";
 import type { MemberEvents, MemberEventTracker } from "./member_events.ts";
 import { LamportClock } from "./lamport.ts";
-import { isName, type Member, tellLength } from "./member.ts";
+import { describeInvalidName, isName, type Member } from "./member.ts";
 import type { LocalState, StateMessage } from "../messages.ts";
 import { PeerView } from "./peer_view.ts";
 import type { Self } from "./self.ts";
@@ -31,12 +31,11 @@ export class PeerStates implements MemberEvents {
   readonly #strangers = new Set<string>();
   #own = 0;
 
-  /** Works on the parts of one core. */
   constructor(options: PeerStatesOptions) {
     this.#parts = options;
   }
 
-  /** The own state. */
+  /** The local state. */
   get own(): PeerState {
     return NAMES[this.#own]!;
   }
@@ -62,14 +61,14 @@ export class PeerStates implements MemberEvents {
     this.#parts.lives.parted(member);
   }
 
-  /** A newer life takes the name: it has declared nothing yet. */
+  /** A newer generation took the name and has no declared state yet. */
   evicted(member: Member): void {
     if (this.view.named(member.name) !== undefined) this.#parts.turn.count("eventNodeLeave");
     this.#forget(member.name);
     this.#parts.lives.ended(member);
   }
 
-  /** Shows the own generation, which may have risen. */
+  /** Updates the local generation in the view. */
   showGeneration(): void {
     const { name, generation } = this.#parts.self;
     const own = this.view.named(name);
@@ -81,7 +80,7 @@ export class PeerStates implements MemberEvents {
     if (!isName(message.nodeName)) {
       return this.#parts.turn.refuse(
         "limit",
-        `The state of a node is not kept, as its name ${tellLength(message.nodeName)}`,
+        `The state of a node is not kept, as its name ${describeInvalidName(message.nodeName)}`,
       );
     }
     this.#parts.turn.count("eventStateMessage");
@@ -103,7 +102,8 @@ export class PeerStates implements MemberEvents {
       const known = this.#states.get(message.nodeName);
       if (!own && known !== undefined && message.time <= known.time) continue;
       if (this.view.named(message.nodeName) === undefined) continue;
-      // ckit observes no single time. One of the own name must be: what this node declares against it has to be later.
+      // ckit does not observe per-entry times. The local node's entry must be observed, so that its
+      // correction has a later time.
       if (!(own ? this.clock.observe(message.time) : this.clock.isSane(message.time))) {
         this.#refuseTime(message.nodeName);
         continue;
@@ -114,7 +114,7 @@ export class PeerStates implements MemberEvents {
     for (const message of spread) this.#parts.dissemination.broadcastState(message);
   }
 
-  /** What a push/pull tells of the peers. */
+  /** Returns the peers' states for a push/pull. */
   local(peers: Iterable<Member>): LocalState {
     this.#parts.turn.count("eventLocalState");
     const nodeStates: StateMessage[] = [];
@@ -125,9 +125,9 @@ export class PeerStates implements MemberEvents {
   }
 
   /**
-   * Declares another own state.
+   * Changes the local state.
    *
-   * @returns Why it is illegal; nothing changed then. `finished` is called once the news was spread or superseded.
+   * @returns An error message if the transition is illegal; nothing changes then. `finished` is called once the update is broadcast or superseded.
    */
   change(to: PeerState, finished: () => void): string | undefined {
     const next = NAMES.indexOf(to);
@@ -139,7 +139,7 @@ export class PeerStates implements MemberEvents {
     return undefined;
   }
 
-  // Rules 2 to 5 of a received declaration; returns what to gossip on.
+  // Applies a declaration unless it is stale, and returns the message to rebroadcast.
   #accept(message: StateMessage): StateMessage | undefined {
     const { nodeName, newState, time } = message;
     const known = this.#states.get(nodeName);

@@ -2,12 +2,15 @@ import { type Endpoint, formatAddress } from "./address.ts";
 import { generationTag } from "./generation.ts";
 import type { Address } from "../../strategy.ts";
 
-/** Above it nobody is believed alive, so that no memberlist node has to wrap its uint32. A node can refute whatever is below. */
+/**
+ * The highest accepted incarnation, so that no memberlist node wraps its uint32. A node can refute
+ * any accusation below it.
+ */
 export const MAX_INCARNATION = 0xffff_0000;
-/** A life that answers a raise of the own generation within this time is running. */
+/** A process that counters a generation increase within this time is considered running. */
 const RAISE_AGAIN_MS = 10 * 60_000;
 
-/** What a {@link Self} is made of. */
+/** Options of {@link Self}. */
 export interface SelfOptions {
   readonly name: string;
   readonly endpoint: Endpoint;
@@ -16,14 +19,16 @@ export interface SelfOptions {
   readonly announce: boolean;
 }
 
-/** The own identity: name, address, generation, and the incarnation that only the node itself may raise. */
+/**
+ * The local identity: name, address, generation, and the incarnation that only this node may raise.
+ */
 export class Self {
   readonly name: string;
   readonly addr: Uint8Array;
   readonly port: number;
   /** `addr` and `port` as text. */
   readonly address: Address;
-  /** Set by leaving: from then on the own death is accepted and the own life is not. */
+  /** Once set, dead messages about this node are accepted and alive messages are ignored. */
   leaving = false;
   readonly #announce: boolean;
   #incarnation = 0;
@@ -31,7 +36,6 @@ export class Self {
   #meta: Uint8Array | undefined;
   #raisedAt = -Infinity;
 
-  /** Begins a life. */
   constructor(options: SelfOptions) {
     this.name = options.name;
     this.addr = options.endpoint.addr;
@@ -59,16 +63,16 @@ export class Self {
     return this.#incarnation;
   }
 
-  /** Whether a life of this name with that generation would win over this one, wherever it was heard of. */
+  /** Whether that generation of the local name would supersede this one. */
   isBeatenBy(generation: number | undefined): generation is number {
     return this.#announce && generation !== undefined && generation >= this.#generation;
   }
 
   /**
-   * Raises the own generation above that of another life.
+   * Raises the local generation above another process's.
    *
-   * @param contested Whether the other life is believed to run at another address. Then a second raise is denied until it was not
-   * heard of for ten minutes: it answered the first raise, and raising on would only make two duplicates take turns.
+   * @param contested Whether that process appears to run at another address. If so, a second increase is denied until it has been
+   * quiet for ten minutes; otherwise two duplicates would keep evicting each other.
    * @returns Whether it was raised.
    */
   raiseGeneration(above: number, now: number, contested: boolean): boolean {

@@ -1,6 +1,6 @@
 import type { Member } from "./member.ts";
 
-/** What to do with news of a name: believe it, ignore it, or ask the node itself whether it lives. */
+/** The handling of an alive message: accept it, ignore it, or ping the node first. */
 export type TombstoneDecision = "admit" | "stale" | "ask";
 
 interface Tombstone {
@@ -11,8 +11,8 @@ interface Tombstone {
 }
 
 /**
- * Names whose records were collected, so that a peer which has not heard of the death cannot teach them anew. Only lives with a
- * generation are remembered; of others memberlist's rules hold.
+ * Keeps peers with a stale view from resurrecting removed members. Only members with a generation
+ * get a tombstone; others follow memberlist's rules.
  */
 export class Tombstones {
   readonly #names = new Map<string, Tombstone>();
@@ -52,9 +52,10 @@ export class Tombstones {
   }
 
   /**
-   * Judges news that a name is alive. A newer generation or a higher incarnation can only come from the node itself; the collected
-   * incarnation may be an echo, or a node that was merely cut off: it is asked, at most once in `askEveryMs`. So is an older generation,
-   * which may live on though a twin with a newer one, or a clock that went back, was seen here alone.
+   * Checks an alive message. A higher generation or incarnation can come only from the node itself,
+   * and is admitted. The same incarnation may be stale or belong to a partitioned node, so the node
+   * is pinged, at most once per `askEveryMs`. So is an older generation, which may still run after
+   * a duplicate name or a clock rollback.
    */
   judge(
     news: {

@@ -3,9 +3,9 @@ import type { PushNodeState } from "../messages.ts";
 import { VERSIONS } from "../wire/versions.ts";
 
 /**
- * Whether a node of these versions may be a member: it speaks what this node understands, and understands at least as much, as every
- * memberlist node does. Any two members then understand each other. Where two do not, memberlist refuses every exchange of whole states,
- * and two that somebody made up would be enough.
+ * Whether a node may be a member: it uses a locally supported version and supports at least the
+ * local range, as every memberlist node does. Any two members are then compatible. Otherwise two
+ * forged, incompatible entries would make memberlist reject every push/pull.
  */
 export function fitsAll(vsn: Uint8Array): boolean {
   return vsn === VERSIONS || vsn.length === 6 && vsn[0] !== 0 && covers(vsn, VERSIONS, 0) &&
@@ -22,7 +22,7 @@ export function protocolMismatch(remote: readonly PushNodeState[]): string | und
   for (const { name, state, vsn } of remote) {
     if (vsn === VERSIONS) continue;
     for (const [kind, at] of KINDS) {
-      // One without versions counts as version 0, which nobody speaks; so does one with a broken list.
+      // A missing or malformed version list counts as the unsupported version 0.
       const version = vsn.length === 6 ? vsn[at + 2]! : 0;
       const spoken = vsn.length === 6 && speaks(vsn, VERSIONS, at);
       if (!spoken) {

@@ -17,7 +17,7 @@ const LZW = 0;
 /** What the message costs besides the compressed bytes, at least. */
 const HEADER_BYTES = 13;
 /** Even one byte 25 times makes 7 codes of 9 bits, with clear and end code 11 bytes; acks and nacks are shorter. */
-const LEAST_COMPRESSIBLE_BYTES = 25;
+const MIN_COMPRESSIBLE_BYTES = 25;
 
 /** Wraps a message in a compress message, also when that makes it longer. */
 export function encodeCompressed(message: Uint8Array): Uint8Array {
@@ -37,7 +37,7 @@ function wrap(compressed: Uint8Array): Uint8Array {
 
 /** The compress message when it is strictly shorter than `message`, else `message` itself: memberlist's rule for packets. */
 export function compressIfShorter(message: Uint8Array): Uint8Array {
-  if (message.length < LEAST_COMPRESSIBLE_BYTES) return message;
+  if (message.length < MIN_COMPRESSIBLE_BYTES) return message;
   const compressed = lzwEncodeWithin(message, message.length - HEADER_BYTES - 1);
   if (compressed === undefined) return message;
   const wrapped = wrap(compressed);
