@@ -41,13 +41,13 @@ class Naive {
 }
 
 describe("PhiEstimator", () => {
-  it("30: a peer that was never heard is judged by the prior", () => {
+  it("a peer that was never heard is judged by the prior", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     assert(!peer.exceeds(20, 20_000));
     assert(peer.exceeds(20, 20_001));
   });
 
-  it("31: 100 gaps of 500 ms make a mean of 523.8 ms", () => {
+  it("100 gaps of 500 ms make a mean of 523.8 ms", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 1; i <= 100; i++) peer.heard(i * 500);
     assert(Math.abs(peer.meanMs - 55_000 / 105) < 1e-9);
@@ -55,14 +55,14 @@ describe("PhiEstimator", () => {
     assert(peer.exceeds(20, 50_000 + 10_477));
   });
 
-  it("32: a score of exactly the threshold is not above it", () => {
+  it("a score of exactly the threshold is not above it", () => {
     const peer = new PhiEstimator({ priorMs: 100 }, 0);
     assertEquals(peer.suspicion(2000), 20);
     assert(!peer.exceeds(20, 2000));
     assert(peer.exceeds(19.999, 2000));
   });
 
-  it("32: a hundred pairs of heartbeats at once meet the floor, and no NaN", () => {
+  it("a hundred pairs of heartbeats at once meet the floor, and no NaN", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 0; i < 200; i++) peer.heard(0);
     assertEquals(peer.meanMs, 250);
@@ -71,7 +71,7 @@ describe("PhiEstimator", () => {
     assert(!peer.exceeds(20, 5000) && peer.exceeds(20, 5001));
   });
 
-  it("35: one long gap moves the mean by its clamped length only", () => {
+  it("one long gap moves the mean by its clamped length only", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     let now = 0;
     for (let i = 0; i < 50; i++) peer.heard(now += 500);

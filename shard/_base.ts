@@ -4,7 +4,7 @@ import type { Key } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Locator, LookupOptions, Placement } from "./placement.ts";
 
-/** What all placements have in common: names, and being derived from one another. Subclasses freeze themselves. */
+/** Base class of placements: node names and derivation. Subclasses freeze themselves. */
 export abstract class RosterPlacement<P extends Placement = Placement> implements Placement {
   readonly nodes: readonly string[];
   readonly hash: HashFamily;

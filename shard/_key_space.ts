@@ -6,7 +6,10 @@ import { NotEnoughNodesError } from "./errors.ts";
 import type { Key } from "./key.ts";
 import type { LookupOptions } from "./placement.ts";
 
-/** Turns keys, texts and names into pairs of words with one hash family. The low word lies in `engine.words[0]`. */
+/**
+ * Converts keys, strings and names to word pairs with one hash family. The low word is stored in
+ * `engine.words[0]`.
+ */
 export class KeySpace {
   readonly engine: Engine = engine();
   readonly family: HashFamily;
@@ -23,7 +26,7 @@ export class KeySpace {
     this.short = family.bits === 32;
   }
 
-  /** High word of a key, or of the hash of a text. */
+  /** High word of a key, or of the hash of a string. */
   high(key: Key | string): number {
     if (typeof key === "string") {
       return this.native ? this.engine.hashText(key) : this.split(this.hash(key));
@@ -54,7 +57,7 @@ export class KeySpace {
     return low;
   }
 
-  /** Hash of a text, cut to the bits of the family. */
+  /** Hash of a string, cut to the bits of the family. */
   hash(text: string): bigint {
     return this.cut(this.family.hash(this.#encoder.encode(text)));
   }
@@ -96,7 +99,7 @@ export function hashOption(
   return new KeySpace(settle(action, options, { hash: xxh64 }).hash);
 }
 
-/** How many owners a lookup gives among `have` nodes; throws if those are not enough for it. */
+/** Returns the number of owners for a lookup among `have` nodes; throws if there are too few. */
 export function ownerCount(count: number, have: number, options?: LookupOptions): number {
   if (!Number.isInteger(count) || count < 0) {
     throw new RangeError(

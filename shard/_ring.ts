@@ -21,20 +21,21 @@ export interface RingPlacement extends Placement {
   /** See {@link Placement.without}. Generates no tokens. */
   without(name: string): RingPlacement;
   /**
-   * See {@link Placement.update}. Generates the tokens of new nodes only. With `xxh64` it makes all anew when the new ones are more than an
-   * eighth of the others, as one more node is to up to seven: that is quicker.
+   * See {@link Placement.update}. Generates tokens only for new nodes. With `xxh64`, it rebuilds
+   * the ring if the new tokens exceed an eighth of the others (such as adding one node to seven),
+   * because that is faster.
    */
   update(nodes: Iterable<Node>): RingPlacement;
 }
 
-/** What a ring was made with. */
+/** The settings of a ring. */
 export interface RingSettings {
   readonly tokens: number;
   readonly cachedLists: number;
   readonly keys: KeySpace;
 }
 
-/** The nodes of a table. A node keeps its slot while it is on the ring, so nobody's tokens are renumbered when others come and go. */
+/** The nodes of a table. A node keeps its slot, so membership changes renumber no tokens. */
 interface Slots {
   /** Name of each slot; of a free one the last name it had. */
   readonly names: readonly string[];
@@ -238,10 +239,11 @@ class RingLocator<T> implements Locator<T> {
       : this.#keys.stretched(key);
     const tokens = this.#high;
     let at = this.#buckets[high >>> this.#shift]!;
-    // The slot of the list lies near: to ask for it now has it fetched while the tokens are.
+    // Prefetch the list's cache slot while the tokens load.
     const near = (this.#byKey ? high >>> this.#listShift : at) + count * 0x9e37;
     if (at + 5 <= tokens.length && this.#lists.reach(near)) {
-      // How many of the next four lie below, by the sign of 31-bit differences: no branch that cannot be foretold.
+      // Count the next four tokens that are below the key, using the signs of 31-bit differences to
+      // avoid unpredictable branches.
       const half = high >>> 1;
       at += ((tokens[at]! >>> 1) - half >>> 31) + ((tokens[at + 1]! >>> 1) - half >>> 31) +
         ((tokens[at + 2]! >>> 1) - half >>> 31) + ((tokens[at + 3]! >>> 1) - half >>> 31);

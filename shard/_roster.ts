@@ -11,7 +11,7 @@ export class Roster {
   #zones: ReadonlyMap<string, number> | undefined;
 
   constructor(nodes: Iterable<Node>) {
-    // A text is iterable too: each of its characters would be a node.
+    // A string is iterable too: each of its characters would be a node.
     if (typeof nodes === "string") {
       throw new TypeError(misuse("place nodes", "'nodes' must be a list", nodes));
     }

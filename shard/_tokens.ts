@@ -14,7 +14,7 @@ export function tokenCount(tokens: number, weight: number): number {
   return Math.max(1, Math.round(tokens * weight));
 }
 
-/** How many tokens each of some nodes of a roster has. */
+/** Returns the token counts of the given nodes. */
 export function tokenCounts(
   { specs }: Roster,
   names: readonly string[],

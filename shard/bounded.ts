@@ -11,12 +11,12 @@ import { ring, ringDefaults, type RingOptions, type RingPlacement } from "./ring
 /** Settings of consistent hashing with bounded loads. */
 export interface BoundedOptions extends RingOptions {
   /**
-   * How far above its fair share a node may be loaded: of m keys, a node of weight w among weights W takes at most
+   * Maximum load relative to a node's fair share: of m keys, a node of weight w among weights W takes at most
    * ⌈loadFactor · m · w / W⌉. Nearer to 1 is more even, but each change then moves more keys (O(1/ε²) for a factor of 1 + ε) and a lookup tries
    * more nodes. Above 1, at most 1,000. @default {1.25}
    */
   readonly loadFactor?: number;
-  /** Most keys of single nodes, by name, whatever their share; non-negative integers. @default {new Map()} */
+  /** Maximum keys per node, by name, regardless of its share; non-negative integers. @default {new Map()} */
   readonly caps?: ReadonlyMap<string, number>;
 }
 
@@ -91,7 +91,7 @@ export interface BoundedPlacement extends Placement {
  *
  * @param options Settings.
  * @returns The algorithm.
- * @throws {TypeError} If there is no option of a name that is given, or one is of the wrong kind.
+ * @throws {TypeError} If an option is unknown, or one is of the wrong kind.
  * @throws {RangeError} If a setting is out of range.
  */
 export function bounded(options: BoundedOptions = {}): Algorithm<BoundedPlacement> {
@@ -133,7 +133,7 @@ interface Limits {
   readonly caps: ReadonlyMap<string, number>;
 }
 
-/** Orders keys of one hash: integers before texts, texts bytewise. */
+/** Orders keys of one hash: integers before strings, strings bytewise. */
 function compareKeys(a: Key | string, b: Key | string): number {
   if (typeof a === "string" && typeof b === "string") return compareNames(a, b);
   return typeof a === "string" ? 1 : -1;

@@ -4,9 +4,9 @@
 export class NotEnoughNodesError extends Error {
   /** Always `"NotEnoughNodesError"`. */
   override readonly name = "NotEnoughNodesError";
-  /** How many owners were asked for. */
+  /** Number of owners requested. */
   readonly need: number;
-  /** How many nodes could own the key. */
+  /** Number of eligible nodes. */
   readonly have: number;
 
   /**

@@ -43,7 +43,7 @@ export interface JumpOptions extends HashOptions {
  *
  * @param options Settings.
  * @returns The algorithm. Its `place` throws a `RangeError` for weights other than 1.
- * @throws {TypeError} If there is no option of a name that is given, `hash` is no hash family, or `order` none of the two.
+ * @throws {TypeError} If an option is unknown, `hash` is not a hash family, or `order` none of the two.
  */
 export function jump(options: JumpOptions = {}): Algorithm {
   const action = "create jump hashing";

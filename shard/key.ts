@@ -3,13 +3,13 @@ import { engine } from "./hash/_engine.ts";
 import { xxh64 } from "./hash/xxh64.ts";
 
 /**
- * Where a thing lies in the key space: an unsigned 64-bit integer. Wherever a key is asked for, its text may be given
- * instead: that is hashed with the family of the placement.
+ * A position in the key space: an unsigned 64-bit integer. Lookups also accept a string, which they
+ * hash with the placement's family.
  */
 export type Key = bigint;
 
 /**
- * The key of a text: XXH64 of its UTF-8 bytes, the same as ckit's.
+ * The key of a string: XXH64 of its UTF-8 bytes, the same as ckit's.
  *
  * @example Usage
  * ```ts
@@ -21,7 +21,7 @@ export type Key = bigint;
  *
  * @param text The text. A lone surrogate counts as U+FFFD.
  * @returns The key.
- * @throws {TypeError} If it is no text.
+ * @throws {TypeError} If it is not a string.
  */
 export function stringKey(text: string): Key {
   if (typeof text !== "string") throw noKey("a text", text);
@@ -29,10 +29,10 @@ export function stringKey(text: string): Key {
   return words.join(words.hashText(text));
 }
 
-/** Makes a key of bytes that come in pieces. */
+/** Builds a key incrementally. */
 export interface KeyBuilder {
   /**
-   * Appends bytes, or the UTF-8 bytes of a text. They may be changed afterwards. Returns the builder itself.
+   * Appends bytes, or the UTF-8 bytes of a string. They may be changed afterwards. Returns the builder itself.
    *
    * @throws {TypeError} If it is neither; nothing was appended.
    */

@@ -35,7 +35,7 @@ export interface MaglevOptions extends HashOptions {
  *
  * @param options Settings.
  * @returns The algorithm. Its `place` throws a `RangeError` for weights other than 1 or more nodes than entries.
- * @throws {TypeError} If there is no option of a name that is given, or `hash` is no hash family.
+ * @throws {TypeError} If an option is unknown, or `hash` is not a hash family.
  * @throws {RangeError} If `tableSize` is not a prime in its range.
  */
 export function maglev(options: MaglevOptions = {}): Algorithm {

@@ -6,9 +6,9 @@ import type { Placement } from "./placement.ts";
 
 /** Keys that go from one node to another. */
 export interface Flow {
-  /** Who owned them; `undefined` if nobody did. */
+  /** The previous owner, or `undefined` if there was none. */
   readonly from: string | undefined;
-  /** Who owns them now; `undefined` if nobody does. */
+  /** The new owner, or `undefined` if there is none. */
   readonly to: string | undefined;
   /** Share of the whole key space, 0 … 1. */
   readonly share: number;
@@ -18,7 +18,7 @@ export interface Flow {
 export interface Movement {
   /** Share of the key space that changes its first owner, 0 … 1. */
   readonly share: number;
-  /** From whom to whom: by `from`, then `to`, bytewise, nobody first. Frozen. */
+  /** The flows, sorted bytewise by `from` and then `to`, with `undefined` first. Frozen. */
   readonly flows: readonly Flow[];
   /** Whether shares are exact (ring) or estimated from samples. */
   readonly exact: boolean;
@@ -52,11 +52,11 @@ export interface MovementOptions {
  * assert(flows.every(({ to }) => to === "d")); // nobody but the new node takes keys
  * ```
  *
- * @param before The placement that was.
- * @param after The placement that is to be.
+ * @param before The old placement.
+ * @param after The new placement.
  * @param options Settings.
  * @returns The movement, frozen.
- * @throws {TypeError} If there is no option of a name that is given.
+ * @throws {TypeError} If an option is unknown.
  * @throws {RangeError} If `samples` is out of range.
  */
 export function movement(
@@ -147,7 +147,10 @@ function compareRings(before: Ring, after: Ring, add: Add): void {
   }
 }
 
-/** Who owns the keys up to token `i`: past the last token that is the first token's node, on an empty ring a slot that nobody has. */
+/**
+ * Returns the slot that owns the keys up to token `i`, wrapping after the last token. An empty ring
+ * gives an unused slot.
+ */
 function slotAt({ table: { owner }, names }: ReturnType<typeof Ring.reveal>, i: number): number {
   return owner[i] ?? owner[0] ?? names.length;
 }

@@ -25,7 +25,7 @@ import type { HashOptions } from "./rendezvous.ts";
  *
  * @param options Settings.
  * @returns The algorithm. Its `place` throws a `RangeError` for weights other than 1.
- * @throws {TypeError} If there is no option of a name that is given, or `hash` is no hash family.
+ * @throws {TypeError} If an option is unknown, or `hash` is not a hash family.
  */
 export function multiprobe(options: HashOptions = {}): Algorithm {
   const keys = hashOption("create multiprobe hashing", options);
@@ -61,7 +61,7 @@ class Multiprobe extends RosterPlacement {
 interface SortedTokens {
   /** Node number (in name order) of each token. */
   readonly nodes: Uint32Array;
-  /** What the engine keeps resident: the tokens, low word first, then the index over their top bits. */
+  /** The engine's resident data: the tokens, low word first, then the index over their top bits. */
   readonly resident: Uint32Array;
   /** 64 − (bits of the index). */
   readonly shift: number;

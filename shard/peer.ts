@@ -1,5 +1,5 @@
 /**
- * What a node wants to do in its cluster.
+ * A node's declared role in its cluster.
  *
  * - `viewer`: reads the cluster, owns nothing;
  * - `participant`: owns keys for reads and writes;
@@ -7,7 +7,10 @@
  */
 export type PeerState = "viewer" | "participant" | "terminating";
 
-/** Which owners are asked for: those who may still answer (`read`), or those who take new work (`readWrite`). */
+/**
+ * The kind of lookup: owners that serve reads (`read`), or owners that also accept writes
+ * (`readWrite`).
+ */
 export type Operation = "read" | "readWrite";
 
 /** One member of the cluster, as a node sees it. Frozen. */
@@ -18,13 +21,13 @@ export interface Peer {
   readonly addr: string;
   /** Whether this is the node that reports it. */
   readonly self: boolean;
-  /** What the peer declared last. */
+  /** The peer's last declared state. */
   readonly state: PeerState;
-  /** Which life of the name this is: it grows with every restart. Absent where the peer tells none, as Go nodes of ckit. */
+  /** Increases with every restart. Absent if the peer advertises none, like ckit's Go nodes. */
   readonly generation?: number;
 }
 
-/** Whether two peers are the same in all that is said of them. */
+/** Whether two peers are equal in every field. */
 export function samePeer(a: Peer, b: Peer): boolean {
   return a === b ||
     a.name === b.name && a.addr === b.addr && a.state === b.state && a.self === b.self &&

@@ -2,7 +2,7 @@ import type { HashFamily } from "./hash/family.ts";
 import type { Key } from "./key.ts";
 import type { Node } from "./node.ts";
 
-/** How owners are chosen in one lookup. */
+/** Options of one lookup. */
 export interface LookupOptions {
   /**
    * Whether to spread the owners over zones: first the best node of each zone, in the order of preference, then each zone's
@@ -16,12 +16,12 @@ export interface LookupOptions {
   readonly atMost?: boolean;
 }
 
-/** Answers who owns a key, with values of the caller's in place of names. */
+/** Looks up a key's owners as caller-defined values instead of names. */
 export interface Locator<T> {
   /**
    * The owners of a key, the first owner first.
    *
-   * @param key The key, or a text that is hashed with the placement's family.
+   * @param key The key, or a string that is hashed with the placement's family.
    * @param count How many distinct owners, a non-negative integer.
    * @param options How they are chosen.
    * @returns A frozen list of exactly `count` values, or fewer by `atMost`; lists may be shared between calls.
@@ -32,20 +32,23 @@ export interface Locator<T> {
 }
 
 /**
- * Which nodes there are and who owns which key: an immutable value. Equal algorithms and equal sets of nodes give equal
- * owners, in whatever order the nodes were given or came and went.
+ * An immutable mapping of keys to nodes. The same algorithm and node set give the same owners,
+ * regardless of the order in which nodes were listed, added or removed.
  */
 export interface Placement {
-  /** The hash family that texts and node names go through. */
+  /** The hash family that strings and node names go through. */
   readonly hash: HashFamily;
   /** Names of the nodes, sorted bytewise. Frozen. */
   readonly nodes: readonly string[];
-  /** What makes more keys move than need be as nodes come and go, and the remedy; absent if nothing does. */
+  /**
+   * Describes a setting that moves more keys than necessary on membership changes, and its remedy;
+   * otherwise absent.
+   */
   readonly warning?: string | undefined;
   /**
    * The names of the owners of a key, the first owner first.
    *
-   * @param key The key, or a text that is hashed with the placement's family.
+   * @param key The key, or a string that is hashed with the placement's family.
    * @param count How many distinct owners, a non-negative integer.
    * @param options How they are chosen.
    * @returns A frozen list of exactly `count` names, or fewer by `atMost`; lists may be shared between calls.
@@ -69,7 +72,7 @@ export interface Placement {
 
 /** A way to place keys on nodes. Immutable; holds settings only, no nodes. */
 export interface Algorithm<P extends Placement = Placement> {
-  /** What the algorithm is called. */
+  /** The algorithm's name. */
   readonly name: string;
   /**
    * Places keys on nodes.

@@ -38,7 +38,7 @@ export interface HashOptions {
  *
  * @param options Settings.
  * @returns The algorithm.
- * @throws {TypeError} If there is no option of a name that is given, or `hash` is no hash family.
+ * @throws {TypeError} If an option is unknown, or `hash` is not a hash family.
  */
 export function rendezvous(options: HashOptions = {}): Algorithm {
   const keys = hashOption("create rendezvous hashing", options);

@@ -19,13 +19,13 @@ export interface RingOptions {
   /** Hash family; all members must use the same. @default {xxh64} */
   readonly hash?: HashFamily;
   /**
-   * Most owner lists that one placement (or projection) remembers, each about 88 bytes for three owners. Beyond it lookups make a new
+   * Maximum owner lists cached per placement (or projection), each about 88 bytes for three owners. Beyond it lookups make a new
    * list each time, which costs about 0.1 µs. 1 … 1,048,576. @default {65_536}
    */
   readonly cachedLists?: number;
 }
 
-/** The settings of a ring that is given none. */
+/** The default ring settings. */
 export const ringDefaults: Required<RingOptions> = {
   tokens: 512,
   hash: xxh64,
@@ -54,7 +54,7 @@ export const ringDefaults: Required<RingOptions> = {
  *
  * @param options Settings.
  * @returns The algorithm.
- * @throws {TypeError} If there is no option of a name that is given, or `hash` is no hash family.
+ * @throws {TypeError} If an option is unknown, or `hash` is not a hash family.
  * @throws {RangeError} If a setting is out of range.
  */
 export function ring(options: RingOptions = {}): Algorithm<RingPlacement> {

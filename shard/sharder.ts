@@ -14,9 +14,9 @@ export interface SharderOptions {
   readonly describe?: (peer: Peer) => Omit<NodeSpec, "name">;
 }
 
-/** Who owns a key among the peers of a cluster: an immutable value, made anew when peers change. */
+/** An immutable mapping of keys to a cluster's peers, rebuilt when the peers change. */
 export interface Sharder {
-  /** How keys are placed. */
+  /** The placement algorithm. */
   readonly algorithm: Algorithm;
   /** The peers that can own keys (all but viewers), sorted by name, bytewise. Frozen. */
   readonly peers: readonly Peer[];
@@ -25,7 +25,7 @@ export interface Sharder {
   /**
    * The owners of a key, the first owner first.
    *
-   * @param key The key, or a text that is hashed with the algorithm's family.
+   * @param key The key, or a string that is hashed with the algorithm's family.
    * @param count How many distinct owners, a non-negative integer; 0 gives an empty list.
    * @param op `read` asks participants and terminating peers, `readWrite` participants only.
    * @param options How owners are chosen.
@@ -71,7 +71,7 @@ export interface Sharder {
  * @param peers The peers.
  * @param options Settings.
  * @returns The sharder.
- * @throws {TypeError} If there is no option of a name that is given, a name is no text, or a state none of the three.
+ * @throws {TypeError} If an option is unknown, a name is not a string, or a state none of the three.
  */
 export function sharder(
   algorithm: Algorithm,

@@ -44,7 +44,7 @@ describe("remainingSuspicionMs()", () => {
   const at = (confirmations: number, elapsedMs = 0) =>
     remainingSuspicionMs({ confirmations, wanted: 2, elapsedMs, minMs: 20_000, maxMs: 120_000 });
 
-  it("falls from the maximum to the minimum with the logarithm of the confirmations (C-77)", () => {
+  it("falls from the maximum to the minimum with the logarithm of the confirmations", () => {
     assertEquals([0, 1, 2].map((c) => at(c)), [120_000, 56_907, 20_000]);
   });
 
@@ -66,7 +66,7 @@ describe("remainingSuspicionMs()", () => {
 });
 
 describe("retransmitLimit()", () => {
-  it("is the multiplier times the decimal digits of n (C-92)", () => {
+  it("is the multiplier times the decimal digits of n", () => {
     assertEquals(
       [0, 1, 9, 10, 99, 100, 999, 1000].map((n) => retransmitLimit(n, 4)),
       [0, 4, 4, 8, 8, 12, 12, 16],
@@ -75,7 +75,7 @@ describe("retransmitLimit()", () => {
 });
 
 describe("pushPullIntervalMs()", () => {
-  it("grows by one interval with each doubling beyond 32 (C-94)", () => {
+  it("grows by one interval with each doubling beyond 32", () => {
     assertEquals(
       [1, 32, 33, 64, 65, 128, 129, 256, 257].map((n) => pushPullIntervalMs(n, 30_000) / 1000),
       [30, 30, 60, 60, 90, 90, 120, 120, 150],

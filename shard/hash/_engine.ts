@@ -65,7 +65,7 @@ export class Engine {
   #bytes!: Uint8Array;
   #resident: Uint32Array | undefined;
   /**
-   * XXH64 of the UTF-8 bytes of a text: returns the high word, the low word is in `words[0]`.
+   * XXH64 of the UTF-8 bytes of a string: returns the high word, the low word is in `words[0]`.
    *
    * A function of its own, not a method: V8 then calls into the instance without a detour (up to 14 ns of 67, measured on V8 15).
    */
@@ -125,7 +125,7 @@ export class Engine {
     }
   }
 
-  /** Feeds the UTF-8 bytes of a text to the running stream. */
+  /** Feeds the UTF-8 bytes of a string to the running stream. */
   writeText(text: string): void {
     if (text.length * 3 <= INPUT_BYTES) this.run.update(this.#encode(text));
     else this.write(this.#encoder.encode(text));
@@ -166,7 +166,7 @@ export class Engine {
     return end;
   }
 
-  /** Writes the UTF-8 bytes of a text to INPUT and returns their number; a lone surrogate becomes U+FFFD, as everywhere on the web. */
+  /** Writes the UTF-8 bytes of a string to INPUT and returns their number; a lone surrogate becomes U+FFFD, as everywhere on the web. */
   #encode(text: string): number {
     const bytes = this.#bytes;
     for (let i = 0; i < text.length; i++) {

@@ -1,8 +1,8 @@
-/** What the engine's two forms agree on: their functions, and where in the memory everything lies. */
+/** The interface and memory layout shared by the WebAssembly and JavaScript engines. */
 
 /** The functions of an engine; 64-bit arguments are passed as high and low word. */
 export interface EngineFunctions {
-  /** High word of the XXH64 of a text, or −1 if it is not all ASCII, too long, or cannot be read from in there. */
+  /** High word of the XXH64 of a string, or −1 if it is not all ASCII, too long, or cannot be read from in there. */
   hashAscii(text: string): number;
   hash(length: number): number;
   reset(): void;
@@ -58,9 +58,9 @@ export const STATE_BYTES = 72;
 export const OUTPUT_HIGH = 36_864;
 /** Low words of tokens. */
 export const OUTPUT_LOW = 49_152;
-/** Most tokens one `tokens()` call makes. */
+/** Maximum tokens per `tokens()` call. */
 export const TOKENS_PER_CALL = 3_072;
 /** Where the resident region starts. */
 export const RESIDENT = 65_536;
-/** By what memory grows. */
+/** The increment by which memory grows. */
 export const PAGE_BYTES = 65_536;

@@ -229,7 +229,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
     }
   }
 
-  /** What a hash begins with: the lanes, if there were enough bytes to fill them. */
+  /** The initial hash state: the merged lanes, if enough bytes filled them. */
   #start(): Word {
     if (this.#length < 32) return P5;
     const lanes = [0, 8, 16, 24].map((lane) => this.#load(STATE + lane));

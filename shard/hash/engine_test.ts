@@ -36,7 +36,7 @@ const slow = engineWith({
 const scripted = engineWith(undefined);
 const skip = fast.run.hashAscii("") === -1 && "no js-string builtins in this runtime";
 
-/** What a text can be inside an engine: flat or in pieces, of one byte a unit or of two, even where one would do. */
+/** What a string can be inside an engine: flat or in pieces, of one byte a unit or of two, even where one would do. */
 const shapes: readonly (readonly [string, (text: string) => string])[] = [
   ["flat", (text) => JSON.parse(JSON.stringify(text))],
   ["joined", (text) => text.slice(0, text.length / 2) + text.slice(text.length / 2)],

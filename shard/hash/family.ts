@@ -1,4 +1,4 @@
-/** A hash that is fed piece by piece. */
+/** An incremental hash. */
 export interface HashStream {
   /** Feeds bytes; they may be changed afterwards. */
   write(bytes: Uint8Array): void;
@@ -27,9 +27,9 @@ export interface HashStream {
  * ```
  */
 export interface HashFamily {
-  /** What the family is called; members that compare settings compare this. */
+  /** The family's name, which members use to compare settings. */
   readonly name: string;
-  /** How many of the low bits of a hash are in use: 32 or 64. @default {64} */
+  /** Number of low bits in use: 32 or 64. @default {64} */
   readonly bits?: 32 | 64;
   /** Hash of the bytes, 0 … 2^bits − 1; a larger or negative value is cut to its low bits. */
   hash(bytes: Uint8Array): bigint;

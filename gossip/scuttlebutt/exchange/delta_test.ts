@@ -35,7 +35,7 @@ function replicaAt(version: number): Solo {
 const LONG = { timeout: 120_000 };
 
 describe("deltas", () => {
-  it("8: an unknown node joins, then its keys come", () => {
+  it("an unknown node joins, then its keys come", () => {
     const solo = new Solo();
     assertEquals(words(solo.delta(block("b", [A1, entry("b", "2", 4)]))), [
       "join b",
@@ -45,7 +45,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b")!.version, 4);
   });
 
-  it("9: the same delta again changes nothing", () => {
+  it("the same delta again changes nothing", () => {
     const solo = new Solo();
     const delta = block("b", [A1, entry("b", "2", 4)]);
     solo.delta(delta);
@@ -55,7 +55,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b"), before);
   });
 
-  it("10: a delta from a later version is refused as a whole", () => {
+  it("a delta from a later version is refused as a whole", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, entry("b", "2", 2)]));
     const gap = block("b", [entry("c", "3", 5)], { from: 4, heartbeat: 9, left: true });
@@ -68,7 +68,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("c"), undefined);
   });
 
-  it("11: entries that are held already are skipped", () => {
+  it("entries that are held already are skipped", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("a", "1", 5)]));
     const events = solo.delta(
@@ -78,7 +78,7 @@ describe("deltas", () => {
     assertEquals(solo.held("b"), ["a=1@5", "c=new@6"]);
   });
 
-  it("12: versions that do not rise cannot be decoded; a block about the own node is ignored", () => {
+  it("versions that do not rise cannot be decoded; a block about the own node is ignored", () => {
     const solo = new Solo();
     const bytes = encodeFrame(
       {
@@ -97,7 +97,7 @@ describe("deltas", () => {
     assertEquals(solo.held("a"), ["mine=1@1"]);
   });
 
-  it("13: a tombstone over a live key deletes it, one for a key that is not held is silent", () => {
+  it("a tombstone over a live key deletes it, one for a key that is not held is silent", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1]));
     const events = solo.delta(
@@ -107,21 +107,21 @@ describe("deltas", () => {
     assertEquals(solo.held("b"), ["a@2", "x@3"]);
   });
 
-  it("14: the same value at a new version is silent", () => {
+  it("the same value at a new version is silent", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1]));
     assertEquals(solo.delta(block("b", [entry("a", "1", 7)], { from: 1 })), []);
     assertEquals(solo.held("b"), ["a=1@7"]);
   });
 
-  it("15: a block without entries makes an unknown node known", () => {
+  it("a block without entries makes an unknown node known", () => {
     const solo = new Solo();
     assertEquals(words(solo.delta(block("b", []))), ["join b"]);
     assertEquals(solo.core.node("b")!.version, 0);
     assertEquals(solo.delta(block("b", [])), []);
   });
 
-  it("16: an older life is ignored, a newer one takes its place", () => {
+  it("an older life is ignored, a newer one takes its place", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, entry("old", "1", 2)], { generation: 7 }));
     assertEquals(solo.delta(block("b", [entry("z", "1", 9)], { generation: 5 })), []);
@@ -137,7 +137,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b")!.addr, "10.9.9.9:1");
   });
 
-  it("16: a newer life that begins with a hole does not end the older one", () => {
+  it("a newer life that begins with a hole does not end the older one", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1], { generation: 7 }));
     solo.delta(block("b", [entry("a", "2", 4)], { generation: 8, from: 3 }));
@@ -145,7 +145,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b")!.generation, 7);
   });
 
-  it("18: replicas of every version end with the same map after a compaction", () => {
+  it("replicas of every version end with the same map after a compaction", () => {
     const { at, versions } = compacted();
     const expected = at(0).entries;
     for (const version of [0, 3, 250, 503, 800, 1003]) {
@@ -171,7 +171,7 @@ describe("deltas", () => {
   });
 
   it(
-    "19: the same, cut after every entry and resumed from another replica that is midway, too",
+    "the same, cut after every entry and resumed from another replica that is midway, too",
     LONG,
     () => {
       const { at } = compacted();
@@ -193,7 +193,7 @@ describe("deltas", () => {
     },
   );
 
-  it("20: a later compaction contains the earlier one", () => {
+  it("a later compaction contains the earlier one", () => {
     const owner = new Solo({ id: "b", compactThreshold: 3 });
     const laggard = new Solo();
     for (const key of ["x", "y", "k"]) owner.upsert(key, key);
@@ -209,7 +209,7 @@ describe("deltas", () => {
     assertEquals(laggard.core.node("b")!.entries, entries);
   });
 
-  it("20: a marker that no owner would write ends the block", () => {
+  it("a marker that no owner would write ends the block", () => {
     for (const marker of ["abc", "03", "-1", "1.5", "", "4", "99999999999999999999"]) {
       const solo = new Solo();
       solo.delta(
@@ -223,7 +223,7 @@ describe("deltas", () => {
     }
   });
 
-  it("21: a new version of the goodbye is no second goodbye", () => {
+  it("a new version of the goodbye is no second goodbye", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, entry("_internal:left", "", 2)]));
     assertEquals(words(solo.events), ["join b", "upsertKey b a=1", "leave b"]);

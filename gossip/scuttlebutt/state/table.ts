@@ -16,7 +16,7 @@ const BEHIND_ROUNDS = 10;
 /** Additional expiry periods for which down nodes are kept while most nodes are down. */
 const MAX_ISOLATION_EXPIRIES = 3;
 
-/** How an entry of a peer's digest compares with what is held here. */
+/** The result of comparing a peer's digest entry with the local record. */
 export type Standing =
   /** This generation is unknown locally. */
   | "unknown"

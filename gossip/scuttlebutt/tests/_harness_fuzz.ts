@@ -1,4 +1,4 @@
-/** The nine fuzz targets of the specification (F1 to F9), shared by the suite's small corpus and the long run of `tasks/fuzz.ts`. */
+/** The nine fuzz targets, shared by the suite's small corpus and the long run of `tasks/fuzz.ts`. */
 import { PhiEstimator } from "../../phi.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import { TAG } from "./_harness.ts";
@@ -42,17 +42,17 @@ function equal(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-/** F2: what was decoded encodes to the same bytes. */
+/** A decoded message encodes to the same bytes. */
 function canonical(
   frame: Uint8Array,
   decode: typeof decodePacket | typeof decodeStreamMessage,
 ): boolean {
   return accepted(() => {
-    must(equal(frame, encodeFrame(decode(frame, TAG), TAG)), "F2: it encodes to other bytes");
+    must(equal(frame, encodeFrame(decode(frame, TAG), TAG)), "it encodes to other bytes");
   });
 }
 
-/** F6: the address parser against `URL`. */
+/** The address parser against `URL`. */
 function address(bytes: Uint8Array): boolean {
   const characters = "0123456789.:[]abcdef%x/@-";
   const text = [...bytes].map((byte) => characters[byte % characters.length]).join("");
@@ -63,14 +63,14 @@ function address(bytes: Uint8Array): boolean {
     if (parsed === undefined) continue;
     found = true;
     const url = new URL(`http://${one}`);
-    must(Number(url.port || 80) === parsed.port, `F6: the port of ${one}`);
-    must(url.username === "" && url.pathname === "/", `F6: ${one} is more than an address`);
-    must(/^[\d.]+$|^\[[\da-f:]+\]$/.test(url.hostname), `F6: the host of ${one}`);
+    must(Number(url.port || 80) === parsed.port, `the port of ${one}`);
+    must(url.username === "" && url.pathname === "/", `${one} is more than an address`);
+    must(/^[\d.]+$|^\[[\da-f:]+\]$/.test(url.hostname), `the host of ${one}`);
   }
   return found;
 }
 
-/** F7: the detector against one that adds everything anew. */
+/** The detector against one that adds everything anew. */
 function detect(bytes: Uint8Array): boolean {
   const peer = new PhiEstimator({ priorMs: 1000, windowSize: 5, maxGapMs: 10_000 }, 0);
   const gaps: number[] = [];
@@ -88,14 +88,14 @@ function detect(bytes: Uint8Array): boolean {
     const mean = Math.max(250, sum / (gaps.length + 5));
     const expected = Math.max(0, now - last) / mean;
     const score = peer.suspicion(now);
-    must(Number.isFinite(score) && score >= 0, "F7: no score");
-    must(Math.abs(score - expected) <= 1e-6 * Math.max(1, expected), "F7: another score");
+    must(Number.isFinite(score) && score >= 0, "no score");
+    must(Math.abs(score - expected) <= 1e-6 * Math.max(1, expected), "another score");
     judged ||= peer.exceeds(20, now);
   }
   return judged;
 }
 
-/** F8: the reader of streams, wherever the bytes are cut. */
+/** The reader of streams, wherever the bytes are cut. */
 function readStream(input: Uint8Array, random: () => number): boolean {
   const bytes = mendedStream(input, random);
   const read = (cuts: boolean): Uint8Array | string => {
@@ -125,9 +125,9 @@ function readStream(input: Uint8Array, random: () => number): boolean {
     }
   };
   const [whole, cut] = [read(false), read(true)];
-  must(open(whole) === open(cut), "F8: the message depends on where the bytes were cut");
+  must(open(whole) === open(cut), "the message depends on where the bytes were cut");
   if (typeof whole !== "string") return open(whole) !== "refused";
-  must(open(bytes) === "refused", `F8: the reader says ${whole} of what can be decoded`);
+  must(open(bytes) === "refused", `the reader says ${whole} of what can be decoded`);
   return false;
 }
 

@@ -1,4 +1,4 @@
-/** The fuzz targets that are small worlds: F3 one core, F4 relays, F5 packers, F9 exchanges in disorder. */
+/** The fuzz targets that are small worlds: one core, relays, packers, exchanges in disorder. */
 import { fuzzInput } from "../../swim/wire/_harness_fuzz.ts";
 import { block, entry, liveKeys, Solo } from "./_harness.ts";
 import {
@@ -17,7 +17,7 @@ import { Turn } from "../turn.ts";
 import { blockLength, deltaLength } from "../wire/lengths.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-/** F3: a core that meets anything. */
+/** A core that meets anything. */
 export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
   const solo = new Solo({ id: "a", generation: 5, maxNodes: 20 });
   solo.upsert("mine", "1");
@@ -35,14 +35,14 @@ export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
       const known = before.get(node.id);
       before.set(node.id, node);
       if (known === undefined) continue;
-      must(node.generation >= known.generation, "I2: an older life");
+      must(node.generation >= known.generation, "an older life");
       if (node.generation > known.generation) continue;
       must(node.version >= known.version && node.heartbeat >= known.heartbeat, "I2");
-      must(!known.left || node.left, "I5: the left one is back");
+      must(!known.left || node.left, "the left one is back");
     }
     const now = solo.core.localNode;
-    must(now.version === own.version && now.entries === own.entries, "F3: the own record changed");
-    must(solo.core.nodes().length <= 20, "I12: too many nodes");
+    must(now.version === own.version && now.entries === own.entries, "the own record changed");
+    must(solo.core.nodes().length <= 20, "too many nodes");
   }
   return !refused;
 }
@@ -53,7 +53,7 @@ function meetStream(solo: Solo, random: () => number): void {
   if (random() < 0.5) {
     solo.step({ type: "request", exchange: 1, bytes });
     const ends = solo.of("reply").length + solo.of("hangUp").length;
-    must(ends === 1, "F3: a request is left open, or answered twice");
+    must(ends === 1, "a request is left open, or answered twice");
     solo.step({ type: "replied", exchange: 1, ok: true });
     return;
   }
@@ -62,7 +62,7 @@ function meetStream(solo: Solo, random: () => number): void {
   solo.step({ type: "response", exchange, bytes });
 }
 
-/** F4: random writes, compactions, cuts and relays, against copies of the whole map. */
+/** Random writes, compactions, cuts and relays, against copies of the whole map. */
 export function relay(bytes: Uint8Array, random: () => number): boolean {
   const world = seeded(seedOf(bytes, random));
   const below = (limit: number): number => Math.floor(world() * limit);
@@ -98,11 +98,11 @@ export function relay(bytes: Uint8Array, random: () => number): boolean {
     copy(owner, to, Infinity);
     const truth = JSON.stringify(owner.core.localNode.entries);
     const held = replicas[to]!.core.node("o");
-    must(JSON.stringify(held?.entries ?? []) === truth, "F4: the map differs");
+    must(JSON.stringify(held?.entries ?? []) === truth, "the map differs");
     const live = held === undefined ? new Map() : liveKeys(replicas[to]!.core, "o");
     must(
       JSON.stringify([...told[to]!].sort()) === JSON.stringify([...live]),
-      "F4: the events tell another map",
+      "the events tell another map",
     );
   }
   return owner.core.scuttlebuttStats.compactions > 0;
@@ -113,7 +113,7 @@ function apply(map: Map<string, string>, event: ScuttlebuttEvent): void {
   if (event.type === "deleteKey") map.delete(event.key);
 }
 
-/** F5: what is packed fits, is a prefix, and leaves nothing out that would fit after it. */
+/** A packed delta fits, is a prefix, and leaves nothing out that would fit after it. */
 export function pack(bytes: Uint8Array, random: () => number): boolean {
   const world = seeded(seedOf(bytes, random));
   const below = (limit: number): number => Math.floor(world() * limit);
@@ -136,28 +136,28 @@ export function pack(bytes: Uint8Array, random: () => number): boolean {
   const turn = new Turn({ now: 0, random: world, gossipIntervalMs: 500 });
   const self = lacks[0]!.record;
   const delta = packDelta(lacks, { turn, self, budget, maxPacketBytes: 1400 });
-  must(delta.bytes === deltaLength(delta.blocks), "F5: the length is not exact");
-  must(delta.bytes <= budget, "F5: over the budget");
+  must(delta.bytes === deltaLength(delta.blocks), "the length is not exact");
+  must(delta.bytes <= budget, "over the budget");
   for (const { record, from, unknown } of lacks) {
     const packed = delta.blocks.find(({ id }) => id === record.id);
     const above = record.entries.filter(({ version }) => version > from);
     const taken = packed?.entries ?? [];
     must(
       taken.every((one, i) => one === above[i]) && (packed?.from ?? from) === from,
-      "F5: no prefix",
+      "no prefix",
     );
     const next = above[taken.length];
     if (packed !== undefined && next !== undefined) {
       const longer = blockLength({ ...packed, entries: [...taken, next] }) - blockLength(packed);
-      must(longer > budget - delta.bytes, "F5: there is room for one more");
+      must(longer > budget - delta.bytes, "there is room for one more");
     }
     const complete = packed !== undefined || (above.length === 0 && !unknown);
-    if (!complete) must(budget - delta.bytes < 1400, "F5: left out");
+    if (!complete) must(budget - delta.bytes < 1400, "left out");
   }
   return delta.leftBytes === 0;
 }
 
-/** F9: the frames of several exchanges in any order. */
+/** The frames of several exchanges in any order. */
 export function reorder(bytes: Uint8Array, random: () => number): boolean {
   const world = seeded(seedOf(bytes, random));
   const below = (limit: number): number => Math.floor(world() * limit);
@@ -192,7 +192,7 @@ export function reorder(bytes: Uint8Array, random: () => number): boolean {
       if (i < rounds && below(8) === 0) continue;
       for (let copies = below(5) === 0 ? 2 : 1; copies > 0; copies--) {
         cores[to]!.step({ type: "packet", bytes });
-        must(cores[to]!.refusals.every((reason) => reason === "gap"), "F9: refused");
+        must(cores[to]!.refusals.every((reason) => reason === "gap"), "refused");
         packets++;
         if (packets < 2000) carry(cores[to]!);
       }
@@ -206,9 +206,9 @@ export function reorder(bytes: Uint8Array, random: () => number): boolean {
       agreed &&= held.version === truth.version;
       const mine = new Map(held.entries.map((one) => [one.key, one.version]));
       for (const one of truth.entries) {
-        if (one.version <= held.version) must(mine.get(one.key) === one.version, "F9: PREFIX");
+        if (one.version <= held.version) must(mine.get(one.key) === one.version, "PREFIX");
       }
-      must(held.version <= truth.version, "F9: a version from nowhere");
+      must(held.version <= truth.version, "a version from nowhere");
     }
   }
   return agreed;

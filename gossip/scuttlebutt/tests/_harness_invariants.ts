@@ -39,13 +39,13 @@ export class Invariants {
   told(life: Watched, event: ScuttlebuttEvent): void {
     if (event.type === "conflict") return;
     const { id, generation } = event;
-    assert(id !== life.id, "I4: no event is about the node itself");
+    assert(id !== life.id, "no event is about the node itself");
     const known = life.replica.get(id);
     if (event.type === "join") {
-      assert(known === undefined || known.gone, `I4: ${id} joined twice`);
+      assert(known === undefined || known.gone, `${id} joined twice`);
       const record = life.core.node(id);
       const again = known?.generation === generation && record?.generation === generation;
-      if (again) assert(record.heartbeat > known.heartbeat, `I6: ${id} rose from the dead`);
+      if (again) assert(record.heartbeat > known.heartbeat, `${id} rose from the dead`);
       life.replica.set(id, {
         generation,
         version: 0,
@@ -57,31 +57,31 @@ export class Invariants {
       });
       return;
     }
-    assert(known !== undefined && !known.gone, `I4: ${event.type} of ${id} before its join`);
+    assert(known !== undefined && !known.gone, `${event.type} of ${id} before its join`);
     assertEquals(known.generation, generation, "I4");
     switch (event.type) {
       case "leave":
-        assert(!known.left, "I4: a second leave");
+        assert(!known.left, "a second leave");
         known.left = true;
         known.down = false;
         break;
       case "down":
-        assert(!known.down && !known.left, "I4: down twice, or after the leave");
+        assert(!known.down && !known.left, "down twice, or after the leave");
         known.down = true;
         break;
       case "up":
-        assert(known.down && !known.left, "I4: up before down");
+        assert(known.down && !known.left, "up before down");
         known.down = false;
         break;
       case "expired":
         known.gone = true;
         break;
       case "upsertKey":
-        assert(known.keys.get(event.key) !== event.value, "I4: an upsert that changes nothing");
+        assert(known.keys.get(event.key) !== event.value, "an upsert that changes nothing");
         known.keys.set(event.key, event.value);
         break;
       case "deleteKey":
-        assert(known.keys.delete(event.key), "I4: a delete of what is not there");
+        assert(known.keys.delete(event.key), "a delete of what is not there");
     }
   }
 
@@ -94,7 +94,7 @@ export class Invariants {
     for (const meta of nodes) {
       if (meta.id === life.id) continue;
       const known = life.replica.get(meta.id);
-      assert(known !== undefined && !known.gone, `I4: ${meta.id} is held without a join`);
+      assert(known !== undefined && !known.gone, `${meta.id} is held without a join`);
       assert(
         meta.generation === known.generation && meta.left === known.left &&
           meta.down === known.down,
@@ -109,7 +109,7 @@ export class Invariants {
       assertEquals(
         liveKeys(core, meta.id),
         new Map([...known.keys].sort()),
-        "I4: events, replayed",
+        "events, replayed",
       );
       for (let i = 1; i < held.entries.length; i++) {
         assert(held.entries[i]!.version > held.entries[i - 1]!.version, "versions ascend");
@@ -122,7 +122,7 @@ export class Invariants {
       "the peers are those that are up",
     );
     const gone = [...life.replica].filter(([id, { gone }]) => !gone && core.node(id) === undefined);
-    assertEquals(gone, [], "I4: removed without a word");
+    assertEquals(gone, [], "removed without a word");
     assert(core.scuttlebuttStats.graves <= 4096, "I12");
   }
 
@@ -133,12 +133,12 @@ export class Invariants {
     const [owner] = owners;
     const truth = owner!.core.localNode;
     if (truth.generation !== held.generation) return;
-    assert(held.version <= truth.version, "I3: a version that was never issued");
-    assert(held.heartbeat <= truth.heartbeat, "I3: a heartbeat that never was");
+    assert(held.version <= truth.version, "a version that was never issued");
+    assert(held.heartbeat <= truth.heartbeat, "a heartbeat that never was");
     const mine = new Map(held.entries.map((entry) => [entry.key, entry]));
     for (const entry of truth.entries) {
       if (entry.version <= held.version) {
-        assertEquals(mine.get(entry.key), entry, `I1: seed ${this.#seed}`);
+        assertEquals(mine.get(entry.key), entry, `seed ${this.#seed}`);
       }
     }
   }

@@ -203,8 +203,8 @@ export class FaultWorld {
       life.log.push({ input, now: this.now, effects: printed(effects) });
     }
     const { deadline } = life.core;
-    assert(Number.isFinite(deadline), "I10: the deadline is finite");
-    if (input.type === "timeout") assert(deadline > this.now, "I10: the deadline lies ahead");
+    assert(Number.isFinite(deadline), "the deadline is finite");
+    if (input.type === "timeout") assert(deadline > this.now, "the deadline lies ahead");
     for (const effect of effects) {
       if (effect.type !== "event") continue;
       const event = effect.event as ScuttlebuttEvent;
@@ -228,7 +228,7 @@ export class FaultWorld {
     for (const life of this.lives) if (life.up) this.#invariants.check(life);
   }
 
-  /** I11: the same inputs at the same instants with the same random numbers have the same effects. */
+  /** The same inputs at the same instants with the same random numbers have the same effects. */
   replay(): number {
     let steps = 0;
     for (const [life, twin] of this.#twins) {
@@ -246,7 +246,7 @@ export class FaultWorld {
   #perform(life: Life, effect: GossipEffect): void {
     switch (effect.type) {
       case "send": {
-        assert(effect.bytes.length <= life.maxPacketBytes, "I7: a packet is too long");
+        assert(effect.bytes.length <= life.maxPacketBytes, "a packet is too long");
         if (this.#options.checks !== false) {
           const packet = decodePacket(effect.bytes, TAG);
           assert(same(encodeFrame(packet, TAG), effect.bytes), "I7");

@@ -21,7 +21,7 @@ function listening(): { readonly solo: Solo; readonly beat: (heartbeat: number) 
 }
 
 describe("failure detection", () => {
-  it("30: a node that is never heard is up for 20 s, and down at the first round after", () => {
+  it("a node that is never heard is up for 20 s, and down at the first round after", () => {
     const { solo } = listening();
     assertEquals(events(solo.run(20_000)), []);
     assertEquals(events(solo.run(550)), ["down b"]);
@@ -29,7 +29,7 @@ describe("failure detection", () => {
     assert(solo.core.peers.every(({ name }) => name !== "b"));
   });
 
-  it("31: a hundred gaps of 500 ms make it 10477 ms", () => {
+  it("a hundred gaps of 500 ms make it 10477 ms", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 100; i++) {
       solo.run(500);
@@ -42,7 +42,7 @@ describe("failure detection", () => {
     assertEquals(events(solo.run(551)), ["down b"]);
   });
 
-  it("33: the same heartbeat is none, nor is a smaller one", () => {
+  it("the same heartbeat is none, nor is a smaller one", () => {
     const { solo, beat } = listening();
     beat(50);
     for (let i = 0; i < 30; i++) {
@@ -53,7 +53,7 @@ describe("failure detection", () => {
     assert(solo.core.suspicion("b", solo.now)! > 14);
   });
 
-  it("34: a minute of sleep takes nobody down", () => {
+  it("a minute of sleep takes nobody down", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 50; i++) {
       solo.run(500);
@@ -86,7 +86,7 @@ describe("failure detection", () => {
     assert(Math.abs(core.scuttlebuttStats.stalledMs - 4000) < 1);
   });
 
-  it("35: one long gap counts as ten seconds", () => {
+  it("one long gap counts as ten seconds", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 100; i++) {
       solo.run(1000);
@@ -100,7 +100,7 @@ describe("failure detection", () => {
     assert(Math.abs(solo.core.suspicion("b", solo.now + 400)! - 1000 / mean) < 1e-6);
   });
 
-  it("36: a heartbeat brings a node back with the next round, and the detector begins anew", () => {
+  it("a heartbeat brings a node back with the next round, and the detector begins anew", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 100; i++) {
       solo.run(500);

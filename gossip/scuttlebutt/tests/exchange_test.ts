@@ -32,7 +32,7 @@ function converge(a: Solo, b: Solo): readonly Packet[] {
 const LONG = { timeout: 120_000 };
 
 describe("exchanges", () => {
-  it("22: two that know different nodes both know all after three packets", () => {
+  it("two that know different nodes both know all after three packets", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     a.upsert("k", "1");
     a.upsert("k", "2");
@@ -51,7 +51,7 @@ describe("exchanges", () => {
     assertEquals(blocks(packets).length, 3);
   });
 
-  it("23: equal states need three packets without blocks", () => {
+  it("equal states need three packets without blocks", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     a.upsert("k", "1");
     converge(a, b);
@@ -60,7 +60,7 @@ describe("exchanges", () => {
     assertEquals(blocks(packets), []);
   });
 
-  it("24: an unknown id is wanted; what a whole page lacks is given", () => {
+  it("an unknown id is wanted; what a whole page lacks is given", () => {
     const solo = new Solo();
     solo.delta(block("c", [entry("x", "1", 1)]));
     const [partial] = solo.syn([listed("z", 1), listed("u", 5)], { known: 3 });
@@ -72,7 +72,7 @@ describe("exchanges", () => {
     assertEquals(whole.delta.map(({ id }) => id), ["a", "c"]);
   });
 
-  it("24: a want is served, a node that is held in part is asked for the rest by FIN", () => {
+  it("a want is served, a node that is held in part is asked for the rest by FIN", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     converge(a, b);
     b.delta(block("c", [entry("x", "1", 1), entry("y", "1", 2)]));
@@ -85,7 +85,7 @@ describe("exchanges", () => {
     assertEquals(a.held("c"), ["x=1@1", "y=1@2"]);
   });
 
-  it("25: no packet exceeds the limit, and each holds a prefix of every node", LONG, () => {
+  it("no packet exceeds the limit, and each holds a prefix of every node", LONG, () => {
     for (const maxPacketBytes of [512, 513, 700, 1400]) {
       const random = seeded(maxPacketBytes);
       const solo = new Solo({ maxPacketBytes });
@@ -119,7 +119,7 @@ describe("exchanges", () => {
   });
 
   it(
-    "25: nor does a page that fills its packet, what asks for more, or the answer to that",
+    "nor does a page that fills its packet, what asks for more, or the answer to that",
     LONG,
     () => {
       // One byte more of room each time: whatever the lengths of what is listed, some packet is filled to the last.
@@ -145,7 +145,7 @@ describe("exchanges", () => {
     },
   );
 
-  it("26: an entry larger than a packet goes by stream, and nothing goes around it", () => {
+  it("an entry larger than a packet goes by stream, and nothing goes around it", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     a.upsert("first", "1");
     a.upsert("large", "x".repeat(2000));
@@ -166,7 +166,7 @@ describe("exchanges", () => {
     assertEquals(b.core.node("a")!.entries, a.core.localNode.entries);
   });
 
-  it("27: twenty nodes with one key are not starved by one with 10000", () => {
+  it("twenty nodes with one key are not starved by one with 10000", () => {
     const [a, b] = [new Solo({ id: "a", maxKeys: 20_000 }), new Solo({ id: "b", maxKeys: 20_000 })];
     const many = Array.from({ length: 10_000 }, (_, i) => entry(`key${i}`, "value", i + 1));
     for (let from = 0; from < many.length; from += 1000) {
@@ -186,7 +186,7 @@ describe("exchanges", () => {
   });
 
   it(
-    "28: every node is listed within so many pages, and one that changed in the next",
+    "every node is listed within so many pages, and one that changed in the next",
     LONG,
     () => {
       const solo = new Solo({ seed: 5 });
@@ -223,7 +223,7 @@ describe("exchanges", () => {
     },
   );
 
-  it("29: duplicates and any order lead to the same state", LONG, () => {
+  it("duplicates and any order lead to the same state", LONG, () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 1e6 }), (seed) => {
         const random = seeded(seed);

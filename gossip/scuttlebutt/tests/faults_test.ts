@@ -83,8 +83,8 @@ describe("scuttlebutt() in a bad world", () => {
         w.run(60_000);
         w.blocks = 0;
         w.run(10_000);
-        assertEquals(w.blocks, 0, "I8: nothing is left to be told");
-        assert(w.agreed, "I9: nobody that steps is down");
+        assertEquals(w.blocks, 0, "nothing is left to be told");
+        assert(w.agreed, "nobody that steps is down");
         assert(w.replay() > 1000, "I11");
       },
     );

@@ -14,13 +14,13 @@ function ackFrom(id: string): StreamMessage {
 }
 
 describe("join", () => {
-  it("43: no addresses join nobody, and that is well", () => {
+  it("no addresses join nobody, and that is well", () => {
     const solo = new Solo();
     const operation = solo.join();
     assertEquals(solo.effects, [{ type: "done", operation, count: 0, names: [] }]);
   });
 
-  it("44: the own address joins nobody, and that is well", () => {
+  it("the own address joins nobody, and that is well", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("a"), addressOf("a"));
     assertEquals(solo.effects, [{ type: "done", operation, count: 0, names: [] }]);
@@ -34,7 +34,7 @@ describe("join", () => {
     assertEquals(solo.core.localNode.generation, 1);
   });
 
-  it("45: an answer without nodes is an answer", () => {
+  it("an answer without nodes is an answer", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("b"));
     const { exchange } = solo.of("exchange")[0]!;
@@ -43,7 +43,7 @@ describe("join", () => {
     assertEquals(solo.of("done"), [{ type: "done", operation, count: 1, names: ["b"] }]);
   });
 
-  it("46: who answered is told in order of the addresses, each once, and failures are forgiven", () => {
+  it("who answered is told in order of the addresses, each once, and failures are forgiven", () => {
     const solo = new Solo();
     const operation = solo.join(...[..."bcd"].map(addressOf), "10.0.99.1:7000");
     const opened = solo.of("exchange");
@@ -58,7 +58,7 @@ describe("join", () => {
     assertEquals(solo.core.peers.map(({ name }) => name), ["a", "b", "d"]);
   });
 
-  it("47: when none answers, the join fails with all reasons", () => {
+  it("when none answers, the join fails with all reasons", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("b"), addressOf("c"));
     for (const { exchange } of solo.of("exchange")) {
@@ -69,7 +69,7 @@ describe("join", () => {
     for (const id of ["b", "c"]) assert(failed!.error.includes(`${addressOf(id)}: timed out`));
   });
 
-  it("48: another node with the own name is a failure, and a conflict", () => {
+  it("another node with the own name is a failure, and a conflict", () => {
     const solo = new Solo();
     solo.join(addressOf("b"));
     const { exchange } = solo.of("exchange")[0]!;
@@ -81,7 +81,7 @@ describe("join", () => {
     assert(solo.of("failed")[0]!.error.includes("own name"));
   });
 
-  it("49: another cluster is a failure, and never merged", () => {
+  it("another cluster is a failure, and never merged", () => {
     const [prod, dev] = [new Solo(), new Solo({ id: "b", label: "dev" })];
     dev.join(addressOf("a"));
     const { exchange, bytes } = dev.of("exchange")[0]!;
@@ -103,7 +103,7 @@ describe("join", () => {
     assertEquals(prod.core.nodes().length, 1);
   });
 
-  it("50: after the leave there is no join, and one under way ends", () => {
+  it("after the leave there is no join, and one under way ends", () => {
     const solo = new Solo();
     const before = solo.join(addressOf("b"));
     solo.leave();
@@ -112,7 +112,7 @@ describe("join", () => {
     assertEquals(solo.of("failed").map(({ cause }) => cause), ["illegalState"]);
   });
 
-  it("50: calls are independent of each other", () => {
+  it("calls are independent of each other", () => {
     const solo = new Solo();
     const first = solo.join(addressOf("b"));
     const [one] = solo.of("exchange");
@@ -124,7 +124,7 @@ describe("join", () => {
     assertEquals(solo.of("done").map(({ operation }) => operation), [first]);
   });
 
-  it("53: of fifty addresses at most four are dialled at once, three are enough, the rest is greeted bit by bit", () => {
+  it("of fifty addresses at most four are dialled at once, three are enough, the rest is greeted bit by bit", () => {
     const solo = new Solo();
     const addresses = Array.from({ length: 50 }, (_, i) => `10.3.0.${i + 1}:7000`);
     const operation = solo.join(...addresses);
@@ -151,7 +151,7 @@ describe("join", () => {
     assert(greeted >= 44 && greeted <= 50, `${greeted}`);
   });
 
-  it("53: who is overloaded is asked once more, after a while", () => {
+  it("who is overloaded is asked once more, after a while", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("b"));
     const overloaded: StreamMessage = { type: "reject", code: 4, a: 1000, b: 0 };
@@ -167,7 +167,7 @@ describe("join", () => {
     ]);
   });
 
-  it("53: more than sixteen joins at once are told to come again", () => {
+  it("more than sixteen joins at once are told to come again", () => {
     const solo = new Solo();
     const join = (id: string): StreamMessage => ({
       type: "join",
@@ -240,7 +240,7 @@ describe("leave", () => {
     return solo;
   }
 
-  it("54: three of ten are told", () => {
+  it("three of ten are told", () => {
     const solo = crowd("bcdefghijk");
     const operation = solo.leave();
     const opened = solo.of("exchange");
@@ -253,7 +253,7 @@ describe("leave", () => {
     assertEquals(solo.core.scuttlebuttStats.streamsOutbound, 3);
   });
 
-  it("54: another one takes the place of one that fails", () => {
+  it("another one takes the place of one that fails", () => {
     const solo = crowd("bcdefghijk");
     const operation = solo.leave();
     const [first, second, third] = solo.of("exchange");
@@ -264,7 +264,7 @@ describe("leave", () => {
     assertEquals(solo.of("done"), [{ type: "done", operation, count: 3 }]);
   });
 
-  it("54: when all fail, the leave fails; with nobody there it ends at once", () => {
+  it("when all fail, the leave fails; with nobody there it ends at once", () => {
     const solo = crowd("bcde");
     const operation = solo.leave();
     let opened = [...solo.of("exchange")];
@@ -285,7 +285,7 @@ describe("leave", () => {
     assertEquals(lonely.of("done"), [{ type: "done", operation: 1, count: 0 }]);
   });
 
-  it("54: those that are down or left are not told, and a leave that hangs ends in time", () => {
+  it("those that are down or left are not told, and a leave that hangs ends in time", () => {
     const solo = crowd("bc");
     solo.run(21_000);
     solo.delta(block("d", []), block("e", [entry("_internal:left", "", 1)]));
@@ -297,7 +297,7 @@ describe("leave", () => {
     assertEquals(failed.cause, "timeout");
   });
 
-  it("54: one that left answers, and begins nothing", () => {
+  it("one that left answers, and begins nothing", () => {
     const solo = crowd("b");
     solo.leave();
     const heartbeat = solo.core.localNode.heartbeat;
@@ -310,7 +310,7 @@ describe("leave", () => {
     assertEquals(solo.core.peers.map(({ name }) => name), ["b"]);
   });
 
-  it("55: a goodbye counts at once, though nothing else is held yet", () => {
+  it("a goodbye counts at once, though nothing else is held yet", () => {
     const solo = crowd("b");
     const messages = solo.request({
       type: "leave",
@@ -328,7 +328,7 @@ describe("leave", () => {
     assertEquals(events.map(({ type }) => type), ["upsertKey"]);
   });
 
-  it("55: the goodbye of another life is not that of this one", () => {
+  it("the goodbye of another life is not that of this one", () => {
     const solo = new Solo();
     solo.delta(block("b", [], { generation: 4 }));
     const leave = (generation: number) => ({

@@ -18,7 +18,7 @@ function wants([packet]: readonly Packet[]): readonly string[] {
 const LONG = { timeout: 120_000 };
 
 describe("lifecycle", () => {
-  it("37: a node that left is removed, and neither a digest nor a delta brings it back", () => {
+  it("a node that left is removed, and neither a digest nor a delta brings it back", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1), entry("_internal:left", "", 2)]));
     assertEquals(eventsOf(solo), ["join b", "upsertKey b k=v", "leave b"]);
@@ -37,7 +37,7 @@ describe("lifecycle", () => {
     assertEquals(words(solo.delta(block("b", [], { generation: 2 }))), ["join b"]);
   });
 
-  it("37: who left before it was known is not learnt of", () => {
+  it("who left before it was known is not learnt of", () => {
     const solo = new Solo();
     assertEquals(solo.delta(block("b", [], { left: true })), []);
     assertEquals(solo.delta(block("b", [], { down: true })), []);
@@ -95,7 +95,7 @@ describe("lifecycle", () => {
     assertEquals(solo.core.node("b"), undefined);
   });
 
-  it("38: a crash is down and expired once at every survivor, and never joins again", LONG, () => {
+  it("a crash is down and expired once at every survivor, and never joins again", LONG, () => {
     // Scaled down: the least expiry allowed at this interval, and four times as long afterwards.
     const w = new FaultWorld({ seed: 38, settings: { downExpiryMs: 160_000 }, checks: false });
     const nodes = w.form(12);
@@ -112,7 +112,7 @@ describe("lifecycle", () => {
     w.check();
   });
 
-  it("39: a node that was parted past its expiry joins again by a greater heartbeat", LONG, () => {
+  it("a node that was parted past its expiry joins again by a greater heartbeat", LONG, () => {
     const w = new FaultWorld({ seed: 39, settings: { downExpiryMs: 160_000 }, checks: false });
     const nodes = w.form(8);
     const [alone, ...others] = nodes;
@@ -136,7 +136,7 @@ describe("lifecycle", () => {
     w.check();
   });
 
-  it("40: a newer life of a name has the keys that it writes, and no others", LONG, () => {
+  it("a newer life of a name has the keys that it writes, and no others", LONG, () => {
     const w = new FaultWorld({ seed: 40 });
     const nodes = w.form(8);
     const old = nodes[3]!;
@@ -156,7 +156,7 @@ describe("lifecycle", () => {
     w.check();
   });
 
-  it("41: a claim on the own id is outbid at once, three times a minute", () => {
+  it("a claim on the own id is outbid at once, three times a minute", () => {
     const solo = new Solo({ generation: 10 });
     solo.upsert("k", "v");
     const claim = (generation: number): readonly ScuttlebuttEvent[] => {
@@ -173,7 +173,7 @@ describe("lifecycle", () => {
     assertEquals(claim(50), [{ type: "conflict", id: "a", generation: 51, persistent: false }]);
   });
 
-  it("41: one who lives on in the shadow of a later life, which was removed, is told of it", () => {
+  it("one who lives on in the shadow of a later life, which was removed, is told of it", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1), entry("_internal:left", "", 2)], { generation: 9 }));
     solo.run(66_000);
@@ -192,7 +192,7 @@ describe("lifecycle", () => {
     assertEquals(asked(10, "b"), [["b", 10]]);
   });
 
-  it("41: one of the same generation elsewhere is shown the address that is held", () => {
+  it("one of the same generation elsewhere is shown the address that is held", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1)], { addr: "10.0.0.77:7000" }));
     const shown = (addr: string): readonly string[] => {
@@ -203,7 +203,7 @@ describe("lifecycle", () => {
     assertEquals(shown("10.0.0.77:7000"), []);
   });
 
-  it("41: a wish for a later life of the own id is outbid, as any claim", () => {
+  it("a wish for a later life of the own id is outbid, as any claim", () => {
     const solo = new Solo({ generation: 7 });
     const wish = { generation: 9, heartbeat: 0, want: true };
     solo.syn([listed("a", 0, wish)], { known: 9 });
@@ -212,7 +212,7 @@ describe("lifecycle", () => {
     assertEquals(solo.events, []);
   });
 
-  it("41: so is one with a version or heartbeat that was never issued, or from elsewhere", () => {
+  it("so is one with a version or heartbeat that was never issued, or from elsewhere", () => {
     const solo = new Solo({ generation: 10 });
     solo.syn([listed("a", 1, { generation: 10, heartbeat: 0 })], { known: 9 });
     assertEquals(solo.core.localNode.generation, 11);
@@ -226,7 +226,7 @@ describe("lifecycle", () => {
     assertEquals(solo.sent, []);
   });
 
-  it("41: the greatest generation cannot be outbid, and stops nothing", () => {
+  it("the greatest generation cannot be outbid, and stops nothing", () => {
     const solo = new Solo({ generation: 10 });
     solo.syn([listed("a", 1, { generation: 2 ** 53 - 1 })], { known: 9 });
     assertEquals(solo.events, [
@@ -235,7 +235,7 @@ describe("lifecycle", () => {
     assertEquals(solo.sent.map(({ type }) => type), ["synAck"]);
   });
 
-  it("41: a delta about the own id that holds more than was ever written is outbid, too", () => {
+  it("a delta about the own id that holds more than was ever written is outbid, too", () => {
     const solo = new Solo({ generation: 3 });
     solo.upsert("k", "1");
     assertEquals(solo.delta(block("a", [entry("k", "2", 1)], { generation: 2 })), []);
@@ -288,7 +288,7 @@ describe("lifecycle", () => {
     }
   });
 
-  it("42: while most are down, nobody expires", () => {
+  it("while most are down, nobody expires", () => {
     const solo = new Solo();
     const ids = [..."bcdefghijk"];
     solo.delta(...ids.map((id) => block(id, [])));
@@ -309,7 +309,7 @@ describe("lifecycle", () => {
     assertEquals(after, ["up g", ...[..."bcdef"].map((id) => `expired ${id}`)]);
   });
 
-  it("42: … for three more expiries at most", () => {
+  it("keeps down nodes for at most three more expiry periods", () => {
     const solo = new Solo({ downExpiryMs: 160_000 });
     solo.delta(...[..."bcdef"].map((id) => block(id, [])));
     const count = (ms: number): number => {

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Solo } from "./_harness.ts";
 
 describe("local state", () => {
-  it("1: a new node has version 0 and no entries, and knows itself", () => {
+  it("a new node has version 0 and no entries, and knows itself", () => {
     const { core, events } = new Solo();
     assertEquals(core.localNode.version, 0);
     assertEquals(core.localNode.entries, []);
@@ -11,7 +11,7 @@ describe("local state", () => {
     assertEquals(events, []);
   });
 
-  it("2: upsert a=1, b=2, a=3 leaves b@2 and a@3", () => {
+  it("upsert a=1, b=2, a=3 leaves b@2 and a@3", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     solo.upsert("b", "2");
@@ -19,13 +19,13 @@ describe("local state", () => {
     assertEquals(solo.held("a"), ["b=2@2", "a=3@3"]);
   });
 
-  it("3: the same value again takes no version", () => {
+  it("the same value again takes no version", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     assertEquals(solo.core.upsertLocal("a", "1", 0), { version: 1, changed: false, large: false });
   });
 
-  it("4: a delete leaves a tombstone, once", () => {
+  it("a delete leaves a tombstone, once", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     assertEquals(solo.delete("a"), 2);
@@ -36,7 +36,7 @@ describe("local state", () => {
     assertEquals(solo.delete("never"), 2);
   });
 
-  it("5: an empty value is set again after a delete", () => {
+  it("an empty value is set again after a delete", () => {
     const solo = new Solo();
     solo.upsert("a", "");
     solo.delete("a");
@@ -44,7 +44,7 @@ describe("local state", () => {
     assertEquals([...solo.live("a")], [["a", ""]]);
   });
 
-  it("6: what is over a limit is refused, and changes nothing", () => {
+  it("what is over a limit is refused, and changes nothing", () => {
     const solo = new Solo({ maxValueBytes: 10, maxKeys: 2, maxNodeBytes: 20 });
     solo.upsert("k", "v");
     const refused: readonly [() => void, new (...args: never[]) => Error][] = [
@@ -67,7 +67,7 @@ describe("local state", () => {
     assertEquals(solo.upsert("m", ""), 4, "a deleted key makes room");
   });
 
-  it("6: values are limited to 64 KiB, and large above 4 KiB, by default", () => {
+  it("values are limited to 64 KiB, and large above 4 KiB, by default", () => {
     const { core } = new Solo();
     assertThrows(() => core.upsertLocal("a", "v".repeat(65_537), 0), RangeError, "65536");
     assert(core.upsertLocal("a", "v".repeat(65_536), 0).large);
@@ -75,7 +75,7 @@ describe("local state", () => {
     assert(!core.upsertLocal("a", "v".repeat(4096), 0).large);
   });
 
-  it("7: after the leave nothing is written any more", () => {
+  it("after the leave nothing is written any more", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     solo.leave();
@@ -88,7 +88,7 @@ describe("local state", () => {
     assertEquals(solo.core.localNode.version, 2);
   });
 
-  it("17: 500 tombstones are compacted, 499 are not", () => {
+  it("500 tombstones are compacted, 499 are not", () => {
     for (const tombstones of [499, 500]) {
       const solo = new Solo();
       const keep = ["k1", "k2", "k3"];
@@ -111,7 +111,7 @@ describe("local state", () => {
     }
   });
 
-  it("17: a ratio holds the compaction back, and leaving forbids it", () => {
+  it("a ratio holds the compaction back, and leaving forbids it", () => {
     const world = (compactRatio: number): Solo => {
       const solo = new Solo({ compactThreshold: 5, compactRatio });
       for (let i = 0; i < 5; i++) solo.upsert(`t${i}`, "x");

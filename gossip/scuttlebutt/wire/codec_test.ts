@@ -57,7 +57,7 @@ const PREFIX = "01 61 01 0d 31302e302e302e313a37303030 01 07";
 const LONG = { timeout: 120_000 };
 
 describe("wire", () => {
-  it("56: the vectors of the specification, both ways", () => {
+  it("the vectors of the specification, both ways", () => {
     assertEquals(crc32c(new TextEncoder().encode("123456789")), 0xe3069283);
     assertEquals(clusterTag("prod"), 0x05d5ce5a);
     assertEquals(TAG, 0x05d5ce5a);
@@ -68,7 +68,7 @@ describe("wire", () => {
     }
   });
 
-  it("56: a flipped bit is refused, and changes no state", () => {
+  it("a flipped bit is refused, and changes no state", () => {
     const solo = new Solo({ id: "q" });
     const before = solo.core.nodes();
     for (const hex of [SYN_HEX, ACK_HEX]) {
@@ -84,7 +84,7 @@ describe("wire", () => {
     assertEquals(solo.core.nodes(), before);
   });
 
-  it("56: every truncation is refused", () => {
+  it("every truncation is refused", () => {
     for (const hex of [SYN_HEX, ACK_HEX]) {
       const frame = decodeHex(hex);
       for (let end = 0; end < frame.length; end++) {
@@ -93,7 +93,7 @@ describe("wire", () => {
     }
   });
 
-  it("57: what is malformed is refused with its place", () => {
+  it("what is malformed is refused with its place", () => {
     const body = (rest: string): Uint8Array => frameOf(1, `${PREFIX} ${rest}`);
     const fin = (rest: string): Uint8Array => frameOf(4, `${PREFIX} ${rest}`);
     const at = HEADER_BYTES + 19;
@@ -136,7 +136,7 @@ describe("wire", () => {
     }
   });
 
-  it("57: a packet may have 65535 bytes whatever the own limit", () => {
+  it("a packet may have 65535 bytes whatever the own limit", () => {
     const digest = (ids: number) =>
       Array.from({ length: ids }, (_, i) => listed(`${"x".repeat(40)}${1e6 + i}`, 1));
     const bytes = encodeFrame({ ...SYN, digest: digest(1200) }, TAG);
@@ -160,7 +160,7 @@ describe("wire", () => {
     assertThrows(() => decodeStreamMessage(encodeFrame(join, TAG), TAG), DecodeError);
   });
 
-  it("58: another cluster is dropped, and told so once a minute", () => {
+  it("another cluster is dropped, and told so once a minute", () => {
     const solo = new Solo();
     const own = { ...from, addr: solo.core.localNode.addr };
     const foreign = encodeFrame({ ...SYN, source: own }, clusterTag("dev"));
@@ -188,7 +188,7 @@ describe("wire", () => {
     assertEquals(solo.core.nodes().length, 1);
   });
 
-  it("58: many foreign addresses are told at most so often", () => {
+  it("many foreign addresses are told at most so often", () => {
     const solo = new Solo();
     let told = 0;
     for (let i = 0; i < 1000; i++) {
@@ -199,7 +199,7 @@ describe("wire", () => {
     assertEquals(told, 256);
   });
 
-  it("58: another version and another protocol are left alone", () => {
+  it("another version and another protocol are left alone", () => {
     const solo = new Solo();
     const altered = (at: number, value: number): Uint8Array => {
       const frame = encodeFrame({ ...SYN, source: { ...from, addr: "10.0.0.9:1" } }, TAG);

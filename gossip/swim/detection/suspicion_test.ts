@@ -6,7 +6,7 @@ import { Suspicion } from "./suspicion.ts";
 const settings = { suspicionMult: 4, suspicionMaxTimeoutMult: 6, probeIntervalMs: 5000 };
 
 describe("Suspicion", () => {
-  it("lasts 120, 56.907 and 20 s with 0, 1 and 2 further accusers of 4 nodes (C-77)", () => {
+  it("lasts 120, 56.907 and 20 s with 0, 1 and 2 further accusers of 4 nodes", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 4, now: 1000 });
     assertEquals(suspicion.deadline, 121_000);
     assertEquals(suspicion.confirm("b", 1500), true);
@@ -15,7 +15,7 @@ describe("Suspicion", () => {
     assertEquals(suspicion.deadline, 21_000);
   });
 
-  it("counts each accuser once, the first one not, and no more than wanted (C-78)", () => {
+  it("counts each accuser once, the first one not, and no more than wanted", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 4, now: 0 });
     assertEquals(["a", "b", "b", "c", "d"].map((from) => suspicion.confirm(from, 10)), [
       false,
@@ -33,7 +33,7 @@ describe("Suspicion", () => {
     assertEquals(suspicion.deadline, 56_907);
   });
 
-  it("lasts the minimum where nobody can confirm (C-76)", () => {
+  it("lasts the minimum where nobody can confirm", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 3, now: 0 });
     assertEquals(suspicion.deadline, 20_000);
     assertEquals(suspicion.confirm("b", 10), false);

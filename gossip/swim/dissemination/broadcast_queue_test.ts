@@ -13,7 +13,7 @@ function takeOne(queue: BroadcastQueue, maxBytes: number, n = 3): string | undef
 }
 
 describe("BroadcastQueue", () => {
-  it("take() prefers few transmissions, then length: dddd bbb cc aa, four times (C-95)", () => {
+  it("take() prefers few transmissions, then length: dddd bbb cc aa, four times", () => {
     const queue = new BroadcastQueue(4, 100);
     for (const name of ["aa", "bbb", "cc", "dddd"]) queue.enqueue({ name, bytes: bytes(name) });
     const order: string[] = [];
@@ -25,7 +25,7 @@ describe("BroadcastQueue", () => {
     assertEquals(queue.take(2, { maxBytes: 1000, n: 3 }), []);
   });
 
-  it("take() gives each its packets although only one fits (C-96)", () => {
+  it("take() gives each its packets although only one fits", () => {
     const queue = new BroadcastQueue(4, 100);
     const seen = new Map<string, number>();
     for (let i = 0; i < 6; i++) {

@@ -66,7 +66,7 @@ describe("parseAddress()", () => {
 });
 
 describe("formatAddress()", () => {
-  it("tells an IPv4 address in 16 bytes apart from one in 4 (T-11)", () => {
+  it("tells an IPv4 address in 16 bytes apart from one in 4", () => {
     const mapped = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 127, 0, 0, 1);
     assertEquals(formatAddress({ addr: mapped, port: 1 }), "[::ffff:127.0.0.1]:1");
   });

@@ -10,7 +10,7 @@ function at(time: bigint): LamportClock {
 }
 
 describe("LamportClock", () => {
-  it("observe() moves past the present and the future: 5 sees 4, 5, 9 (C-59)", () => {
+  it("observe() moves past the present and the future: 5 sees 4, 5, 9", () => {
     const results = [4n, 5n, 9n].map((time) => {
       const clock = at(5n);
       clock.observe(time);

@@ -17,9 +17,9 @@ const declaration = (node: string) => ({
   payload: encodeStateMessage(state(node, 1, 5)),
 } as const);
 
-// What gossip/CHECKS.md lists and no test of one part shows.
+// Requirements that span several components.
 describe("SwimCore conforms", () => {
-  it("takes a node that left back only by its own higher incarnation (C-99)", () => {
+  it("takes a node that left back only by its own higher incarnation", () => {
     const it = solo(2);
     it.receive(dead("p1", 1, "p1"));
     assertEquals([it.names, it.record("p1")?.state], [["me", "p2"], 3]);
@@ -29,7 +29,7 @@ describe("SwimCore conforms", () => {
     assertEquals(it.names, ["me", "p1", "p2"]);
   });
 
-  it("survives a compound whose count wrapped, and reads what follows (T-05)", () => {
+  it("survives a compound whose count wrapped, and reads what follows", () => {
     const it = solo(1);
     const part = encodeMessage(alive("x", "10.0.2.1:80"));
     const count = 300;
@@ -45,7 +45,7 @@ describe("SwimCore conforms", () => {
     assertEquals(messages(it.receive(ping("me")), "ack").length, 1);
   });
 
-  it("takes nothing up that no part of a compound could carry on (T-06)", () => {
+  it("takes nothing up that no part of a compound could carry on", () => {
     const it = solo(1);
     const node = "\uffff".repeat(1024);
     const meta = new Uint8Array(512);
@@ -65,7 +65,7 @@ describe("SwimCore conforms", () => {
     assert(sent.every(({ message }) => encodeMessage(message).length < 10_000));
   });
 
-  it("counts dead and left records in n, but not for declarations (T-29)", () => {
+  it("counts dead and left records in n, but not for declarations", () => {
     const it = solo(9);
     it.receive(dead("p1", 1));
     it.drain();
@@ -79,7 +79,7 @@ describe("SwimCore conforms", () => {
     assertEquals(messages(sent, "user").length, 4);
   });
 
-  it("may carry one piece of news in three packets of one round (T-30)", () => {
+  it("may carry one piece of news in three packets of one round", () => {
     const it = solo(5);
     it.receive(alive("p2", "10.0.1.2:8080", { incarnation: 2 }));
     const sent = it.run(200).filter(({ message }) => message.type === "alive");
@@ -87,14 +87,14 @@ describe("SwimCore conforms", () => {
     assertEquals(new Set(sent.map(({ at }) => at)).size, 1);
   });
 
-  it("probes nobody in some ticks of a cluster of two (T-31)", () => {
+  it("probes nobody in some ticks of a cluster of two", () => {
     const it = solo(1);
     it.answering = true;
     const pings = messages(it.run(500_000), "ping").length;
     assert(pings > 20 && pings < 90, `${pings} pings in 100 ticks`);
   });
 
-  it("gossips on what it understood, not what it read (T-33)", () => {
+  it("gossips on what it understood, not what it read", () => {
     const it = solo(1);
     const news = alive("x", "10.0.2.1:80");
     const known = encodeMessage(news);
@@ -112,7 +112,7 @@ describe("SwimCore conforms", () => {
     assertEquals(packet?.message, news);
   });
 
-  it("observes the time of a declaration that it then ignores (T-34)", () => {
+  it("observes the time of a declaration that it then ignores", () => {
     const it = solo(1);
     it.pushPull([], { currentTime: 3n, nodeStates: [state("p1", 1, 900)] });
     assertEquals(it.core.stats.lamportTime, 4);
@@ -120,7 +120,7 @@ describe("SwimCore conforms", () => {
     assertEquals([it.core.stats.lamportTime, it.core.peers[1]?.state], [801, "participant"]);
   });
 
-  it("tells whose accusation it passes on (T-25)", () => {
+  it("tells whose accusation it passes on", () => {
     const it = solo(3);
     it.receive(dead("p1", 1, "p2"), dead("p3", 1, "p3"));
     const told = messages(it.drain(), "dead");
@@ -130,7 +130,7 @@ describe("SwimCore conforms", () => {
     );
   });
 
-  it("sends nothing that crashes a Go node, whatever it was fed (T-03, T-36)", () => {
+  it("sends nothing that crashes a Go node, whatever it was fed", () => {
     const it = new Solo();
     for (let length = 0; length < 8; length++) {
       const vsn = Uint8Array.of(1, 5, 2, 0, 0, 0, 0, 0).subarray(0, length);
@@ -146,7 +146,7 @@ describe("SwimCore conforms", () => {
     }
   });
 
-  it("keeps the two enumerations of states apart (T-16)", () => {
+  it("keeps the two enumerations of states apart", () => {
     const it = solo(1);
     it.declare(state("p1", 2, 5));
     assertEquals([it.core.peers[1]?.state, it.record("p1")?.state], ["terminating", 0]);

@@ -24,7 +24,7 @@ const types = (effects: readonly GossipEffect[]) =>
   effects.map(({ type }) => type).filter((type) => type !== "counted");
 
 describe("SwimCore accepting exchanges", () => {
-  it("answers with its state before merging, without the joiner, the Join flag echoed (C-43)", () => {
+  it("answers with its state before merging, without the joiner, the Join flag echoed", () => {
     const it = solo(1);
     const effects = it.request(7, pushPull([entry("new", "10.0.2.1:80")], { join: true }));
     const answer = it.reply(effects);
@@ -35,7 +35,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(it.names, ["me", "new", "p1"]);
   });
 
-  it("merges nothing when the answer was not taken (C-54, T-22)", () => {
+  it("merges nothing when the answer was not taken", () => {
     const it = solo(1);
     it.request(7, pushPull([entry("new", "10.0.2.1:80")]));
     it.input({ type: "replied", exchange: 7, ok: false });
@@ -54,7 +54,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(states, ["me:0", "p1:0", "p2:1", "p3:2", "p4:3"]);
   });
 
-  it("hangs up on a foreign label or none (C-44)", () => {
+  it("hangs up on a foreign label or none", () => {
     const it = solo(0);
     for (const label of ["", "other", "pro", "prodd"]) {
       const bytes = new StreamCodec({ label, random: () => 0 }).seal(pushPull([]), { label: true });
@@ -65,7 +65,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(new Set(it.refusals), new Set(["label"]));
   });
 
-  it("acks a stream ping for itself, hangs up on one for another (C-45, C-46)", () => {
+  it("acks a stream ping for itself, hangs up on one for another", () => {
     const it = solo(0);
     const ping = (node: string) =>
       ({
@@ -86,7 +86,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(types(it.request(3, ping("other"))), ["refused", "hangUp"]);
   });
 
-  it("takes a declaration over a stream, without an answer (C-47)", () => {
+  it("takes a declaration over a stream, without an answer", () => {
     const it = solo(1);
     const payload = decodeHex("12010183a84e6577537461746501a84e6f64654e616d65a27031a454696d6505");
     assertEquals(types(it.request(3, { type: "user", payload })).at(-2), "hangUp");
@@ -94,19 +94,19 @@ describe("SwimCore accepting exchanges", () => {
   });
 
   const bad: readonly (readonly [string, string, "reply" | "hangUp"])[] = [
-    ["an unknown type (C-48)", "ff", "hangUp"],
-    ["something encrypted (C-49)", "0a0000000500", "reply"],
-    ["a push/pull that is no msgpack (C-50)", "06c1", "hangUp"],
+    ["an unknown type", "ff", "hangUp"],
+    ["something encrypted", "0a0000000500", "reply"],
+    ["a push/pull that is no msgpack", "06c1", "hangUp"],
     ["an ack", "0282a75061796c6f6164c0a55365714e6f01", "hangUp"],
     ["an error", "0d81a54572726f72a3454f46", "hangUp"],
-    ["-1 nodes (C-51)", "0683a44a6f696ec2a54e6f646573ffac5573657253746174654c656e00", "hangUp"],
+    ["-1 nodes", "0683a44a6f696ec2a54e6f646573ffac5573657253746174654c656e00", "hangUp"],
     [
-      "2000000 nodes (C-51)",
+      "2000000 nodes",
       "0683a44a6f696ec2a54e6f646573d2001e8480ac5573657253746174654c656e00",
       "hangUp",
     ],
     [
-      "21 MiB of user state (C-51)",
+      "21 MiB of user state",
       "0683a44a6f696ec2a54e6f64657300ac5573657253746174654c656ed201500000",
       "hangUp",
     ],
@@ -123,7 +123,7 @@ describe("SwimCore accepting exchanges", () => {
     });
   }
 
-  it("refuses a whole state with one node that speaks no version (C-52, C-53)", () => {
+  it("refuses a whole state with one node that speaks no version", () => {
     for (
       const vsn of [[], [1, 5, 2], [1, 5, 0, 0, 0, 0], [1, 5, 2, 0, 0, 0, 0], [1, 5, 6, 0, 0, 0]]
     ) {
@@ -221,7 +221,7 @@ describe("SwimCore joining", () => {
       bytes: it.streams.seal(pushPull(nodes, { join: true }), { label: false }),
     });
 
-  it("tells its state with the Join flag, and merges the answer (C-41)", () => {
+  it("tells its state with the Join flag, and merges the answer", () => {
     const it = solo(0);
     const [exchange] = join(it, ["10.0.2.1:80"]);
     assertEquals([exchange?.to, exchange?.timeoutMs], ["10.0.2.1:80", 2000]);
@@ -254,7 +254,7 @@ describe("SwimCore joining", () => {
     assertEquals(it.of("done").map(({ operation, count }) => [operation, count]), [[1, 0], [2, 0]]);
   });
 
-  it("fails with the reasons where nobody answers, also with another error (C-56)", () => {
+  it("fails with the reasons where nobody answers, also with another error", () => {
     const it = solo(0);
     const [a, b, c] = join(it, ["host:80", "10.0.2.1:80", "10.0.2.2:80", "10.0.2.3:80"]);
     it.input({ type: "exchangeFailed", exchange: a!.exchange, reason: "timed out" });
@@ -276,7 +276,7 @@ describe("SwimCore joining", () => {
     ) assert(failed?.error.includes(reason), `${reason} in ${failed?.error}`);
   });
 
-  it("does not believe an answer with a label (T-08), nor one twice", () => {
+  it("does not believe an answer with a label, nor one twice", () => {
     const it = solo(0);
     const [exchange] = join(it, ["10.0.2.1:80"]);
     const bytes = it.streams.seal(pushPull([entry("x", "10.0.2.2:80")]), { label: true });
@@ -288,7 +288,7 @@ describe("SwimCore joining", () => {
 });
 
 describe("SwimCore push/pulls", () => {
-  it("go to an alive node every 30 s, without the Join flag (C-55)", () => {
+  it("go to an alive node every 30 s, without the Join flag", () => {
     const it = solo(3);
     it.receive({ type: "dead", node: "p1", incarnation: 1, from: "x" });
     it.receive({ type: "suspect", node: "p2", incarnation: 1, from: "x" });

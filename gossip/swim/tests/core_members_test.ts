@@ -4,13 +4,13 @@ import { dead, messages, solo } from "./_harness_played.ts";
 import { alive } from "./_harness_solo.ts";
 
 describe("SwimCore members", () => {
-  it("are not made by incarnation 0 (C-82, T-14)", () => {
+  it("are not made by incarnation 0", () => {
     const it = solo(0);
     it.receive(alive("x", "10.0.2.1:80", { incarnation: 0 }));
     assertEquals([it.names, it.record("x")], [["me"], undefined]);
   });
 
-  it("that died return with a higher incarnation only (C-83)", () => {
+  it("that died return with a higher incarnation only", () => {
     const it = solo(2);
     it.receive(dead("p1", 1));
     it.receive(alive("p1", "10.0.1.1:8080"));
@@ -20,7 +20,7 @@ describe("SwimCore members", () => {
     assertEquals([it.counted("eventNodeJoin"), it.counted("eventNodeLeave")], [4, 1]);
   });
 
-  it("that left return at another address with any incarnation (C-84)", () => {
+  it("that left return at another address with any incarnation", () => {
     const it = solo(2);
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 9 }), dead("p1", 9, "p1"));
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 9 }));
@@ -30,7 +30,7 @@ describe("SwimCore members", () => {
     assertEquals(it.record("p1")?.incarnation, 2);
   });
 
-  it("that died do not return at another address (C-85), unless reclaiming is on", () => {
+  it("that died do not return at another address, unless reclaiming is on", () => {
     const it = solo(2);
     it.receive(dead("p1", 1));
     it.run(10_000);
@@ -46,7 +46,7 @@ describe("SwimCore members", () => {
     assertEquals(reclaiming.names, ["me", "p1", "p2"]);
   });
 
-  it("with the same address in 16 bytes are in conflict (C-86, T-11)", () => {
+  it("with the same address in 16 bytes are in conflict", () => {
     const it = solo(1);
     const addr = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 1, 1);
     it.receive(alive("p1", "10.0.1.1:8080", { addr, incarnation: 4 }));
@@ -87,14 +87,14 @@ describe("SwimCore members", () => {
     [2, 5, 2, 0, 0, 0],
   ];
   for (const vsn of versions) {
-    it(`with versions [${vsn}] are ignored, and kept from poisoning others (C-87, T-04)`, () => {
+    it(`with versions [${vsn}] are ignored, and kept from poisoning others`, () => {
       const it = solo(0);
       it.receive(alive("x", "10.0.2.1:80", { vsn: Uint8Array.from(vsn) }));
       assertEquals([it.names, it.refusals, it.record("x")], [["me"], ["version"], undefined]);
     });
   }
 
-  it("are left when they say so themselves, else dead; what they are they stay (C-88, C-89)", () => {
+  it("are left when they say so themselves, else dead; what they are they stay", () => {
     const it = solo(3);
     it.receive(dead("p1", 1, "p1"), dead("p2", 1, "p3"));
     assertEquals([it.record("p1")?.state, it.record("p2")?.state], [3, 2]);
@@ -143,7 +143,7 @@ describe("SwimCore members", () => {
     assertEquals([it.names, it.refusals], [["me", "x1", "x2"], ["limit", "limit", "limit"]]);
   });
 
-  it("dead or left for more than 30 s are collected at the end of a round (C-98, C-97)", () => {
+  it("dead or left for more than 30 s are collected at the end of a round", () => {
     const it = solo(4);
     it.receive(dead("p1", 1), dead("p2", 1, "p2"));
     const begin = it.now;

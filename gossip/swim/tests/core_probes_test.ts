@@ -5,7 +5,7 @@ import { alive } from "./_harness_solo.ts";
 import type { Ping } from "../messages.ts";
 
 describe("SwimCore probes of others", () => {
-  it("acks a ping for itself, where it says, with its number (C-71)", () => {
+  it("acks a ping for itself, where it says, with its number", () => {
     const it = solo(1);
     for (const node of ["me", ""]) {
       assertEquals(it.receive(ping(node)), [{
@@ -16,13 +16,13 @@ describe("SwimCore probes of others", () => {
     }
   });
 
-  it("is silent to a ping for another name (C-72, T-27)", () => {
+  it("is silent to a ping for another name", () => {
     const it = solo(1);
     assertEquals(it.receive(ping("other")), []);
     assertEquals(it.refusals, ["name"]);
   });
 
-  it("is silent to a ping that says not where to answer (T-10)", () => {
+  it("is silent to a ping that says not where to answer", () => {
     const it = solo(1);
     assertEquals(it.receive(ping("me", { sourceAddr: new Uint8Array() })), []);
     assertEquals(it.receive(ping("me", { sourcePort: 0 })), []);
@@ -41,7 +41,7 @@ describe("SwimCore probes of others", () => {
     sourceNode: "p1",
   } as const;
 
-  it("relays a probe under a number of its own, and the ack, and no nack then (C-73)", () => {
+  it("relays a probe under a number of its own, and the ack, and no nack then", () => {
     const it = solo(0);
     const [relayed] = it.receive(request);
     assertEquals(relayed?.to, "10.0.9.9:99");
@@ -54,7 +54,7 @@ describe("SwimCore probes of others", () => {
     assertEquals(it.run(10_000).filter(({ message }) => message.type !== "alive"), []);
   });
 
-  it("sends a nack after 2 s of silence, if wanted (C-74, T-26)", () => {
+  it("sends a nack after 2 s of silence, if wanted", () => {
     const it = solo(0);
     it.receive(request);
     assertEquals(it.run(1999), []);
@@ -92,7 +92,7 @@ describe("SwimCore's own probes", () => {
     assertEquals(messages(it.sent, "indirectPing"), []);
   });
 
-  it("ask 3 others after 2 s under the same number, and suspect after 5 s (C-75)", () => {
+  it("ask 3 others after 2 s under the same number, and suspect after 5 s", () => {
     const it = solo(5);
     const { at, message } = nextPing(it);
     const asked = it.run(4998).filter((sent) => sent.message.type === "indirectPing");
@@ -122,7 +122,7 @@ describe("SwimCore's own probes", () => {
     assertEquals([it.core.stats.suspect, it.core.stats.healthScore], [0, 0]);
   });
 
-  it("lower the health by the nacks that did not come; with all of them it stays (C-101)", () => {
+  it("lower the health by the nacks that did not come; with all of them it stays", () => {
     for (const [nacks, score] of [[0, 3], [1, 2], [3, 0], [5, 0]] as const) {
       const it = solo(5);
       const { message } = nextPing(it);

@@ -6,7 +6,7 @@ import { generationOf, generationTag } from "../members/generation.ts";
 import { alive, entry, Solo } from "./_harness_solo.ts";
 
 describe("SwimCore leaving", () => {
-  it("tells the others within a few rounds, and is done then (C-99)", () => {
+  it("tells the others within a few rounds, and is done then", () => {
     const it = solo(1);
     const begin = it.now;
     it.input({ type: "leave", operation: 5 });
@@ -81,7 +81,7 @@ describe("SwimCore leaving", () => {
 });
 
 describe("SwimCore gossip", () => {
-  it("piggybacks news on acks, and packs no more than 255 parts (C-38)", () => {
+  it("piggybacks news on acks, and packs no more than 255 parts", () => {
     const it = solo(0);
     for (let i = 0; i < 300; i++) {
       it.receive(alive(`x${i}`, `10.9.${i >> 8}.${i & 255}:80`));

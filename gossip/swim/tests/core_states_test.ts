@@ -45,7 +45,7 @@ describe("SwimCore declarations", () => {
     assertEquals(states(it.sent), []);
   });
 
-  it("keeps and gossips a later time, ignores an equal or earlier one (C-60)", () => {
+  it("keeps and gossips a later time, ignores an equal or earlier one", () => {
     const it = solo();
     it.declare(state("p1", 1, 5));
     assertEquals(piggyback(it), [state("p1", 1, 5)]);
@@ -58,7 +58,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.counted("eventStateMessage"), 3);
   });
 
-  it("overrules what others declare of itself, later than they did (C-61, C-62, C-63)", () => {
+  it("overrules what others declare of itself, later than they did", () => {
     const it = solo();
     const before = it.core.peers;
     it.declare(state("me", 1, 100));
@@ -72,7 +72,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.core.stats.lamportTime, 105);
   });
 
-  it("gossips the state of an unknown name on, and uses it once that joins (C-64)", () => {
+  it("gossips the state of an unknown name on, and uses it once that joins", () => {
     const it = solo();
     it.declare(state("late", 1, 3));
     assertEquals(piggyback(it), [state("late", 1, 3)]);
@@ -81,7 +81,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.core.peers.find(({ name }) => name === "late")?.state, "participant");
   });
 
-  it("skips unknown names of a whole state, and counts it (C-65)", () => {
+  it("skips unknown names of a whole state, and counts it", () => {
     const it = solo();
     it.pushPull([], {
       currentTime: 50n,
@@ -118,7 +118,7 @@ describe("SwimCore declarations", () => {
     assertEquals(piggyback(it), [state("me", 0, 9)]);
   });
 
-  it("takes a peer that left and came back for a viewer (C-66)", () => {
+  it("takes a peer that left and came back for a viewer", () => {
     const it = solo();
     it.declare(state("p1", 1, 5));
     it.receive({ type: "dead", node: "p1", from: "p1", incarnation: 1 });
@@ -133,7 +133,7 @@ describe("SwimCore declarations", () => {
     assertEquals(piggyback(it), [state("p1", 77, 5)]);
   });
 
-  it("refuses illegal changes without a message (C-67)", () => {
+  it("refuses illegal changes without a message", () => {
     const it = solo();
     const change = (operation: number, to: "viewer" | "participant" | "terminating") =>
       it.input({ type: "changeState", operation, state: to });
@@ -154,7 +154,7 @@ describe("SwimCore declarations", () => {
     assertEquals([it.core.state, it.core.stats.lamportTime], ["participant", 1]);
   });
 
-  it("changes at once when alone; a later joiner learns of it (C-68)", () => {
+  it("changes at once when alone; a later joiner learns of it", () => {
     const it = new Solo();
     it.input({ type: "changeState", operation: 1, state: "participant" });
     assertEquals(it.of("done"), [{ type: "done", operation: 1, count: 0 }]);
@@ -164,7 +164,7 @@ describe("SwimCore declarations", () => {
     });
   });
 
-  it("changes with one peer after the fourth transmission, within 0.9 s (C-69)", () => {
+  it("changes with one peer after the fourth transmission, within 0.9 s", () => {
     const it = solo();
     const begin = it.now;
     it.input({ type: "changeState", operation: 1, state: "participant" });
@@ -179,7 +179,7 @@ describe("SwimCore declarations", () => {
     assert(it.now - begin >= 400);
   });
 
-  it("replaces the queued declaration by a newer one, whose time is later (C-70)", () => {
+  it("replaces the queued declaration by a newer one, whose time is later", () => {
     const it = solo();
     it.input({ type: "changeState", operation: 1, state: "participant" });
     it.input({ type: "changeState", operation: 2, state: "terminating" });
@@ -198,7 +198,7 @@ describe("SwimCore declarations", () => {
     assertEquals([local.currentTime, told], [7n, [state("me", 0, 0), state("p1", 1, 5)]]);
   });
 
-  it("refuses times that would wrap a clock, in gossip and in whole states (T-35)", () => {
+  it("refuses times that would wrap a clock, in gossip and in whole states", () => {
     const it = solo();
     const end = 2n ** 64n - 1n;
     it.declare(state("p1", 1, end));
@@ -247,7 +247,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.core.stats.queuedBroadcasts, 4096);
   });
 
-  it("drops what is no declaration (C-58)", () => {
+  it("drops what is no declaration", () => {
     const it = solo();
     const payloads = [[0x12], [0x12, 1], [0xdd, 0xff, 1, 0x80], [0x12, 1, 0], [0x12, 1, 150, 0x80]];
     for (const payload of payloads) {

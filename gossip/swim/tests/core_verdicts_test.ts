@@ -4,7 +4,7 @@ import { ack, dead, messages, nextPing, solo, suspect } from "./_harness_played.
 import { alive, entry, Solo } from "./_harness_solo.ts";
 
 describe("SwimCore suspicions", () => {
-  it("become a death 20 s later in a cluster of 3 (C-76)", () => {
+  it("become a death 20 s later in a cluster of 3", () => {
     const it = solo(2);
     it.receive(suspect("p1", 1));
     it.run(19_999);
@@ -18,7 +18,7 @@ describe("SwimCore suspicions", () => {
 
   const timelines = [[0, 120_000], [1, 56_907], [2, 20_000]] as const;
   for (const [accusers, expected] of timelines) {
-    it(`last ${expected} ms of 4 nodes with ${accusers} further accusers (C-77)`, () => {
+    it(`last ${expected} ms of 4 nodes with ${accusers} further accusers`, () => {
       const it = solo(3);
       it.answering = true;
       const begin = it.now;
@@ -32,19 +32,19 @@ describe("SwimCore suspicions", () => {
     });
   }
 
-  it("count and gossip each accuser once (C-78)", () => {
+  it("count and gossip each accuser once", () => {
     const it = solo(5);
     it.receive(suspect("p1", 1, "p2"));
     it.receive(suspect("p1", 1, "p3"));
     it.receive(suspect("p1", 1, "p3"));
     it.receive(suspect("p1", 1, "p2"));
     const told = messages(it.drain(), "suspect");
-    // The second replaced the first, with its own accuser (T-25).
+    // The second replaced the first, with its own accuser.
     assertEquals(new Set(told.map(({ from }) => from)), new Set(["p3"]));
     assertEquals(told.length, 4);
   });
 
-  it("are not lifted by alive with the same incarnation, but by a higher one (C-91)", () => {
+  it("are not lifted by alive with the same incarnation, but by a higher one", () => {
     const it = solo(3);
     it.receive(suspect("p1", 1));
     it.receive(alive("p1", "10.0.1.1:8080"));
@@ -72,7 +72,7 @@ describe("SwimCore suspicions", () => {
 
 describe("SwimCore refutations", () => {
   for (const [what, accuse] of [["suspect", suspect], ["dead", dead]] as const) {
-    it(`answer ${what} about self at or above the own incarnation (C-79)`, () => {
+    it(`answer ${what} about self at or above the own incarnation`, () => {
       const it = solo(2);
       it.receive(accuse("me", 1));
       assertEquals(it.record("me")?.incarnation, 2);
@@ -84,7 +84,7 @@ describe("SwimCore refutations", () => {
       assertEquals(told[0]?.node, "me");
     });
 
-    it(`ignore ${what} about self below the own incarnation (C-80)`, () => {
+    it(`ignore ${what} about self below the own incarnation`, () => {
       const it = solo(2);
       it.receive(accuse("me", 1));
       it.drain();
@@ -111,7 +111,7 @@ describe("SwimCore refutations", () => {
     assertEquals(it.of("done").length, 1);
   });
 
-  it("answer alive about self with a higher incarnation or other data, not the same (C-81)", () => {
+  it("answer alive about self with a higher incarnation or other data, not the same", () => {
     const it = solo(2);
     const own = (fields = {}) => alive("me", "10.0.0.1:8080", fields);
     it.receive(own());
@@ -125,7 +125,7 @@ describe("SwimCore refutations", () => {
     assertEquals(it.record("me")?.incarnation, 8);
   });
 
-  it("do not answer alive about self at another address: that is a conflict (C-81, T-28)", () => {
+  it("do not answer alive about self at another address: that is a conflict", () => {
     const it = solo(2);
     it.receive(alive("me", "10.0.0.2:8080", { incarnation: 9 }));
     assertEquals(it.of("conflict"), [
@@ -183,7 +183,7 @@ describe("SwimCore refutations", () => {
 });
 
 describe("SwimCore push/pull entries", () => {
-  it("that are dead or suspect are suspected in its own name, left ones left (C-90, T-24)", () => {
+  it("that are dead or suspect are suspected in its own name, left ones left", () => {
     const it = solo(4);
     it.pushPull([
       entry("p1", "10.0.1.1:8080", { state: 2 }),
@@ -209,7 +209,7 @@ describe("SwimCore push/pull entries", () => {
     }
   });
 
-  it("about itself as alive in a higher incarnation are refuted, in the same not (C-100)", () => {
+  it("about itself as alive in a higher incarnation are refuted, in the same not", () => {
     const it = solo(1);
     it.pushPull([entry("me", "10.0.0.1:8080")]);
     assertEquals(it.record("me")?.incarnation, 1);

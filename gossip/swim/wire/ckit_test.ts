@@ -22,13 +22,13 @@ const SEED = 20_260_226;
 
 describe("encodeStateMessage()", () => {
   for (const [id, message] of stateVectors) {
-    it(`encodeStateMessage() equals ${id}, both ways: ${vector(id).content} (C-27, C-57)`, () => {
+    it(`encodeStateMessage() equals ${id}, both ways: ${vector(id).content}`, () => {
       assertEquals(encodeHex(encodeStateMessage(message)), vector(id).hex);
       assertEquals(decodeStateMessage(vectorBytes(id)), message);
     });
   }
 
-  it("decodeStateMessage() refuses short payloads, other magic and other types (C-58)", () => {
+  it("decodeStateMessage() refuses short payloads, other magic and other types", () => {
     const body = vector("V-30").hex!.slice(6);
     for (const hex of ["", "1201", "ddff01" + body, "120100" + body, "120196" + body, "120101"]) {
       assertThrows(() => decodeStateMessage(decodeHex(hex)), DecodeError);

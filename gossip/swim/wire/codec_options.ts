@@ -2,7 +2,7 @@ import type { Prng } from "../../../kit/pure/prng.ts";
 import type { Keyring } from "./keyring.ts";
 import type { WireLimits } from "./limits.ts";
 
-/** What packets and streams of one cluster have in common. */
+/** Options shared by the packet and stream codecs. */
 export interface CodecOptions {
   /** The cluster's name, at most 255 bytes of UTF-8; others' traffic is refused. Empty: no label. @default {""} */
   readonly label?: string;
@@ -16,6 +16,6 @@ export interface CodecOptions {
   readonly verifyOutgoing?: boolean;
   /** Draws nonces. With a keyring it must be unpredictable. */
   readonly random: Prng;
-  /** What a peer may make this node hold. @default {defaultWireLimits} */
+  /** Limits on the memory used for decoding. @default {defaultWireLimits} */
   readonly limits?: Partial<WireLimits>;
 }

@@ -53,7 +53,7 @@ export function encodeCompound(parts: readonly Uint8Array[]): Uint8Array {
 export interface Compound {
   /** The whole parts in order, views of the input; empty ones included. */
   readonly parts: readonly Uint8Array[];
-  /** How many announced parts the bytes did not suffice for. */
+  /** Number of announced parts lost to truncation. */
   readonly truncated: number;
 }
 

@@ -14,7 +14,7 @@ const BUF = msgpackKey("Buf");
 const FIELDS = structFields("Algo", "Buf");
 const LZW = 0;
 
-/** What the message costs besides the compressed bytes, at least. */
+/** Minimum overhead of a compressed message. */
 const HEADER_BYTES = 13;
 /** Even one byte 25 times makes 7 codes of 9 bits, with clear and end code 11 bytes; acks and nacks are shorter. */
 const MIN_COMPRESSIBLE_BYTES = 25;

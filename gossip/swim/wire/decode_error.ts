@@ -19,7 +19,7 @@ export interface DecodeErrorOptions extends ErrorOptions {
   readonly offset: number;
   /** Why. @default {"decode"} */
   readonly reason?: DecodeReason;
-  /** What the acceptor of a stream tells the peer before it closes; without it the stream is closed in silence. */
+  /** The error sent to the peer before closing an inbound stream. If absent, nothing is sent. */
   readonly answer?: string | undefined;
 }
 

@@ -20,7 +20,7 @@ describe("addLabel()", () => {
     assertEquals(encodeHex(addLabel(labelBytes(""), Uint8Array.of(1))), "01");
   });
 
-  it("splitLabel() takes no header for an empty label, and refuses malformed ones (C-32)", () => {
+  it("splitLabel() takes no header for an empty label, and refuses malformed ones", () => {
     for (const hex of ["", "00", "0102"]) {
       const { label, rest } = splitLabel(decodeHex(hex));
       assertEquals([label.length, encodeHex(rest)], [0, hex]);
@@ -44,7 +44,7 @@ describe("encodeCompound()", () => {
     assertEquals(decodeCompound(vectorBytes("V-26")), { parts, truncated: 0 });
   });
 
-  it("decodeCompound() keeps what is whole (C-37)", () => {
+  it("decodeCompound() keeps what is whole", () => {
     const read = (hex: string): unknown => {
       const { parts, truncated } = decodeCompound(decodeHex(hex));
       return [parts.map(encodeHex), truncated];

@@ -1,4 +1,7 @@
-/** How much a peer may make this node hold. Defaults follow memberlist's newest version; 0.5.3 itself has almost none. */
+/**
+ * Limits on the memory used to decode a peer's messages. Defaults follow memberlist's newest
+ * version; 0.5.3 has almost none.
+ */
 export interface WireLimits {
   /** Entries of a push/pull, and of a ckit local state. @default {1_048_576} */
   readonly maxNodes: number;

@@ -29,7 +29,7 @@ describe("encodeCompressed()", () => {
       ["V-23", "hello hello hello hello"],
     ] as const
   ) {
-    it(`encodeCompressed() equals ${id}, both ways (C-28)`, () => {
+    it(`encodeCompressed() equals ${id}, both ways`, () => {
       assertEquals(encodeHex(encodeCompressed(text(input))), vector(id).hex);
       const inflated = decodeCompressed(decodeHex(vector(id).hex!), { maxInflatedBytes });
       assertEquals(inflated, text(input));
@@ -43,7 +43,7 @@ describe("encodeCompressed()", () => {
   for (
     const [id, input] of [["V-24", lcgBytes()], ["V-25", new Uint8Array(1_000_000)]] as const
   ) {
-    it(`encodeCompressed() equals ${id}, both ways (C-29)`, () => {
+    it(`encodeCompressed() equals ${id}, both ways`, () => {
       const { bytes, crc32: sum, starts } = vector(id);
       const compressed = encodeCompressed(input);
       assertEquals(compressed.length, bytes);
@@ -53,7 +53,7 @@ describe("encodeCompressed()", () => {
     });
   }
 
-  it("decodeCompressed() refuses what is no LZW message (C-30)", () => {
+  it("decodeCompressed() refuses what is no LZW message", () => {
     const whole = vector("V-23").hex!;
     for (
       const hex of [
@@ -73,7 +73,7 @@ describe("encodeCompressed()", () => {
     }
   });
 
-  it("decodeCompressed() stops at the cap (C-31)", () => {
+  it("decodeCompressed() stops at the cap", () => {
     const bomb = encodeCompressed(new Uint8Array(1_000_000));
     const error = assertThrows(
       () => decodeCompressed(bomb, { maxInflatedBytes: 999_999 }),

@@ -342,7 +342,7 @@ function readAlive(bytes: Uint8Array): Alive {
   return Object.freeze({ type: "alive", incarnation, node, addr, port, meta, vsn });
 }
 
-/** How many of the source fields are written: Go leaves out empty ones. */
+/** Counts the source fields to write; Go omits empty ones. */
 function sourceFields(ping: Ping | IndirectPing): number {
   return Number(ping.sourceAddr.length > 0) + Number(ping.sourceNode !== "") +
     Number(ping.sourcePort !== 0);

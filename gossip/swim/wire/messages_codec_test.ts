@@ -12,18 +12,18 @@ const decode = (hex: string): PacketMessage => decodeMessage(decodeHex(hex));
 
 describe("encodeMessage()", () => {
   for (const [id, message] of messageVectors) {
-    it(`encodeMessage() equals ${id}: ${vector(id).content} (C-20, C-24)`, () => {
+    it(`encodeMessage() equals ${id}: ${vector(id).content}`, () => {
       assertEquals(encodeHex(encodeMessage(message)), vector(id).hex);
     });
 
-    it(`decodeMessage() reads ${id}, and it encodes to the same bytes (C-21)`, () => {
+    it(`decodeMessage() reads ${id}, and it encodes to the same bytes`, () => {
       const decoded = decodeMessage(vectorBytes(id));
       assertEquals(decoded, message);
       assertEquals(encodeHex(encodeMessage(decoded)), vector(id).hex);
     });
   }
 
-  it("encodeMessage() writes names of 31 and 32 bytes without str8 (C-22)", () => {
+  it("encodeMessage() writes names of 31 and 32 bytes without str8", () => {
     const of = (node: string): string =>
       encodeHex(encodeMessage({ type: "suspect", incarnation: 1, node, from: "" }));
     assert(of("n".repeat(31)).includes(encodeHex(new TextEncoder().encode("Node")) + "bf6e"));
@@ -49,7 +49,7 @@ describe("encodeMessage()", () => {
 });
 
 describe("decodeMessage()", () => {
-  it("decodeMessage() accepts bin, str8, arrays of integers, other orders and unknown keys (C-25)", () => {
+  it("decodeMessage() accepts bin, str8, arrays of integers, other orders and unknown keys", () => {
     const alive = decodeMessage(vectorBytes("V-12"));
     const [addr, incarnation, meta, node, port] = [
       "a441646472a40a000001",
@@ -91,7 +91,7 @@ describe("decodeMessage()", () => {
     }
   });
 
-  it("decodeMessage() refuses values outside their field (C-26)", () => {
+  it("decodeMessage() refuses values outside their field", () => {
     for (
       const hex of [
         "0481a4506f7274ce00010000",

@@ -60,13 +60,13 @@ describe("MsgpackWriter", () => {
       [-2_147_483_649, "d3ffffffff7fffffff"],
     ] as const
   ) {
-    it(`int() writes ${value} as ${hex} (C-23)`, () => {
+    it(`int() writes ${value} as ${hex}`, () => {
       assertEquals(written((writer) => writer.int(value)), hex);
       assertEquals(reader(hex).int(), value);
     });
   }
 
-  it("string() never writes str8 (C-22)", () => {
+  it("string() never writes str8", () => {
     assertEquals(written((writer) => writer.string("n".repeat(31))).slice(0, 2), "bf");
     assertEquals(written((writer) => writer.string("n".repeat(32))).slice(0, 6), "da0020");
     assertEquals(written((writer) => writer.string("é".repeat(16))).slice(0, 6), "da0020");
@@ -98,7 +98,7 @@ describe("MsgpackReader", () => {
     assertEquals(reader("d38000000000000000").int(), Number.MIN_SAFE_INTEGER);
   });
 
-  it("uint() refuses too large, negative, float, text, and truncated (C-26)", () => {
+  it("uint() refuses too large, negative, float, text, and truncated", () => {
     for (
       const hex of [
         "ce00010000",

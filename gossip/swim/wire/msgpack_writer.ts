@@ -19,7 +19,7 @@ export class MsgpackWriter {
     return this.#length;
   }
 
-  /** What was written, and nothing can be after it: where the capacity was exact it is handed over, else copied. */
+  /** Ends writing and returns the bytes, without a copy if the capacity was exact. */
   finish(): Uint8Array {
     const bytes = this.#bytes;
     if (this.#length < bytes.length) return bytes.slice(0, this.#length);

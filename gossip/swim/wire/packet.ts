@@ -36,7 +36,7 @@ export interface SealOptions {
   readonly crc: boolean;
 }
 
-/** What a packet held. */
+/** The decoded contents of a packet. */
 export interface OpenedPacket {
   /** The messages, in order, sharing no memory with the packet. */
   readonly messages: readonly PacketMessage[];
@@ -65,7 +65,10 @@ export interface OpenedPacket {
  * ```
  */
 export class PacketCodec {
-  /** What label and encryption cost a packet, bytes: for size budgets. A part costs 2 more in a compound, the compound 2, a checksum 5. */
+  /**
+   * Bytes that the label and encryption add to a packet. A compound adds 2, plus 2 per part, and a
+   * checksum adds 5.
+   */
   readonly overheadBytes: number;
   readonly #options: PacketCodecOptions;
   readonly #label: Uint8Array;
@@ -176,7 +179,7 @@ export class PacketCodec {
     return addLabel(this.#label, packet);
   }
 
-  // What the layers would make of it one after the other, in one array.
+  // Produces the same bytes as applying each layer in turn, with one allocation.
   #bare(message: Uint8Array, crc: boolean): Uint8Array {
     const label = this.#label;
     const start = labelHeaderBytes(label);

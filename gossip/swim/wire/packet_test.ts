@@ -90,7 +90,7 @@ describe("PacketCodec", () => {
     assertEquals(encodeHex(prod.seal(messages.map(encodeMessage), none)[0]!), vector("V-41").hex);
   });
 
-  it("open() accepts only its own label (C-33, C-34)", () => {
+  it("open() accepts only its own label", () => {
     const sealed = (label: string): Uint8Array => codec({ label }).seal([nack(1)], none)[0]!;
     const reasons = (own: string, packet: Uint8Array): readonly string[] =>
       codec({ label: own }).open(packet).refusals.map(({ reason }) => reason);
@@ -103,7 +103,7 @@ describe("PacketCodec", () => {
     }
   });
 
-  it("open() refuses a changed bit under a checksum (C-35)", () => {
+  it("open() refuses a changed bit under a checksum", () => {
     const [packet] = codec().seal([vectorBytes("V-12")], { crc: true });
     for (let bit = 8; bit < packet!.length * 8; bit++) {
       const changed = packet!.slice();
@@ -114,7 +114,7 @@ describe("PacketCodec", () => {
     assertEquals(codec().open(decodeHex("0c010203")).refusals[0]!.reason, "type");
   });
 
-  it("open() knows checksum and label only outermost (C-36)", () => {
+  it("open() knows checksum and label only outermost", () => {
     const crc = vectorBytes("V-27");
     const inCompound = codec().open(encodeCompound([crc, nack(1)]));
     assertEquals([inCompound.messages.length, inCompound.refusals[0]!.reason], [1, "type"]);
@@ -123,7 +123,7 @@ describe("PacketCodec", () => {
     assertEquals([inCompress.messages.length, inCompress.refusals[0]!.reason], [0, "type"]);
   });
 
-  it("open() keeps what is whole of a compound (C-37)", () => {
+  it("open() keeps what is whole of a compound", () => {
     const opened = (bytes: Uint8Array): unknown => {
       const { messages, refusals } = codec().open(bytes);
       return [messages.length, refusals.map(({ reason }) => reason)];
@@ -139,7 +139,7 @@ describe("PacketCodec", () => {
     assertEquals(opened(new Uint8Array(0)), [0, ["decode"]]);
   });
 
-  it("seal() splits 300 messages into compounds of at most 255 (C-38)", () => {
+  it("seal() splits 300 messages into compounds of at most 255", () => {
     const parts = Array.from({ length: 300 }, (_, i) => nack(i));
     const packets = codec({ compression: false }).seal(
       [encodeMessage(message("V-05")), ...parts],
@@ -151,7 +151,7 @@ describe("PacketCodec", () => {
     assertEquals(messages[0], message("V-05"));
   });
 
-  it("seal() sends a part above 65535 bytes alone (C-39)", () => {
+  it("seal() sends a part above 65535 bytes alone", () => {
     const large = user(70_000);
     const packets = codec().seal([nack(1), large, nack(2)], none);
     assertEquals(packets.length, 2);
@@ -199,14 +199,14 @@ describe("PacketCodec", () => {
     assertEquals(codec({ compression: false }).seal([zeros], none), [zeros]);
   });
 
-  it("open() reads compound in compress in compound (C-40)", () => {
+  it("open() reads compound in compress in compound", () => {
     const inner = encodeCompressed(encodeCompound([nack(2), nack(3)]));
     const packet = encodeCompound([nack(1), inner, nack(4)]);
     assertEquals(seqNos(codec().open(packet).messages), [1, 2, 3, 4]);
     assertEquals(codec().open(packet).refusals, []);
   });
 
-  it("open() bounds what a packet inflates to, all parts together (C-31)", () => {
+  it("open() bounds what a packet inflates to, all parts together", () => {
     const bomb = encodeCompressed(new Uint8Array(60_000));
     const options = { limits: { maxInflatedBytes: 100_000 } };
     const { messages, refusals } = codec(options).open(encodeCompound([bomb, bomb, nack(1)]));
@@ -241,7 +241,7 @@ describe("PacketCodec", () => {
     assertEquals(refusals.at(-1)!.reason, "limit");
   });
 
-  it("open() refuses Algo 1 and broken LZW without throwing (C-30)", () => {
+  it("open() refuses Algo 1 and broken LZW without throwing", () => {
     for (
       const hex of ["0982a4416c676f01a3427566a3000302", "0982a4416c676f00a3427566a1ff", "0905"]
     ) {

@@ -77,9 +77,9 @@ function writeNode(writer: MsgpackWriter, node: PushNodeState): void {
 export interface PushPullHeader {
   /** Whether the sender joins. */
   readonly join: boolean;
-  /** How many node structs follow. */
+  /** Number of node structs that follow. */
   readonly nodes: number;
-  /** How many bytes of user state follow them. */
+  /** Bytes of user state after them. */
   readonly userStateBytes: number;
   /** Where the header ended. */
   readonly end: number;

@@ -81,7 +81,7 @@ export function decodeStreamMessage(bytes: Uint8Array, limits: WireLimits): Stre
 
 /** The header of a user message on a stream. */
 export interface UserHeader {
-  /** How many bytes of payload follow. */
+  /** Payload length in bytes. */
   readonly payloadBytes: number;
   /** Where the header ended. */
   readonly end: number;

@@ -14,7 +14,7 @@ const ENCRYPT_HEADER_BYTES = 5;
 export interface StreamReaderOptions {
   /** The label header expected; empty: none may come. `undefined`: this direction has no label step. */
   readonly label: Uint8Array | undefined;
-  /** What the peer may make this node hold. */
+  /** Limits on buffering. */
   readonly limits: WireLimits;
   /** Whether there are keys. */
   readonly decrypts: boolean;

@@ -64,7 +64,7 @@ describe("encodePushPull()", () => {
       ["V-17", false, 128, 32_768],
     ] as const
   ) {
-    it(`encodePushPull() starts with ${id}: ${vector(id).content} (C-23)`, () => {
+    it(`encodePushPull() starts with ${id}: ${vector(id).content}`, () => {
       const message = {
         type: "pushPull" as const,
         join,
@@ -111,12 +111,12 @@ describe("StreamCodec", () => {
     assertEquals(prod.open(decodeHex(content), request), pushPullVector);
   });
 
-  it("open() accepts both compressed and not (C-41)", () => {
+  it("open() accepts both compressed and not", () => {
     assertEquals(codec().open(vectorBytes("V-37"), reply), pushPullVector);
     assertEquals(codec({ compression: false }).open(vectorBytes("V-38"), reply), pushPullVector);
   });
 
-  it("open() refuses other labels in silence, and any in an answer (C-44)", () => {
+  it("open() refuses other labels in silence, and any in an answer", () => {
     const prod = codec({ label: "prod" });
     const body = vector("V-42").hex!;
     for (const hex of [body, "f40570726f6432" + body, "f400" + body, "f4", "f405ab"]) {
@@ -127,7 +127,7 @@ describe("StreamCodec", () => {
     assertEquals(refused(prod, "f40470726f64" + body, reply).reason, "type");
   });
 
-  it("open() refuses unknown types and broken bodies in silence (C-48, C-50)", () => {
+  it("open() refuses unknown types and broken bodies in silence", () => {
     for (
       const [hex, reason] of [["ff", "type"], ["01", "type"], ["07", "type"], ["0605", "decode"]]
     ) {
@@ -139,7 +139,7 @@ describe("StreamCodec", () => {
     }
   });
 
-  it("open() has an answer for what fails up to decompression (C-49)", () => {
+  it("open() has an answer for what fails up to decompression", () => {
     const encrypted = refused(codec(), "0a0000000501020304ff");
     assertEquals(encrypted.reason, "decrypt");
     assert(encrypted.answer!.includes("encrypted"));
@@ -159,7 +159,7 @@ describe("StreamCodec", () => {
     assertEquals([error.reason, error.answer], ["type", undefined]);
   });
 
-  it("open() refuses numbers beyond the limits, and the reader stops at once (C-51)", () => {
+  it("open() refuses numbers beyond the limits, and the reader stops at once", () => {
     const header = (nodes: number, userStateBytes: number): Uint8Array => {
       const writer = new MsgpackWriter();
       writer.byte(6);
@@ -189,7 +189,7 @@ describe("StreamCodec", () => {
     assertEquals(cut(codec(), header(1_048_576, 20 * mebibyte), reply), undefined);
   });
 
-  it("open() keeps version arrays of any length for the core to judge (C-52)", () => {
+  it("open() keeps version arrays of any length for the core to judge", () => {
     for (const size of [0, 3, 7]) {
       const node = { ...pushPullVector.nodes[0]!, vsn: new Uint8Array(size).fill(1) };
       const message = { ...pushPullVector, nodes: [node] };
@@ -197,7 +197,7 @@ describe("StreamCodec", () => {
     }
   });
 
-  it("open() bounds what a message inflates to (C-31)", () => {
+  it("open() bounds what a message inflates to", () => {
     const bomb = encodeCompressed(new Uint8Array(100_001));
     const error = assertThrows(
       () => codec({ limits: { maxInflatedBytes: 100_000 } }).open(bomb, reply),

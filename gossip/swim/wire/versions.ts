@@ -1,7 +1,10 @@
 import type { MsgpackReader } from "./msgpack_reader.ts";
 import { NO_BYTES } from "./msgpack_reader.ts";
 
-/** What memberlist 0.5.3 under ckit says of itself: protocol 1…5, speaks 2, no delegate versions. */
+/**
+ * The versions that memberlist 0.5.3 advertises under ckit: protocols 1…5, current 2, no delegate
+ * versions.
+ */
 export const VERSIONS: Uint8Array = Uint8Array.of(1, 5, 2, 0, 0, 0);
 
 /** Reads a node's versions. Nearly all nodes say the same: one array stands for all of those. */
