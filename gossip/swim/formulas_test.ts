@@ -11,7 +11,6 @@ import {
 const ckit = { suspicionMult: 4, probeIntervalMs: 5000 };
 
 describe("suspicionTimeoutMs()", () => {
-  // C-93 and the table of 5.8.
   const table: readonly (readonly [number, number])[] = [
     [0, 20_000],
     [1, 20_000],

@@ -37,7 +37,10 @@ export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
       if (known === undefined) continue;
       must(node.generation >= known.generation, "an older life");
       if (node.generation > known.generation) continue;
-      must(node.version >= known.version && node.heartbeat >= known.heartbeat, "I2");
+      must(
+        node.version >= known.version && node.heartbeat >= known.heartbeat,
+        "versions and heartbeats never decrease",
+      );
       must(!known.left || node.left, "the left one is back");
     }
     const now = solo.core.localNode;

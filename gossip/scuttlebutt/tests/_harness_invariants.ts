@@ -1,6 +1,5 @@
 /**
- * The invariants of the specification that concern what a node holds of others and what its watcher is told of them (I1 to I6, and the
- * graves of I12), for worlds that know the truth about all nodes.
+ * Invariants of replicated state, watcher events and tombstones, for simulations that know the true state of every node.
  */
 import { assert, assertEquals } from "@std/assert";
 import { liveKeys } from "./_harness.ts";
@@ -58,7 +57,7 @@ export class Invariants {
       return;
     }
     assert(known !== undefined && !known.gone, `${event.type} of ${id} before its join`);
-    assertEquals(known.generation, generation, "I4");
+    assertEquals(known.generation, generation, "events match the state");
     switch (event.type) {
       case "leave":
         assert(!known.left, "a second leave");
@@ -98,9 +97,12 @@ export class Invariants {
       assert(
         meta.generation === known.generation && meta.left === known.left &&
           meta.down === known.down,
-        "I4",
+        "events match the state",
       );
-      assert(meta.version >= known.version && meta.heartbeat >= known.heartbeat, "I2");
+      assert(
+        meta.version >= known.version && meta.heartbeat >= known.heartbeat,
+        "versions and heartbeats never decrease",
+      );
       const moved = meta.version !== known.version;
       known.version = meta.version;
       known.heartbeat = meta.heartbeat;
@@ -123,7 +125,7 @@ export class Invariants {
     );
     const gone = [...life.replica].filter(([id, { gone }]) => !gone && core.node(id) === undefined);
     assertEquals(gone, [], "removed without a word");
-    assert(core.scuttlebuttStats.graves <= 4096, "I12");
+    assert(core.scuttlebuttStats.graves <= 4096, "tombstones are bounded");
   }
 
   #checkPrefix(held: NodeState): void {

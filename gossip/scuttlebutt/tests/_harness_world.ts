@@ -1,5 +1,5 @@
 /**
- * A seeded world of Scuttlebutt nodes with every fault that a network has, which checks the invariants of the specification (I1 to I12)
+ * A seeded world of Scuttlebutt nodes with every fault that a network has, which checks the invariants
  * after every step.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -233,8 +233,9 @@ export class FaultWorld {
     let steps = 0;
     for (const [life, twin] of this.#twins) {
       for (const { input, now, effects } of life.log) {
-        if (!Array.isArray(input)) assertEquals(printed(twin.step(input, now)), effects, "I11");
-        else if (input[1] === undefined) twin.deleteLocal(input[0]!, now);
+        if (!Array.isArray(input)) {
+          assertEquals(printed(twin.step(input, now)), effects, "replay is deterministic");
+        } else if (input[1] === undefined) twin.deleteLocal(input[0]!, now);
         else twin.upsertLocal(input[0]!, input[1], now);
         steps++;
       }
@@ -249,7 +250,7 @@ export class FaultWorld {
         assert(effect.bytes.length <= life.maxPacketBytes, "a packet is too long");
         if (this.#options.checks !== false) {
           const packet = decodePacket(effect.bytes, TAG);
-          assert(same(encodeFrame(packet, TAG), effect.bytes), "I7");
+          assert(same(encodeFrame(packet, TAG), effect.bytes), "encoding round-trips");
           if ("delta" in packet) this.blocks += packet.delta.length;
         }
         this.packets++;
@@ -280,7 +281,7 @@ export class FaultWorld {
 
   #exchange(life: Life, effect: Extract<GossipEffect, { type: "exchange" }>): void {
     const { exchange, bytes, to, timeoutMs } = effect;
-    assertEquals(encodeStream(decodeStream(bytes, TAG), TAG), bytes, "I7");
+    assertEquals(encodeStream(decodeStream(bytes, TAG), TAG), bytes, "encoding round-trips");
     let open = true;
     const end = (input: GossipInput): void => {
       if (open) this.step(life, input);

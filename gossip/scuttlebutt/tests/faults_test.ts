@@ -77,7 +77,11 @@ describe("scuttlebutt() in a bad world", () => {
         w.check();
         for (const owner of up) {
           for (const { core } of up) {
-            assertEquals(core.node(owner.id)!.entries, owner.core.localNode.entries, "I8");
+            assertEquals(
+              core.node(owner.id)!.entries,
+              owner.core.localNode.entries,
+              "replicas converge",
+            );
           }
         }
         w.run(60_000);
@@ -85,7 +89,7 @@ describe("scuttlebutt() in a bad world", () => {
         w.run(10_000);
         assertEquals(w.blocks, 0, "nothing is left to be told");
         assert(w.agreed, "nobody that steps is down");
-        assert(w.replay() > 1000, "I11");
+        assert(w.replay() > 1000, "replay is deterministic");
       },
     );
   }

@@ -166,7 +166,7 @@ describe("swim() as nodes come and go", () => {
       assert(w.see(nodes, old!.name, "participant"));
     });
 
-    it(`without generations a restart is memberlist's: same address (C-100, seed ${seed})`, () => {
+    it(`without generations a restart is memberlist's: same address (seed ${seed})`, () => {
       const w = world(seed, { announceGeneration: false });
       const nodes = [...w.form(4)];
       const [old] = nodes.splice(2, 1);
