@@ -81,7 +81,7 @@ export class NodeKeys {
 
   /** The node itself, with its keys. Frozen. @throws {TypeError} When the gossip protocol's nodes own no keys. */
   get own(): NodeState {
-    return this.#parts.keyValues.require("show the own keys").localNode;
+    return this.#parts.keyValues.require("read the local keys").localNode;
   }
 
   /**

@@ -220,7 +220,7 @@ describe("Node with scuttlebutt()", () => {
     const a = w.create("a", { ...keyed({ maxKeys: 4 }), logger: log });
     const warnings = () =>
       log.fields.flatMap(({ detail }, i) =>
-        log.lines[i]!.includes("gossip protocol warns") ? [detail] : []
+        log.lines[i]!.includes("gossip protocol reported a warning") ? [detail] : []
       );
     await w.during(a.join([]));
     for (const key of ["k", "l"]) a.upsertLocal(key, "v");

@@ -59,7 +59,10 @@ for (const [protocol, world] of worlds) {
       const both = "app-10:participant app-9:participant";
       assert(await clock.until(() => states(a) === both, 5_000));
       assertEquals([a.sharder.peers.length, a.sharder.lookup("key", 2).length], [2, 2]);
-      assertEquals(logger.lines.filter((line) => line === "warn the sharder warns").length, 1);
+      assertEquals(
+        logger.lines.filter((line) => line === "warn the sharder reported a warning").length,
+        1,
+      );
       assert(logger.fields.some(({ detail }) => String(detail).includes("app-10 comes before")));
       await end();
     });

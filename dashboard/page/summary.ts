@@ -38,7 +38,7 @@ export function summary(status: Status): Markup {
   const whole = conditions.filter((condition) => condition === "whole");
   const figures = [
     figure("Members up", up.length, members.length, "warn"),
-    withView.length > 1 && figure("See the same", agreeing.length, withView.length, "bad"),
+    withView.length > 1 && figure("Views in sync", agreeing.length, withView.length, "bad"),
     partitions.length > 0 && [
       figure("Partitions led", led.length, partitions.length, "bad"),
       figure("Partitions in place", whole.length, partitions.length, "warn"),

@@ -43,7 +43,7 @@ export class Streams {
       if (chunk === undefined) {
         throw new RangeError(
           first
-            ? "Cannot read a message as the peer closed the stream without a word, as it does to another cluster"
+            ? "Cannot read a message as the peer closed the stream without replying, as it does to another cluster"
             : "Cannot read the message as the stream ended before it was whole",
         );
       }

@@ -197,7 +197,7 @@ export class Joining {
     if (reasons.length > 0) {
       reports.error("warn", "the node starts alone", new Error(listed(reasons, "; ")));
     } else if (discovery !== undefined) {
-      reports.log("warn", "the node starts alone", { error: "nobody was found" });
+      reports.log("warn", "the node starts alone", { error: "discovery found no peers" });
     }
   }
 

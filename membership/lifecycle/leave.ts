@@ -11,7 +11,7 @@ import { LeaveError } from "../errors.ts";
 import type { Reports } from "../status/reports.ts";
 
 /** The abort reason when all peers have left. */
-const noPeersLeft = "nobody is left to be told";
+const noPeersLeft = "no peers remain";
 
 /** Dependencies of {@link LeaveBroadcast}. */
 export interface LeaveBroadcastOptions {

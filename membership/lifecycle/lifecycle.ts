@@ -74,7 +74,7 @@ export async function end(parts: NodeParts, sendLeave: boolean): Promise<void> {
   try {
     await driver.close(new StoppedError("finish the operation"));
   } catch (error) {
-    reports.error("warn", "the transport did not close well", error);
+    reports.error("warn", "the transport failed to close", error);
   }
   await rejoined;
   metrics.close();

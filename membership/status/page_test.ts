@@ -34,7 +34,7 @@ for (const [protocol, world] of worlds) {
       for (const line of ["c joined", "b is now participant", "b left", "c is down"]) {
         assert(events.some(({ text }) => text === line), line);
       }
-      assertStringIncludes(await (await page.request("/")).text(), "silent: c");
+      assertStringIncludes(await (await page.request("/")).text(), "unreachable: c");
       await end();
     });
 

@@ -61,14 +61,14 @@ export class Reports {
 
   /** Something was refused. */
   refusal(refusal: Refusal): void {
-    this.#logThrottled(`refused ${refusal.reason}`, "warn", "something was refused", {
+    this.#logThrottled(`refused ${refusal.reason}`, "warn", "incoming traffic was refused", {
       ...refusal,
     });
   }
 
   /** Logs a warning from the gossip protocol. */
   warning(subject: string, detail: string): void {
-    this.#logThrottled(`warning ${subject}`, "warn", "the gossip protocol warns", {
+    this.#logThrottled(`warning ${subject}`, "warn", "the gossip protocol reported a warning", {
       subject,
       detail,
     });
@@ -76,7 +76,7 @@ export class Reports {
 
   /** Warns that more keys move than necessary. */
   sharderWarning(detail: string): void {
-    this.#logThrottled("sharder", "warn", "the sharder warns", { detail });
+    this.#logThrottled("sharder", "warn", "the sharder reported a warning", { detail });
   }
 
   /** A key got a large value. */
@@ -94,13 +94,13 @@ export class Reports {
 
   /** The node looks for others, and has seen none. */
   unreached(sought: readonly string[]): void {
-    const reason = `it looked for ${listed(sought, ", ")}, and works by itself until one answers`;
+    const reason = `it looked for ${listed(sought, ", ")}, and runs alone until a peer responds`;
     this.error("warn", "no other node was reached yet", reason);
   }
 
   /** Warns that a join succeeded without adding a peer. */
   stillAlone(fields: LogFields): void {
-    const message = "the node is still alone: who answered may have its name";
+    const message = "the node is still alone: the responding peer may have the same name";
     this.#logThrottled(message, "warn", message, fields, true);
   }
 

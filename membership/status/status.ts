@@ -96,8 +96,8 @@ function healthOf({ node, down }: NodeJournal): Health {
     states.participant === 0 && "no node is a participant, so keys have no owner",
   ].filter((line) => line !== false);
   const degraded = [
-    down.size > 0 && `silent: ${listed([...down.keys()], ", ")}`,
-    healthScore > 0 && "gets answers late: this node or its network is overloaded",
+    down.size > 0 && `unreachable: ${listed([...down.keys()], ", ")}`,
+    healthScore > 0 && "responses are slow: this node or its network is overloaded",
     Boolean(discovery?.failures.length) && "the last search for peers had failures: see the log",
   ].filter((line) => line !== false);
   return {

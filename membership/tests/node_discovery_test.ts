@@ -173,7 +173,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("may stop the node, and fail: then nobody is left to be told", async () => {
+  it("may stop the node, and fail: then no peers remain", async () => {
     const { create, during, end } = world();
     const a = create("a", {
       discovery: {
@@ -222,7 +222,7 @@ describe("Node discovery", () => {
     await assertRejects(
       () => during(b.start([addressOf("a")])),
       JoinError,
-      "without a word, as it does to another cluster",
+      "without replying, as it does to another cluster",
     );
     await end();
   });
@@ -267,7 +267,7 @@ describe("Node discovery", () => {
     await during(create("a").start([]));
     const twin = create("b", { name: "a", logger: twins });
     await during(twin.start([addressOf("a")]));
-    const warning = "warn the node is still alone: who answered may have its name";
+    const warning = "warn the node is still alone: the responding peer may have the same name";
     assertEquals(twins.lines.filter((line) => line.startsWith("warn")), [warning]);
     await during(create("c", { logger: log }).start([addressOf("a")]));
     assertEquals(log.lines.filter((line) => line.startsWith("warn")), []);

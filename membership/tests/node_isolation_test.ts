@@ -96,7 +96,11 @@ describe("a Node that looks for others and reaches none", () => {
     const twin = w.create("a", { advertiseAddr: "10.0.0.99:80" });
     await twin.start();
     await w.clock.advance(70_000);
-    assert(logger.lines.includes("warn the node is still alone: who answered may have its name"));
+    assert(
+      logger.lines.includes(
+        "warn the node is still alone: the responding peer may have the same name",
+      ),
+    );
     assert(!logger.lines.includes("info missing peers were joined"));
     await w.end();
   });

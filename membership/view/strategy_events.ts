@@ -30,15 +30,15 @@ export function dispatchStrategyEvent(
   if (isRaise(event)) {
     const { generation, persistent } = event;
     if (persistent) {
-      const error = new Error("another live process has the own name: give one of them another");
-      reports.error("error", "the own generation is not raised any more", error);
+      const error = new Error("another live process has the same name: rename one of them");
+      reports.error("error", "the local generation is no longer being raised", error);
     }
     const detail = Object.freeze({ generation, persistent });
     return dispatch(new CustomEvent("generation", { detail }));
   }
   if (OWN.has(event.type)) {
     throw new TypeError(
-      `Cannot tell of an event as its type must be none of ${
+      `Cannot dispatch an event as its type must be none of ${
         [...OWN].join(", ")
       }: current value is ${event.type}`,
     );
