@@ -64,7 +64,7 @@ export class NodeKeys {
    *
    * @throws {RangeError} When the key has more than 255 bytes or begins with `_internal:`, the value has more than `maxValueBytes`
    * (64 KiB), or the node would have too many keys or bytes. Nothing changed, in all cases.
-   * @throws {TypeError} When key or value is no string of well-formed Unicode, or the gossip protocol's nodes own no keys.
+   * @throws {TypeError} When key or value is not a string of well-formed Unicode, or the gossip protocol's nodes own no keys.
    * @throws {DOMException} `InvalidStateError` when the node has left.
    * @throws {StoppedError} When the node is stopped.
    */

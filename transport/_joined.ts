@@ -1,4 +1,4 @@
-/** Pieces one after the other; one alone is not copied. */
+/** Concatenates chunks. A single chunk is not copied. */
 export function joined(pieces: readonly Uint8Array[]): Uint8Array {
   if (pieces.length === 1) return pieces[0]!;
   const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));

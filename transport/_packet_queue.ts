@@ -1,18 +1,18 @@
 /**
- * Packets that wait to be sent: one line an address, one bound over all.
+ * Outgoing packets: one queue per address, with a shared bound.
  *
  * @module
  */
 
 /** Options of {@link PacketQueue}. */
 export interface PacketQueueOptions {
-  /** Most packets in all; above it the oldest goes. */
+  /** Maximum total packets; the oldest is dropped beyond it. */
   readonly maxPackets: number;
-  /** Most bytes in all; above it the oldest go. */
+  /** Maximum total bytes; the oldest packets are dropped beyond it. */
   readonly maxBytes: number;
 }
 
-/** What {@link PacketQueue.push} did. */
+/** The result of {@link PacketQueue.push}. */
 export interface Pushed {
   /** Packets dropped to make room, the new one included when it alone is too large. */
   readonly dropped: number;
@@ -95,7 +95,7 @@ export class PacketQueue {
     return taken;
   }
 
-  /** Drops everything; tells how many packets that were. */
+  /** Drops all packets and returns their count. */
   clear(): number {
     const dropped = this.#all.size;
     this.#all.clear();

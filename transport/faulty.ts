@@ -1,5 +1,5 @@
 /**
- * A transport made worse on purpose.
+ * Fault injection for transports.
  *
  * @module
  */
@@ -38,7 +38,8 @@ export interface FaultyOptions {
    */
   readonly delayMs?: number;
   /**
-   * Probability that dialling fails. As somebody is there all the same, `refused` of the error is `false`.
+   * Probability that dialling fails. The error's `refused` is `false`, since the peer is still
+   * running.
    *
    * @default {0}
    */
@@ -50,17 +51,19 @@ export interface FaultyOptions {
    */
   readonly reset?: number;
   /**
-   * Addresses that cannot be reached now, asked each time: a partition. Default: none.
+   * Simulates a network partition: returns whether an address is currently unreachable. Default:
+   * none is.
    *
-   * Nothing gets through on connections that are open either: whatever is written or would be read meanwhile resets them. Of connections that
-   * a peer opened this holds where `remoteAddr` is the peer's address, as in memory; over HTTP decorate that peer as well.
+   * Reads and writes on open connections to such an address reset them. For inbound connections
+   * this requires `remoteAddr` to be the peer's address, as in memory; over HTTP, wrap the peer's
+   * transport too.
    */
   readonly unreachable?: (to: string) => boolean;
 }
 
 /**
- * Decorates a transport so that what it sends is lost, delayed, doubled, refused and reset. What arrives is left alone: decorate the
- * senders. Closing it closes the transport inside.
+ * Wraps a transport to drop, delay, duplicate, refuse and reset outgoing traffic. To affect
+ * incoming traffic, wrap the senders. Closing the wrapper closes the inner transport.
  *
  * @example Usage
  * ```ts

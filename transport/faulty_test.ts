@@ -22,7 +22,7 @@ const deviations = {
   "send() keeps the order per destination": "delayed packets overtake each other",
   "send() with replaces takes the waiting packet's place":
     "only what reaches the inner queue can be replaced",
-  "send() drops the oldest of 1001 packets to a peer that hangs, and others go on (C-18)":
+  "send() drops the oldest of 1001 packets to a peer that hangs, and others go on":
     "the queue that is bounded lies behind the delay",
   "packet() hands over bytes that are the receiver's": "expects an order",
 };

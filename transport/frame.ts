@@ -1,6 +1,6 @@
 /**
- * ckit's frames: how packets and stream bytes lie in an HTTP body. `CC` + uint16 length, or `CD` + uint32 length, then that many bytes;
- * lengths are big-endian.
+ * ckit's framing of packets and stream data in an HTTP body: `CC` + uint16 length, or `CD` + uint32
+ * length, then the payload. Lengths are big-endian.
  *
  * @module
  */
@@ -81,7 +81,7 @@ export class FrameReader {
   readonly #maxFrameBytes: number;
   readonly #header = new Uint8Array(LARGE_HEADER_BYTES);
   #headerFilled = 0;
-  /** Length of the payload under way; −1 while the header is incomplete. */
+  /** Length of the payload in progress; −1 while the header is incomplete. */
   #length = -1;
   #payload = new Uint8Array(0);
   #payloadFilled = 0;
@@ -90,7 +90,7 @@ export class FrameReader {
   /**
    * Creates a reader for one body.
    *
-   * @throws {RangeError} When the cap is no integer from 0 to 2³²−1.
+   * @throws {RangeError} When the cap is not an integer from 0 to 2³²−1.
    */
   constructor({ maxFrameBytes }: FrameReaderOptions) {
     if (!Number.isInteger(maxFrameBytes) || maxFrameBytes < 0 || maxFrameBytes > LARGE_MAX_BYTES) {
@@ -101,7 +101,7 @@ export class FrameReader {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** Why the body is malformed; `undefined` as long as it is not. Set by {@link push}, for good. */
+  /** The error, once {@link push} has found the body malformed. It is never cleared. */
   get failure(): RangeError | SyntaxError | undefined {
     return this.#failure;
   }
@@ -146,8 +146,8 @@ export class FrameReader {
   }
 
   /**
-   * Whether the body may end here: between frames, or where ckit's own reader takes an end for a clean one and drops the rest without
-   * a word (a header without any of its payload, and `CD` with exactly two length bytes).
+   * Whether the body may end here: between frames, or where ckit's reader silently accepts
+   * truncation (a header with no payload, or `CD` with exactly two length bytes).
    */
   end(): boolean {
     if (this.#failure !== undefined) return false;

@@ -28,7 +28,7 @@ describe("encodeFrame()", () => {
       [70_000, "cd00011170"],
     ] as const
   ) {
-    it(`encodeFrame() heads ${bytes} bytes with ${header} (C-01, C-02)`, () => {
+    it(`encodeFrame() heads ${bytes} bytes with ${header}`, () => {
       const frame = encodeFrame(new Uint8Array(bytes).fill(7));
       const headerBytes = header.length / 2;
       assertEquals(encodeHex(frame.subarray(0, headerBytes)), header);
@@ -39,17 +39,17 @@ describe("encodeFrame()", () => {
 });
 
 describe("FrameReader", () => {
-  it("push() accepts the large form for a small payload (C-03)", () => {
+  it("push() accepts the large form for a small payload", () => {
     assertEquals(read("cd00000001ff"), { payloads: ["ff"], ok: true });
     assertEquals(read("cd00000000"), { payloads: [""], ok: true });
   });
 
-  it("push() yields none, one and several payloads in order (C-04, C-05)", () => {
+  it("push() yields none, one and several payloads in order", () => {
     assertEquals(read(""), { payloads: [], ok: true });
     assertEquals(read("cc0001aacc0000cd00000002bbcc"), { payloads: ["aa", "", "bbcc"], ok: true });
   });
 
-  it("push() keeps what came before a malformed frame, then fails (C-06)", () => {
+  it("push() keeps what came before a malformed frame, then fails", () => {
     const reader = new FrameReader({ maxFrameBytes });
     assertEquals(reader.push(decodeHex("cc000101aa0000")).map(encodeHex), ["01"]);
     assert(reader.failure instanceof SyntaxError);
@@ -74,12 +74,12 @@ describe("FrameReader", () => {
       ["aa", false],
     ] as const
   ) {
-    it(`end() is ${ok} after "${hex}" (C-07, C-08)`, () => {
+    it(`end() is ${ok} after "${hex}"`, () => {
       assertEquals(read(hex), { payloads: [], ok });
     });
   }
 
-  it("push() refuses a frame above the cap before its payload arrives (C-17)", () => {
+  it("push() refuses a frame above the cap before its payload arrives", () => {
     const reader = new FrameReader({ maxFrameBytes: 10 });
     assertThrows(() => reader.push(decodeHex("cd0000000b")), RangeError, "at most 10");
     assertEquals(reader.end(), false);
@@ -89,7 +89,7 @@ describe("FrameReader", () => {
     );
   });
 
-  it("push() allocates for what arrived, not for what is announced (C-17)", () => {
+  it("push() allocates for what arrived, not for what is announced", () => {
     const readers: FrameReader[] = [];
     // 2 000 × 4 GiB would not fit anywhere.
     for (let i = 0; i < 2_000; i++) {
@@ -107,7 +107,7 @@ describe("FrameReader", () => {
     assertEquals(payload, Uint8Array.of(1));
   });
 
-  it("push() does not care where chunks are cut (C-15, C-16)", () => {
+  it("push() does not care where chunks are cut", () => {
     fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 }),

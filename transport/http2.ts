@@ -42,16 +42,19 @@ export type { ClientTlsOptions, Http2Options, TlsCredentials } from "./http2/opt
 export interface Http2Transport extends Transport {
   /** The endpoints, absolute paths below `/api/v1/ckit/transport/`: mount with `app.route("/", transport.routes())`. */
   routes(): Hono;
-  /** The same as a Fetch-style handler. Pass on what the server passed beside the request: the HTTP version and the sender come of it. */
+  /**
+   * The routes as a Fetch handler. Pass on the server's second argument, which provides the HTTP
+   * version and remote address.
+   */
   fetch(request: Request, env?: unknown): Promise<Response>;
 }
 
 /**
- * Creates the HTTP/2 transport: `node:http2` sessions towards peers (`fetch` on Deno), Hono routes for what they send.
- * Towards a server without HTTP/2 it uses HTTP/1.1.
+ * Creates the HTTP/2 transport, with `node:http2` sessions (`fetch` on Deno) for outgoing traffic
+ * and Hono routes for incoming traffic. It falls back to HTTP/1.1 for servers without HTTP/2.
  *
- * Nothing is listened to: mount {@link Http2Transport.routes} on any server and call `serve()`. Packets are lost without
- * a word when the peer does not answer; see {@link TransportStats}.
+ * It opens no port: mount {@link Http2Transport.routes} on a server and call `serve()`. Packets to
+ * an unresponsive peer are dropped and counted in {@link TransportStats}.
  *
  * @example Usage
  * ```ts
@@ -73,7 +76,7 @@ export interface Http2Transport extends Transport {
  * ```
  *
  * @throws {RangeError} When an option is out of range.
- * @throws {TypeError} When there is no option of a name that is given, or keys and certificates are none.
+ * @throws {TypeError} When an option is unknown, or a key or certificate is invalid.
  */
 export function http2(options: Http2Options = {}): Http2Transport {
   return new Http2({
@@ -146,7 +149,7 @@ class Http2 implements Http2Transport {
 
   async #open(to: string, life: Life, cancel: AbortSignal): Promise<Conn> {
     let opened = await this.#request(to, cancel);
-    // The session was on its way out (GOAWAY); the peer promises not to have looked at the request.
+    // The session was closing (GOAWAY) and the request was not processed, so a retry is safe.
     if (opened === "refused") opened = await this.#request(to, cancel);
     if (opened === "refused") throw new UnreachableError(to, `${to} takes no more streams`);
     return this.#conn(opened, life);

@@ -16,8 +16,8 @@ export interface SharedTransport<T extends Transport> {
   /** The connections of Raft; sends no packets. */
   readonly raft: Transport;
   /**
-   * Gives Raft's connections to the next `RaftNode` once the half of the last one is closed, while gossip goes on: so a member that was taken
-   * out of its group begins anew on the port that it has.
+   * Returns a new Raft transport once the previous one is closed, without interrupting gossip. An
+   * evicted member can thus restart Raft on the same port.
    *
    * @throws {Error} When the last one is not closed, or the transport is.
    */
@@ -25,8 +25,8 @@ export interface SharedTransport<T extends Transport> {
 }
 
 /**
- * Lets a `Node` and a `RaftNode` use one transport, and so one port and one set of HTTP/2 sessions. What a peer opens is told apart by its
- * first byte.
+ * Lets a `Node` and a `RaftNode` share one transport, port and set of HTTP/2 sessions. Inbound
+ * streams are routed by their first byte.
  *
  * @example Usage
  * ```ts

@@ -168,7 +168,7 @@ export class Joining {
   /**
    * Searches, and joins what was found: `maxJoinPeers` addresses at a time, in random order, until at least one answered.
    *
-   * @throws {JoinError} When addresses were given, none of them the own one, and nothing at all could be joined.
+   * @throws {JoinError} When addresses were given, none of them the local one, and nothing at all could be joined.
    * @throws The signal's reason, when it aborts.
    */
   async start(given: readonly string[], signal: AbortSignal): Promise<void> {
@@ -204,7 +204,7 @@ export class Joining {
   /**
    * Joins through every address that `given` resolves to, and keeps the names for rejoin rounds.
    *
-   * @returns The names of the nodes that answered, in the order of `given`, the own one left out.
+   * @returns The names of the nodes that answered, in the order of `given`, the local one left out.
    * @throws {JoinError} When something was tried, and nothing answered. Names stay registered.
    * @throws The signal's reason, when it aborts.
    */

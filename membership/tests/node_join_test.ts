@@ -112,7 +112,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("52: a new address of a name is met in the background, and known ones are left alone", async () => {
+  it("a new address of a name is met in the background, and known ones are left alone", async () => {
     const w = world();
     const table: Record<string, readonly string[]> = { "peers.test": ["10.0.0.1", "10.0.0.2"] };
     const a = w.create("a", keyed);
@@ -147,7 +147,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("51: the own port is the default one; what is no address is refused before anything is tried", async () => {
+  it("the own port is the default one; what is no address is refused before anything is tried", async () => {
     const w = world();
     const resolver = dns({ h: ["10.0.0.2"] });
     const a = w.create("a", { ...keyed, resolver, advertiseAddr: "10.0.0.1:7100" });

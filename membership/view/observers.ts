@@ -48,7 +48,7 @@ export class Observers {
   /**
    * Adds an observer; the list as it is now counts as delivered. Returns what removes it.
    *
-   * @throws {TypeError} When it is no function.
+   * @throws {TypeError} When it is not a function.
    */
   add(observer: Observer, current: readonly Peer[]): () => void {
     if (typeof observer !== "function") {

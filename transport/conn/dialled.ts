@@ -1,5 +1,5 @@
 /**
- * Connections that a transport dialled, or is dialling, and what ends them from outside.
+ * Cancellation of a transport's outbound connections.
  *
  * @module
  */
@@ -7,9 +7,9 @@ import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { type Conn, type DialOptions, UnreachableError } from "../transport.ts";
 
-/** What ends one connection from outside, and what to call when it has ended. */
+/** The cancellation scope of one connection. */
 export interface Life {
-  /** Aborts when the caller wants it, when its time is over, and when the transport closes. */
+  /** Aborts on the caller's signal, on timeout, or when the transport closes. */
   readonly signal: AbortSignal;
   /** Lets go of the caller's signal and of the timer. */
   readonly release: () => void;
@@ -25,7 +25,7 @@ export class Dialled {
     this.#keepAlive = keepAlive;
   }
 
-  /** Dials by `open`, which keeps to the life that it is given. @throws What `open` throws, and {@link UnreachableError} once closed. */
+  /** Calls `open`, which must honour its scope. @throws Errors of `open`, or {@link UnreachableError} once closed. */
   async dial(
     to: string,
     { signal, timeoutMs = Infinity }: DialOptions,

@@ -13,11 +13,11 @@ import { type Conn, ConnResetError } from "../transport.ts";
 export interface FramedOptions {
   /** Longest frame accepted, bytes; and longest sent, as the other end most likely accepts no longer ones. */
   readonly maxFrameBytes: number;
-  /** Whether an empty frame answers whatever comes in. @default {false} */
+  /** Whether to acknowledge incoming data with an empty frame. @default {false} */
   readonly answers?: boolean;
-  /** Told of payload bytes that went out. */
+  /** Called with the number of payload bytes sent. */
   readonly onSent?: (bytes: number) => void;
-  /** Told of payload bytes that came in. */
+  /** Called with the number of payload bytes received. */
   readonly onReceived?: (bytes: number) => void;
 }
 
@@ -30,7 +30,7 @@ export function framed(body: Conn, options: FramedOptions): Conn {
 
   function answer(): void {
     if (answering) return;
-    answering = true; // Where nobody reads it, it stays the only one.
+    answering = true; // At most one acknowledgement is pending.
     body.write(EMPTY_FRAME).then(() => answering = false, () => {});
   }
 

@@ -1,11 +1,11 @@
 /**
- * How an accepted connection comes to its handler.
+ * Delivery of accepted connections to their handler.
  *
  * @module
  */
 import type { Conn, TransportHandlers } from "../transport.ts";
 
-/** Hands a connection over. What the handler throws, at once or later, resets that connection and does nothing else. */
+/** Passes a connection to its handler. A throw or rejection resets only that connection. */
 export function handOver(conn: Conn, handlers: TransportHandlers | undefined): void {
   try {
     const result: unknown = handlers?.connection(conn);

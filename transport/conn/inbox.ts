@@ -38,7 +38,7 @@ export class Inbox {
     return this.#done !== undefined;
   }
 
-  /** Adds bytes, which are the inbox's from now on. Empty chunks, and bytes after the end, count for nothing. */
+  /** Takes ownership of a chunk. Empty chunks and chunks after the end are ignored. */
   push(bytes: Uint8Array): void {
     if (this.#done !== undefined || bytes.length === 0) return;
     this.#chunks.push(bytes);
@@ -62,7 +62,7 @@ export class Inbox {
     this.#serve();
   }
 
-  /** Fails reads even after a clean end, and forgets the deadline: the own side is done with the stream. */
+  /** Fails reads even after a clean end, and forgets the deadline: the local side is done with the stream. */
   shut(error: Error): void {
     clearTimeout(this.#timer);
     this.#expired = false;

@@ -16,7 +16,9 @@ import { PREFACE } from "./sniff.ts";
 import { SocketConn } from "./socket_conn.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 3_000;
-/** How long a peer that has not completed a handshake, as behind an HTTP proxy, gets HTTP/2 alone. */
+/**
+ * Time for which only HTTP/2 is used after a handshake timeout, as happens behind an HTTP proxy.
+ */
 const FALLBACK_MS = 30_000;
 const MAX_ACCEPTED = 4_096;
 

@@ -27,7 +27,7 @@ import {
   TORN_FRAME,
 } from "./protocol.ts";
 
-/** How long a request with packets may take to arrive; ckit's own clients give up after 5 s. */
+/** Timeout for receiving a packet request. ckit's clients give up after 5 s. */
 const RECEIVE_TIMEOUT_MS = 10_000;
 
 /** Browsers and reverse proxies add these. Members reach each other directly, and the public must not. */
@@ -183,7 +183,7 @@ export class Acceptor {
     this.#conns.add(body);
     this.#counters.openConnections++;
     this.#counters.connectionsAccepted++;
-    // The dialler sends nothing before it has seen the status. One that has left already is the connection's to find out.
+    // The dialler waits for the status before sending. The connection detects an early disconnect.
     if (stream !== undefined) respond(stream, 200, false);
     const conn = framed(body, {
       maxFrameBytes: this.#options.maxFrameBytes,
@@ -209,14 +209,14 @@ function nodeStream(c: Context): ServerHttp2Stream | undefined {
 }
 
 /**
- * Tells `@hono/node-server` that the answer was written on the stream. It does not look for that in the `Response` which it puts in the
- * place of the global one, unless told not to; the clone of such a one is a true one.
+ * Signals to `@hono/node-server` that the response was already written. It ignores this header on
+ * its replacement `Response` class, whose clone is a native one.
  */
 function alreadySent(): Response {
   return new Response(null, { headers: { "x-hono-already-sent": "true" } }).clone();
 }
 
-/** Answers, if anybody is left to answer to. */
+/** Responds if the stream is still open. */
 function respond(stream: ServerHttp2Stream, status: number, endStream: boolean): void {
   if (stream.destroyed || stream.closed || stream.headersSent) return;
   try {
@@ -227,7 +227,7 @@ function respond(stream: ServerHttp2Stream, status: number, endStream: boolean):
   }
 }
 
-/** Reads the body and answers it; tells the status. */
+/** Reads the body, responds and returns the status. */
 function receiveFromNode(stream: ServerHttp2Stream, intake: Intake): Promise<number> {
   return new Promise((resolve) => {
     let answered = false;
@@ -249,13 +249,13 @@ function receiveFromNode(stream: ServerHttp2Stream, intake: Intake): Promise<num
     stream.on("end", () => answer(stream.aborted ? 400 : intake.end()));
     stream.on("error", () => {});
     stream.on("close", () => answer(400));
-    // Headers and reset in one segment: all that has been told already.
+    // If headers and reset arrived in one segment, the events have already fired.
     if (stream.destroyed) answer(400);
     else stream.resume();
   });
 }
 
-/** Reads the body; tells the status to answer with. */
+/** Reads the body and returns the response status. */
 async function receiveFromFetch(
   body: ReadableStream<Uint8Array> | null,
   intake: Intake,

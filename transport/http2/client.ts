@@ -12,19 +12,19 @@ export const MAX_SKIPPED_BYTES: number = 64 * 1024;
 /** MB a session may hold; Node's default of 10 is less than one large state exchange beside a few connections. */
 export const SESSION_MEMORY_MB = 256;
 
-/** What became of a request. */
+/** The outcome of a request. */
 export interface Answer {
   /** HTTP status; 0 when the stream ended without one. */
   readonly status: number;
-  /** Without a status: the peer, or nobody yet, looked at the request, so another attempt cannot do it twice. */
+  /** Without a status: the peer did not process the request, so a retry is safe. */
   readonly refused: boolean;
-  /** Without a status: it ended because the own side cancelled it. */
+  /** Without a status: it ended because the local side cancelled it. */
   readonly cancelled: boolean;
   /** Without a status: the link itself is of no more use. */
   readonly lost: boolean;
-  /** Without a status: not even a connection came about. Only of lazy links; others say so before there is a link. */
+  /** Without a status: connecting failed. Lazy links only; others fail in `connect()`. */
   readonly unconnected?: UnreachableError;
-  /** Without a status: whoever was making the connection gave it up. Only of lazy links. */
+  /** Without a status: the request that was connecting was cancelled. Lazy links only. */
   readonly unsent?: boolean;
   /** Why there is no status. */
   readonly cause?: unknown;
@@ -58,9 +58,9 @@ export interface CalledConnOptions {
   readonly onGone: () => void;
 }
 
-/** What a link tells its session. */
+/** Callbacks from a link to its session. */
 export interface LinkEvents {
-  /** The peer said something. */
+  /** Data arrived from the peer. */
   readonly onHeard: () => void;
   /** The peer takes no more requests (GOAWAY). */
   readonly onRetired: () => void;
@@ -76,7 +76,7 @@ export interface Link {
   readonly ended: boolean;
   /** Streams that the peer takes at a time. */
   readonly maxStreams: number;
-  /** Names who is told. Once, in the turn in which the link was had. */
+  /** Registers the callbacks. Call once, in the turn in which the link was obtained. */
   listen(events: LinkEvents): void;
   /**
    * Sends a body.
@@ -90,7 +90,7 @@ export interface Link {
    * @throws {Error} When the link ended; nothing was sent.
    */
   call(path: string): Called;
-  /** Whether the peer gave a sign of life. May stay pending for ever. Never rejects. */
+  /** Resolves with whether the peer responded. May never settle, and never rejects. */
   ping(): Promise<boolean>;
   /** Closes once the streams that are open are done. */
   close(): void;
@@ -103,9 +103,9 @@ export interface Client {
   /**
    * Connects.
    *
-   * @throws {UnreachableError} When nobody is there, or not in time.
+   * @throws {UnreachableError} When connecting fails or times out.
    */
   connect(address: string, credentials: TlsCredentials | undefined): Promise<Link>;
-  /** Gives up what is being connected. Links live on. */
+  /** Cancels pending connection attempts. Existing links stay open. */
   close(): void;
 }

@@ -1,5 +1,5 @@
 /**
- * Why a connection could not be made, in the same words on every runtime.
+ * Connection errors, normalized across runtimes.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { UnreachableError } from "../transport.ts";
 import { hintOf } from "./protocol.ts";
 import { reasonOf } from "./reason.ts";
 
-/** How long the other addresses of a name may take in all to refuse as well. */
+/** Total time allowed to confirm that a name's other addresses also refuse. */
 const CONFIRM_TIMEOUT_MS = 1_000;
 
-/** What Deno says; each system has its own number for ECONNREFUSED. */
+/** Deno's message for ECONNREFUSED, whose number depends on the operating system. */
 const REFUSED = /\(os error (111|61|10061)\)/;
 
 /** Finds the addresses of a host name. */
@@ -49,12 +49,12 @@ export function statusFailure(address: string, status: number): UnreachableError
   return new UnreachableError(address, message, { status });
 }
 
-/** Makes the error of an address that said nothing. */
+/** Creates the error for a peer that timed out. */
 export function silent(address: string, forMs: number): UnreachableError {
   return new UnreachableError(address, `${address} did not answer within ${forMs} ms`);
 }
 
-/** Whether the system at the other end refused the connection: nobody listens on the port. */
+/** Whether the remote host refused the connection. */
 function isRefused(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   if (hasSeveral(error)) return error.errors.every(isRefused);
@@ -62,12 +62,12 @@ function isRefused(error: unknown): boolean {
     isRefused(error.cause);
 }
 
-/** Node tells of every address that it tried. */
+/** Node reports every address that it tried. */
 function hasSeveral(error: unknown): error is AggregateError {
   return error instanceof AggregateError && error.errors.length > 0;
 }
 
-/** Deno and Bun tell of one address only. */
+/** Deno and Bun report only one address. */
 async function refusesEverywhere(address: string, lookup: Lookup | undefined): Promise<boolean> {
   const { connect, isIP } = await import("node:net");
   const at = address.lastIndexOf(":");

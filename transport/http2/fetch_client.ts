@@ -32,11 +32,14 @@ const BLOCKED_PORTS: ReadonlySet<number> = new Set(
     .concat([6665, 6666, 6667, 6668, 6669, 6679, 6697, 10080]),
 );
 
-/** What h2 says of REFUSED_STREAM, of a stream above the last that a GOAWAY without error names, and of one that was never sent. */
+/**
+ * h2's messages for REFUSED_STREAM, a stream beyond a graceful GOAWAY's last id, and an unsent
+ * stream.
+ */
 const REFUSED =
   /refused stream|connection error received: not a result of an error|operation was canceled/;
 
-/** What hyper says to requests that waited for a connection which another one was making. */
+/** hyper's message for requests that waited on another request's connection attempt. */
 const GIVEN_UP = "request was canceled";
 
 const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
@@ -124,9 +127,9 @@ class FetchLink implements Link {
   readonly #client: HttpClient;
   readonly #options: FetchLinkOptions;
   readonly #open = new Set<AbortController>();
-  /** The request that connects. Others wait for it, and hear nothing but that they were cancelled if it fails. */
+  /** The request that connects. If it fails, waiting requests see only a cancellation. */
   #first: { readonly stream: AbortController; readonly answer: Promise<Answer> } | undefined;
-  /** Why it could not connect. The link is destroyed for that, with requests that have not heard it yet. */
+  /** The connection error, kept for requests that are aborted when the link is destroyed. */
   #unconnected: Answer["unconnected"];
   #events: LinkEvents | undefined;
   #ended = false;
@@ -227,7 +230,7 @@ class FetchLink implements Link {
   close(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#client.close(); // Says GOAWAY; what is open goes on.
+    this.#client.close(); // Sends GOAWAY; open streams continue.
     this.#settle();
   }
 

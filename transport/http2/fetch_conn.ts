@@ -9,22 +9,22 @@ import { type Conn, ConnResetError } from "../transport.ts";
 const READ_AHEAD_BYTES = 64 * 1024;
 const WRITE_AHEAD_BYTES = 64 * 1024;
 
-/** Larger writes are handed over in pieces of this size, so that one which moves slowly can be told from one that stands still. */
-const PIECE_BYTES = 64 * 1024;
+/** Writes are split into chunks of this size to distinguish a slow reader from a stalled one. */
+const CHUNK_BYTES = 64 * 1024;
 
-/** How long a client's stream stays after both ends closed it: the peer reads no more, but its own end may still be on its way. */
+/** Delay before releasing a closed client stream, whose end may still be in flight. */
 const RELEASE_MS = 1_000;
 
 /** Options of {@link FetchConn}. */
 export interface FetchConnOptions {
   readonly remoteAddr: string;
-  /** How long, after {@link FetchConn.close}, the peer may take nothing and not end its direction. */
+  /** Time after {@link FetchConn.close} that the peer may neither read nor close. */
   readonly lingerMs: number;
   /** Called once, when the stream is gone, with whether it did not end cleanly. */
   readonly onGone: (reset: boolean) => void;
   /** Sent before anything else. */
   readonly preamble?: Uint8Array;
-  /** Sent, as the last thing, by {@link FetchConn.abort}: something that a reader takes for a torn body. */
+  /** Final bytes sent by {@link FetchConn.abort}, which readers see as a truncated body. */
   readonly torn: Uint8Array;
   /** Called whenever something arrives. */
   readonly onHeard?: () => void;
@@ -90,12 +90,12 @@ export class FetchConn implements Conn {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#closed) throw new ConnResetError("The own end closed the stream");
+    if (this.#closed) throw new ConnResetError("The local end closed the stream");
     if (this.#reset || this.#unheard) {
       throw new ConnResetError("The other end reset the stream");
     }
-    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-      this.#controller.enqueue(bytes.subarray(at, at + PIECE_BYTES));
+    for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+      this.#controller.enqueue(bytes.subarray(at, at + CHUNK_BYTES));
     }
     if ((this.#controller.desiredSize ?? 0) > 0) return;
     this.#room ??= Promise.withResolvers();
@@ -109,7 +109,7 @@ export class FetchConn implements Conn {
   close(): Promise<void> {
     if (this.#closed || this.#reset) return Promise.resolve();
     this.#closed = true;
-    this.#inbox.shut(new ConnResetError("The own end closed the stream"));
+    this.#inbox.shut(new ConnResetError("The local end closed the stream"));
     this.#taken?.();
     this.#failWriter();
     if (!this.#unheard) this.#controller.close();
@@ -122,7 +122,7 @@ export class FetchConn implements Conn {
     if (this.#gone || this.#reset) return;
     this.#closed = true;
     this.#reset = true;
-    const error = new ConnResetError("The own end reset the stream", { cause: reason });
+    const error = new ConnResetError("The local end reset the stream", { cause: reason });
     this.#inbox.shut(error);
     this.#failWriter();
     try {
@@ -143,7 +143,7 @@ export class FetchConn implements Conn {
     return this.close();
   }
 
-  /** Lets the peer take what waits, however long that is, unless it takes nothing any more. */
+  /** Waits for buffered data to drain, as long as the peer makes progress. */
   #awaitEnd(): void {
     const before = this.#controller.desiredSize; // changes with every piece taken, and last when all are
     this.#linger = setTimeout(() => {
@@ -200,7 +200,7 @@ export class FetchConn implements Conn {
     if (reset !== undefined) {
       const timer = setTimeout(() => {
         reset();
-        // A body that may go on, or that the peer does not take, would keep the socket open for good (Deno 2.9.6).
+        // A body that may go on, or that the peer does not take, would keep the socket open permanently (Deno 2.9.6).
         this.#controller.error(new ConnResetError("The stream is gone"));
       }, clean ? RELEASE_MS : 0);
       (timer as unknown as { unref?: () => void }).unref?.();

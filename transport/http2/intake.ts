@@ -11,9 +11,9 @@ export interface IntakeOptions {
   readonly maxPacketBytes: number;
   readonly maxBodyBytes: number;
   readonly counters: Counters;
-  /** What all bodies under way hold together; shared. */
+  /** The shared byte count of all bodies being received. */
   readonly receiving: { bytes: number };
-  /** Most of that. */
+  /** The limit on `receiving.bytes`. */
   readonly maxReceivingBytes: number;
   /** Takes one packet. */
   readonly packet: (bytes: Uint8Array) => void;
@@ -30,7 +30,7 @@ export class Intake {
     this.#reader = new FrameReader({ maxFrameBytes: options.maxPacketBytes });
   }
 
-  /** Takes the next bytes; a status: the body is refused, and the rest is of no interest. */
+  /** Consumes a chunk. Returns a status if the body is rejected. */
   push(chunk: Uint8Array): 400 | 503 | undefined {
     this.#bytes += chunk.length;
     const { receiving, maxReceivingBytes, maxBodyBytes } = this.#options;
@@ -54,7 +54,7 @@ export class Intake {
     return this.#reader.end() ? 200 : 400;
   }
 
-  /** Gives back its share of what may be under way. */
+  /** Subtracts this body from the shared byte count. */
   release(): void {
     this.#options.receiving.bytes -= this.#bytes;
     this.#bytes = 0;

@@ -94,7 +94,8 @@ class NodeLink implements Link {
   constructor(h2: ClientHttp2Session, address: string) {
     this.#h2 = h2;
     this.#address = address;
-    // From the beginning: what the first segment brought may be told before the connecting promise has run on.
+    // Listen immediately: the first segment's events may fire before the connect promise's
+    // continuation.
     h2.once("remoteSettings", () => {
       this.#heard = true;
       this.#events?.onHeard();
@@ -213,7 +214,7 @@ function answerOf(stream: ClientHttp2Stream, status: number, cause: unknown): An
     status,
     refused: status === 0 && (isSpent || stream.rstCode === REFUSED_STREAM),
     cancelled: status === 0 && stream.rstCode === CANCEL,
-    lost: isSpent, // Anything else the session tells by itself.
+    lost: isSpent, // The session reports other failures itself.
     ...(cause !== undefined && { cause }),
   };
 }

@@ -18,9 +18,9 @@ export interface NodeStreamConnOptions {
   readonly remoteAddr: string;
   /** Code to release the stream with when the peer does not end its direction after {@link NodeStreamConn.close}. */
   readonly lingerCode: number;
-  /** How long the peer may take for that once it has all that was written, and how long it may take nothing of it before. */
+  /** Time that the peer may stall while data is pending, or stay open after receiving it all. */
   readonly lingerMs: number;
-  /** Sent, as the last thing, by {@link NodeStreamConn.abort}: something that a reader takes for a torn body. */
+  /** Final bytes sent by {@link NodeStreamConn.abort}, which readers see as a truncated body. */
   readonly torn: Uint8Array;
   /**
    * Whether the peer is the server: that may stop a request with NO_ERROR once it has answered in full (RFC 9113 §8.1), as `Bun.serve` does,
@@ -86,7 +86,7 @@ export class NodeStreamConn implements Conn {
       options.onGone();
     };
     stream.on("close", gone);
-    // Headers and reset in one segment: "close" may have been told before anybody could listen.
+    // If headers and reset arrived in one segment, "close" may have already fired.
     if (stream.destroyed) setTimeout(gone, 0);
     else stream.resume();
   }
@@ -96,7 +96,7 @@ export class NodeStreamConn implements Conn {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#closing !== undefined) throw new ConnResetError("The own end closed the stream");
+    if (this.#closing !== undefined) throw new ConnResetError("The local end closed the stream");
     if (this.#gone || !this.#stream.writable) {
       throw new ConnResetError("The other end reset the stream");
     }
@@ -117,7 +117,7 @@ export class NodeStreamConn implements Conn {
 
   abort(_reason?: unknown): void {
     this.#closing ??= Promise.resolve();
-    this.#inbox.shut(new ConnResetError("The own end reset the stream"));
+    this.#inbox.shut(new ConnResetError("The local end reset the stream"));
     this.#failWriters();
     if (this.#gone) return;
     // node:http2 ends a stream before it resets it, so the reset alone could be taken for a clean end.
@@ -130,13 +130,13 @@ export class NodeStreamConn implements Conn {
   }
 
   #close(): Promise<void> {
-    this.#inbox.shut(new ConnResetError("The own end closed the stream"));
+    this.#inbox.shut(new ConnResetError("The local end closed the stream"));
     this.#failWriters();
     if (this.#gone) return Promise.resolve();
     const stream = this.#stream;
     return new Promise((resolve) => {
       stream.once("close", resolve);
-      stream.resume(); // What still comes is skipped.
+      stream.resume(); // Discard further input.
       if (stream.destroyed) return;
       const { lingerCode, lingerMs } = this.#options;
       const release = () => stream.close(lingerCode);
@@ -147,7 +147,7 @@ export class NodeStreamConn implements Conn {
       stream.end(() => {
         resolve();
         if (this.#gone) return;
-        // Whoever goes on sending to an end that is closed does not keep it open.
+        // A peer cannot keep a closed stream open by sending.
         this.#linger = setTimeout(release, lingerMs);
       });
     });

@@ -1,5 +1,5 @@
 /**
- * What can be set on the HTTP/2 transport.
+ * Options of the HTTP/2 transport.
  *
  * @module
  */
@@ -17,11 +17,12 @@ export interface TlsCredentials {
   readonly key?: string;
 }
 
-/** How to speak TLS to peers. */
+/** TLS options for outbound connections. */
 export interface ClientTlsOptions extends TlsCredentials {
   /**
-   * Asked at every use; others than before make new sessions, while the sessions with the old ones finish what they carry and close.
-   * Must be cheap; `certificateFiles()` gives such a function for files. When set, `ca`, `cert` and `key` beside it are not used.
+   * Returns the current credentials, overriding `ca`, `cert` and `key`. It is called on every use
+   * and must be cheap; see `certificateFiles()`. When credentials change, new sessions open and the
+   * old ones drain and close.
    */
   readonly certificates?: () => TlsCredentials;
   /** The name to expect in every peer's certificate. Default: the dialled host, so certificates need IP addresses among their names. */
@@ -40,21 +41,23 @@ export interface Http2Options {
   /** TLS towards peers. Default: cleartext HTTP/2 with prior knowledge, as ckit without TLS. */
   readonly tls?: ClientTlsOptions;
   /**
-   * How long opening a session may take, TLS included. On Deno, where the first request opens it, see `docs/modules/transport.md`.
+   * Timeout for opening a session, including TLS. For Deno, where the first request opens it, see
+   * `docs/modules/transport.md`.
    *
    * @default {2000}
    */
   readonly connectTimeoutMs?: number;
   /**
-   * How long one POST of packets may take once its session is open. Not retried.
+   * Timeout for one POST of packets on an open session. It is not retried.
    *
    * @default {5000}
    */
   readonly packetTimeoutMs?: number;
   /**
-   * How long a peer may take to say its first word (SETTINGS) once it is connected to, before the session is given up. The system takes
-   * connections for a process that is too busy to; a new one would only wait behind this one. On Deno, where `fetch` connects, it is
-   * {@link connectTimeoutMs} and {@link packetTimeoutMs} together. With TLS the handshake counts as connecting.
+   * Timeout for the peer's SETTINGS frame after connecting and any TLS handshake. It is long
+   * because the kernel accepts connections for a busy process, and reconnecting would only lengthen
+   * its backlog. On Deno, the sum of {@link connectTimeoutMs} and {@link packetTimeoutMs} applies
+   * instead.
    *
    * @default {30000}
    */
@@ -72,14 +75,14 @@ export interface Http2Options {
    */
   readonly maxQueuedBytes?: number;
   /**
-   * Most packets in one POST. Those that wait for the same address share a request, which saves some 250 bytes each; ckit's servers
-   * take any number. 1: one frame a POST, as ckit's client does.
+   * Maximum packets in one POST. Batching saves about 250 bytes per packet, and ckit's servers
+   * accept any number. 1 matches ckit's client.
    *
    * @default {32}
    */
   readonly maxBatchPackets?: number;
   /**
-   * Most bytes of packets in one POST; a single larger packet goes alone.
+   * Maximum packet bytes in one POST. A larger packet is sent alone.
    *
    * @default {65536}
    */
@@ -97,13 +100,13 @@ export interface Http2Options {
    */
   readonly maxBodyBytes?: number;
   /**
-   * Bytes of all request bodies of packets under way; above it peers get 503.
+   * Bytes of all request bodies of packets in progress; above it peers get 503.
    *
    * @default {268435456}
    */
   readonly maxReceivingBytes?: number;
   /**
-   * Longest frame accepted on a connection; what is written in one piece and is longer goes in several.
+   * Maximum frame size on a connection. Larger writes are split.
    *
    * @default {67108864}
    */
@@ -130,27 +133,27 @@ export interface Http2Options {
    */
   readonly idleTimeoutMs?: number;
   /**
-   * A session with an open connection that was silent for this long is asked for a sign of life (PING). After a POST that timed out
-   * it is asked at once; idle sessions are never asked, which costs no bytes.
+   * Time without incoming data after which a session with open connections sends a PING. A POST
+   * timeout triggers one immediately. Idle sessions are never pinged.
    *
    * @default {60000}
    */
   readonly pingAfterMs?: number;
   /**
-   * How long the answer to a PING may take before the session is given up.
+   * Timeout for a PING response, after which the session is destroyed.
    *
    * @default {5000}
    */
   readonly pingTimeoutMs?: number;
   /**
-   * After a failed attempt to connect, packets to that address are lost unheard for this long; it doubles with every further failure up
-   * to {@link maxBackoffMs}. Dialling always tries.
+   * Initial backoff after a failed connection attempt, during which packets to that address are
+   * dropped. It doubles with each failure up to {@link maxBackoffMs}. Dialling ignores it.
    *
    * @default {100}
    */
   readonly minBackoffMs?: number;
   /**
-   * Longest such pause.
+   * Maximum backoff.
    *
    * @default {1000}
    */
@@ -196,7 +199,7 @@ const DEFAULTS = {
  * Fills in the defaults.
  *
  * @throws {RangeError} When a number is not positive, or a count no integer.
- * @throws {TypeError} When there is no option of a name that is given, or keys and certificates are none.
+ * @throws {TypeError} When an option is unknown, or a key or certificate is invalid.
  */
 export function resolveHttp2Options(options: Http2Options): ResolvedHttp2Options {
   assertKnown("create a transport", options, [

@@ -1,5 +1,6 @@
 /**
- * Sends queued packets: one POST at a time per address, so that order holds and a peer that hangs delays nobody else.
+ * Sends queued packets with one POST at a time per address, which preserves order and isolates
+ * stalled peers.
  *
  * @module
  */
@@ -31,7 +32,7 @@ export class PacketSender {
   readonly #counters: Counters;
   readonly #options: ResolvedHttp2Options;
   readonly #queue: PacketQueue;
-  /** Addresses with a loop under way. */
+  /** Addresses with a loop in progress. */
   readonly #sending = new Set<string>();
   #closed = false;
 

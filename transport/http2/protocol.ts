@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Under which both routes lie. */
+/** The prefix of all transport routes. */
 export const BASE_PATH = "/api/v1/ckit/transport/";
 
 /** Takes packets. */
@@ -20,10 +20,11 @@ export const PING_PATH = "/api/v1/ckit/transport/ping";
 export const CONTENT_TYPE = "application/x.ckit";
 
 /**
- * Asks for {@link EMPTY_FRAME} as an answer to all that arrives on a connection; ours alone, ckit does not know it.
+ * Requests an {@link EMPTY_FRAME} in response to all data on a connection. An extension that ckit
+ * ignores.
  *
- * Deno's `fetch` leaves Nagle's algorithm on (RFC 896): a small write waits until the kernel at the other end acknowledges the one before. With
- * nothing to send of its own it does so up to 40 ms late (RFC 1122 §4.2.3.2); with an answer, at once.
+ * Deno's `fetch` leaves Nagle's algorithm on (RFC 896), so a small write waits for the previous
+ * one's ACK. A peer with nothing to send delays that ACK by up to 40 ms (RFC 1122 §4.2.3.2).
  */
 export const ANSWER_HEADER = "x-ck-answer";
 
@@ -40,12 +41,12 @@ export const CANCEL = 0x8;
 export const REFUSED_STREAM = 0x7;
 
 /**
- * How long the other end of a connection that we closed may take nothing of what was written, and, once it has all, go without ending its own
- * direction. One number for both ends and every runtime; `Conn.close` promises it.
+ * Time after a local close that the peer may stall, or stay open after receiving all data.
+ * `Conn.close` documents it for every runtime.
  */
 export const LINGER_MS = 30_000;
 
-/** What an answer other than 200 most often means, to end a message with. */
+/** Returns the likely cause of an unexpected response, as an error message suffix. */
 export function hintOf(status: number): string {
   switch (status) {
     case 200:

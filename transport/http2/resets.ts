@@ -7,13 +7,13 @@
  * @module
  */
 
-/** How many may be reset at once; a little less than the 1,000 of nghttp2. */
+/** The burst limit, slightly below nghttp2's 1,000. */
 const MAX_AT_ONCE = 800;
 
-/** How many more may be with every second; nghttp2 allows 33. */
+/** The sustained rate; nghttp2 allows 33. */
 const PER_SECOND = 30;
 
-/** A bucket that fills with resets and drains with time. */
+/** A leaky bucket of stream resets. */
 export class Resets {
   #level = 0;
   #at = 0;

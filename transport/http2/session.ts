@@ -15,13 +15,13 @@ const GRACE_MS = 1_000;
 export interface SessionOptions {
   /** Certificates it was opened with. */
   readonly credentials: TlsCredentials | undefined;
-  /** How long a PING may stay unanswered. */
+  /** Timeout for a PING response. */
   readonly pingTimeoutMs: number;
-  /** How long a peer may take to say its first word: since it was connected to, or since the first request of a link that connects with it. */
-  readonly firstWordTimeoutMs: number;
+  /** Timeout for the peer's first frame, from connecting or from a lazy link's first request. */
+  readonly firstFrameTimeoutMs: number;
   /** Called once, when it is gone. */
   readonly onGone: () => void;
-  /** Called once, before that, when the peer hung up without ever having said anything. */
+  /** Called once, before `onGone`, if the session failed before the peer sent anything. */
   readonly onFailed: () => void;
   /** Called once, when it takes no more requests but may still finish some. */
   readonly onRetired: () => void;
@@ -33,11 +33,11 @@ export class Session {
   lastUsedAt: number = performance.now();
   /** `performance.now()` when the peer was last heard. */
   lastHeardAt: number = performance.now();
-  /** Whether the peer ever said anything; a socket that opens and closes again proves nothing. */
+  /** Whether the peer has sent anything. An accepted socket alone does not prove liveness. */
   heard = false;
   /** Open connections, without POSTs of packets. */
   connections = 0;
-  /** How long it was waited for a word of the peer's, if that is why the session ended. */
+  /** The timeout that ended the session, if any. */
   silentForMs: number | undefined;
   readonly #link: Link;
   readonly #options: SessionOptions;
@@ -69,7 +69,7 @@ export class Session {
         this.#options.onGone();
       },
     });
-    if (!this.#link.lazy) this.#awaitFirstWord();
+    if (!this.#link.lazy) this.#awaitFirstFrame();
   }
 
   /** Certificates it was opened with. */
@@ -122,9 +122,9 @@ export class Session {
     return called;
   }
 
-  /** Asks for a sign of life; without one in time the session is destroyed. */
+  /** Sends a PING and destroys the session if it times out. */
   ping(): void {
-    // Before its first word there is nobody to ask, and another limit.
+    // A separate timeout applies until the peer's first frame.
     if (this.#pinging || this.#link.ended || !this.heard) return;
     this.#pinging = true;
     const timer = this.#later(this.#options.pingTimeoutMs, () => {
@@ -166,14 +166,14 @@ export class Session {
     }
     this.#active++;
     this.lastUsedAt = performance.now();
-    if (this.#link.lazy) this.#awaitFirstWord();
+    if (this.#link.lazy) this.#awaitFirstFrame();
     return opened;
   }
 
-  #awaitFirstWord(): void {
+  #awaitFirstFrame(): void {
     if (this.heard || this.#gone) return;
-    this.#opening ??= this.#later(this.#options.firstWordTimeoutMs, () => {
-      this.silentForMs = this.#options.firstWordTimeoutMs;
+    this.#opening ??= this.#later(this.#options.firstFrameTimeoutMs, () => {
+      this.silentForMs = this.#options.firstFrameTimeoutMs;
       this.#fail();
     });
   }

@@ -13,9 +13,9 @@ import { Session } from "./session.ts";
 
 /** Options of {@link SessionPool.acquire}. */
 export interface AcquireOptions {
-  /** Ends the waiting; an attempt under way goes on for the others that wait for it. */
+  /** Cancels this wait. The connection attempt continues for other callers. */
   readonly signal?: AbortSignal;
-  /** Whether to fail at once during the pause after a failure. */
+  /** Whether to fail immediately during backoff. */
   readonly heedBackoff?: boolean;
 }
 
@@ -118,7 +118,7 @@ export class SessionPool {
     const session: Session = new Session(link, {
       credentials,
       pingTimeoutMs: this.#options.pingTimeoutMs,
-      firstWordTimeoutMs: link.lazy
+      firstFrameTimeoutMs: link.lazy
         ? this.#options.connectTimeoutMs + this.#options.packetTimeoutMs
         : this.#options.settingsTimeoutMs,
       onRetired: () => {

@@ -17,7 +17,7 @@ export interface TunnelTarget {
 export interface Tunnel {
   /** Of the proxy. */
   readonly url: string;
-  /** What it asks for, so that no other program gets through. */
+  /** Credentials that keep other programs from using the proxy. */
   readonly basicAuth: { readonly username: string; readonly password: string };
   /** Why the last connection could not be made, if it could not. */
   readonly failure: Error | undefined;

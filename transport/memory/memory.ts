@@ -56,7 +56,7 @@ export interface MemoryNetwork {
    * @throws {Error} When the address is taken.
    */
   transport(address: string, options?: MemoryTransportOptions): Transport;
-  /** Lets an address hang: packets to it wait, dialling it gets no answer. */
+  /** Stalls an address: packets and dials to it wait until it is released. */
   hold(address: string): void;
   /** Ends {@link hold}: what waited is delivered. */
   release(address: string): void;
@@ -107,7 +107,7 @@ export function memoryNetwork(): MemoryNetwork {
 class Net {
   readonly transports = new Map<string, MemoryTransport>();
   readonly held = new Set<string>();
-  /** What to try again after a release. */
+  /** Operations to retry after a release. */
   readonly waiting: (() => void)[] = [];
 }
 

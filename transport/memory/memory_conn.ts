@@ -16,7 +16,7 @@ export interface MemConnOptions {
    */
   readonly maxBufferBytes?: number;
   /**
-   * What each end says of the other.
+   * The addresses of the two ends. Each is the other's `remoteAddr`.
    *
    * @default {["mem:0", "mem:1"]}
    */
@@ -70,7 +70,7 @@ export function memConnPair(options: MemConnOptions = {}): readonly [MemConn, Me
 class MemoryConn implements MemConn {
   readonly remoteAddr: string;
   readonly #maxBufferBytes: number;
-  /** What the other end wrote. */
+  /** Data written by the other end. */
   readonly #inbox: Inbox;
   #other!: MemoryConn;
   #closed = false;
@@ -94,7 +94,7 @@ class MemoryConn implements MemConn {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#closed) throw new ConnResetError("The own end closed the stream");
+    if (this.#closed) throw new ConnResetError("The local end closed the stream");
     if (this.#other.#closed) throw new ConnResetError("The other end closed the stream");
     if (this.#late) throw tooLate();
     this.#other.#inbox.push(Uint8Array.from(bytes));
@@ -126,7 +126,7 @@ class MemoryConn implements MemConn {
   close(): Promise<void> {
     if (this.#closed) return Promise.resolve();
     this.#closed = true;
-    this.#inbox.shut(new ConnResetError("The own end closed the stream"));
+    this.#inbox.shut(new ConnResetError("The local end closed the stream"));
     this.#other.#inbox.end();
     this.#failWriters();
     this.#other.#failWriters();
@@ -137,7 +137,7 @@ class MemoryConn implements MemConn {
     if (this.#aborted) return;
     this.#aborted = true;
     this.#closed = true;
-    this.#inbox.shut(new ConnResetError("The own end reset the stream"));
+    this.#inbox.shut(new ConnResetError("The local end reset the stream"));
     if (!this.#other.#closed) {
       this.#other.#inbox.shut(new ConnResetError("The other end reset the stream"));
     }

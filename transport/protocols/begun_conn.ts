@@ -5,14 +5,14 @@
  */
 import type { Conn } from "../transport.ts";
 
-/** Hands out what was read first, then the rest. */
+/** Replays the bytes already read, then continues with the stream. */
 export class BegunConn implements Conn {
   readonly remoteAddr: string;
   readonly #conn: Conn;
   readonly #onDone: () => void;
   #first: Uint8Array | undefined;
 
-  /** `onDone` is called when the own end has closed or reset it, perhaps more than once. */
+  /** `onDone` is called when the local end has closed or reset it, perhaps more than once. */
   constructor(conn: Conn, first: Uint8Array | undefined, onDone: () => void) {
     this.#conn = conn;
     this.#first = first?.length === 0 ? undefined : first;

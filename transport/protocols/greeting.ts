@@ -1,9 +1,9 @@
 /**
- * How a stream, or a packet, says which protocol it speaks.
+ * Protocol negotiation for streams and packets.
  *
- * It begins with `cf`, the length of the name, and the name. Whoever accepts a stream answers with one byte: {@link SERVED}, and all that follows
- * is the protocol's; or {@link NOT_SERVED}, and the end. A packet has no answer. No stream or packet of memberlist, of Scuttlebutt or of Raft
- * begins with `cf`.
+ * Each begins with `cf`, the name's length and the name. A stream's acceptor responds with one
+ * byte: {@link SERVED}, followed by protocol data, or {@link NOT_SERVED}, and closes. Packets get
+ * no response. No memberlist, Scuttlebutt or Raft traffic begins with `cf`.
  *
  * @module
  */
@@ -13,16 +13,16 @@ import { type Conn, UnreachableError } from "../transport.ts";
 const NAMED = 0xcf;
 const HEADER_BYTES = 2;
 
-/** How long a peer may take to say which protocol its stream speaks, and whether it serves the one that is asked for. */
+/** Timeout for each side of the negotiation. */
 const GREETING_TIMEOUT_MS = 5_000;
 
-/** The answer where somebody speaks the protocol. */
+/** The response when the protocol has a handler. */
 export const SERVED: Uint8Array = Uint8Array.of(0);
 
-/** The answer where nobody speaks it now. */
+/** The response when it has none. */
 export const NOT_SERVED: Uint8Array = Uint8Array.of(1);
 
-/** Somebody answers at the address, who does not speak the protocol now: it was not begun yet, or has ended. */
+/** The peer is reachable, but the protocol has not started or has stopped there. */
 export class NotServedError extends UnreachableError {
   /** The protocol that was asked for. */
   readonly protocol: string;
@@ -38,7 +38,7 @@ export function isNotServed(error: unknown): boolean {
   return error instanceof Error && "protocol" in error;
 }
 
-/** What arrived: its protocol, `undefined` if it names none, and the protocol's own bytes. */
+/** The protocol name, if any, and the payload that follows it. */
 export interface Begun<Bytes> {
   readonly protocol: string | undefined;
   readonly bytes: Bytes;
@@ -84,9 +84,9 @@ export async function greeted(conn: Conn, names: boolean): Promise<Begun<Uint8Ar
 /**
  * Names the protocol on a stream that was just opened, and waits for the answer.
  *
- * @returns What came behind the answer.
- * @throws {NotServedError} When nobody speaks it there now.
- * @throws {UnreachableError} When no answer comes.
+ * @returns The bytes that followed the response.
+ * @throws {NotServedError} When the peer is not serving the protocol.
+ * @throws {UnreachableError} When the peer does not respond.
  */
 export async function greet(conn: Conn, to: string, protocol: string): Promise<Uint8Array> {
   let answer: Uint8Array | undefined;

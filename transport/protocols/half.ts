@@ -1,5 +1,5 @@
 /**
- * What one protocol has of a shared transport.
+ * One protocol's view of a shared transport.
  *
  * @module
  */
@@ -15,11 +15,11 @@ import type {
 import { BegunConn } from "./begun_conn.ts";
 import { greet, named } from "./greeting.ts";
 
-/** Who serves a protocol, and what is open for it. */
+/** A protocol's handlers and open connections. */
 export class Service {
-  /** Of whoever serves; `undefined` before and after. */
+  /** Set only while the protocol is served. */
   handlers: TransportHandlers | undefined;
-  /** Connections that the own end opened. */
+  /** Connections that the local end opened. */
   readonly dialled: Dialled = new Dialled();
   readonly #accepted = new Set<Conn>();
   readonly #onClosed: () => Promise<void>;
@@ -46,7 +46,7 @@ export class Service {
     }
   }
 
-  /** Resets what is open, and takes nothing any more. */
+  /** Resets open connections and refuses new ones. */
   close(): Promise<void> {
     if (this.#closed !== undefined) return this.#closed;
     this.handlers = undefined;
@@ -60,7 +60,7 @@ export class Service {
 /** Options of {@link Half}. */
 export interface HalfOptions {
   readonly service: Service;
-  /** What streams and packets are named by; `undefined`: they are not. */
+  /** The name that prefixes streams and packets, if any. */
   readonly name: string | undefined;
   readonly sendsPackets: boolean;
   /** Called before handlers are taken. */

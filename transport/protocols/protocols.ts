@@ -9,7 +9,7 @@ import { Half, Service } from "./half.ts";
 
 export { NotServedError } from "./greeting.ts";
 
-/** Protocols that are older than names. Their streams begin with bytes of their own. */
+/** Protocols that predate name prefixes and are identified by their first byte. */
 export type Unnamed = "gossip" | "raft";
 
 /** The first byte of every stream of a Raft group. No stream of memberlist or of Scuttlebutt begins with it. */
@@ -56,7 +56,8 @@ export class Protocols implements AsyncDisposable {
   }
 
   /**
-   * The transport of a protocol. Dialling fails with a `NotServedError` where somebody answers who does not serve the protocol now.
+   * Returns a protocol's transport. Dialling a peer that is not serving the protocol fails with a
+   * `NotServedError`.
    *
    * @param name 1 to 63 lower-case letters, digits and hyphens.
    * @throws {Error} When the name is none, the protocol has a transport that is not closed, or all are closed.
@@ -106,7 +107,7 @@ export class Protocols implements AsyncDisposable {
     });
   }
 
-  /** What arrives before the first protocol is served is refused by the transport itself. */
+  /** The transport refuses traffic until the first protocol is served. */
   #serve(): void {
     if (this.#served) return;
     this.#transport.serve({
@@ -121,7 +122,7 @@ export class Protocols implements AsyncDisposable {
     this.#served = true;
   }
 
-  /** What the handler throws is the transport's to catch, as for a transport that is not shared. */
+  /** The underlying transport catches errors, as when it is not shared. */
   async #accept(conn: Conn): Promise<void> {
     const { protocol, bytes } = await greeted(conn, this.#names);
     const service = this.#services.get(

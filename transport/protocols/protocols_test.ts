@@ -51,7 +51,7 @@ transportConformance("a protocol of many", {
   deviations: {
     "stats count packets and their bytes": "the name counts",
     "send() to nobody fails unheard": "the name counts",
-    "close() refuses everything (C-13)": alone,
+    "close() refuses everything": alone,
     "close() drops what waits and ends what is dialled": alone,
   },
 });

@@ -59,8 +59,8 @@ interface BunServe {
  * ```
  *
  * @throws {Error} When the address cannot be listened on; `cause` is the runtime's own error.
- * @throws {TypeError} When there is no option of a name that is given, `fetch` is no function, keys or certificates are none, or there are
- * none to show.
+ * @throws {TypeError} When an option is unknown, `fetch` is not a function, or a key or certificate
+ * is missing or invalid.
  * @throws {RangeError} When a limit is out of range.
  */
 export function listen(options: ListenOptions): Promise<Listener> {

@@ -2,9 +2,9 @@ import type { KeepAlive } from "../../kit/keep_alive.ts";
 import type { DirectHandler } from "../direct/sniff.ts";
 import type { TlsCredentials } from "../http2/options.ts";
 
-/** How a server speaks TLS. */
+/** TLS options for a server. */
 export interface ServerTlsOptions extends TlsCredentials {
-  /** Asked at every new connection; others than before are used from then on. When set, `ca`, `cert` and `key` beside it are not used. */
+  /** Returns the current credentials for each new connection, overriding `ca`, `cert` and `key`. */
   readonly certificates?: () => TlsCredentials;
   /**
    * Whether clients must show a certificate that {@link TlsCredentials.ca} vouches for (mutual TLS).
@@ -13,8 +13,9 @@ export interface ServerTlsOptions extends TlsCredentials {
    */
   readonly requestClientCert?: boolean;
   /**
-   * Told of every handshake that failed: a client without a certificate, or with another authority's, or none that speaks TLS. And of
-   * renewed {@link certificates} that cannot be used: the former stay. The server goes on; count them, or log them.
+   * Called for each failed handshake (a missing or untrusted certificate, or a client without TLS),
+   * and when renewed {@link certificates} are invalid. The server continues with its previous
+   * certificates.
    */
   readonly onHandshakeFailed?: (error: Error) => void;
 }
@@ -22,8 +23,8 @@ export interface ServerTlsOptions extends TlsCredentials {
 /** Options of {@link listen}. */
 export interface ListenOptions {
   /**
-   * Answers requests. `env` is the second argument of the runtime's server; pass it on to Hono. What this throws is logged, and the client
-   * gets an empty 500 (504 for a `TimeoutError`).
+   * Handles requests. `env` is the second argument of the runtime's server; pass it on to Hono.
+   * Errors are logged, and the client gets an empty 500 (504 for a `TimeoutError`).
    */
   readonly fetch: (request: Request, env?: unknown) => Response | Promise<Response>;
   /**

@@ -42,8 +42,8 @@ import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_so
 const SESSION_MEMORY_MB = 256;
 
 /**
- * Bun has begun the handshake when it tells of a connection, so what is renewed then serves the next one only (1.4.5). Looking now and
- * then besides bounds how long a former certificate can still be shown.
+ * Bun 1.4.5 starts the handshake before it emits "connection", so a renewal then affects only the
+ * next one. Polling bounds the use of an old certificate.
  */
 const BUN_RENEWAL_MS = 1_000;
 

@@ -6,12 +6,12 @@ import { refusalOf } from "../tls/certificate_fault.ts";
 import type { TlsCredentials } from "../http2/options.ts";
 
 /**
- * After how long a silence the system asks whether a client is still there. Nothing else would tell of one whose machine or network is gone.
- * Less than the four minutes after which the first firewalls forget a silent connection, and drop its end.
+ * Idle time before TCP keep-alive probes, which detect clients whose host or network failed. Below
+ * the four minutes after which some firewalls drop idle connections.
  */
 const KEEP_ALIVE_MS = 180_000;
 
-/** Keeps a client's socket among those that its server has to end, for as long as there is a client. */
+/** Tracks an open client socket so that the server can close it. */
 export function hold(socket: Socket, sockets: Set<Socket>): void {
   socket.setKeepAlive(true, KEEP_ALIVE_MS);
   sockets.add(socket);
@@ -34,7 +34,7 @@ export async function bind(
   member?.keepAlive.add(server);
 }
 
-/** What of them is there, for `node:tls`. */
+/** Returns the defined credentials, for `node:tls`. */
 export function credentialsOf({ ca, cert, key }: TlsCredentials): Partial<TlsCredentials> {
   return {
     ...(ca !== undefined && { ca }),
@@ -44,14 +44,14 @@ export function credentialsOf({ ca, cert, key }: TlsCredentials): Partial<TlsCre
 }
 
 /**
- * How to ask clients for certificates. A server that is left to refuse them itself has nothing to say but that the socket was closed; so each
- * must be asked about with {@link isAdmitted}, before it gets a word in.
+ * Options for requesting client certificates. The runtime's own rejection gives no reason, so it is
+ * disabled: check every client with {@link isAdmitted} before reading from it.
  */
 export function clientsAsked(tls: ServerTlsOptions): Record<string, boolean> {
   return tls.requestClientCert ? { requestCert: true, rejectUnauthorized: false } : {};
 }
 
-/** Whether a client may go on. One that may not is hung up on, and told of. */
+/** Whether a client is authorized. Otherwise closes the socket and reports the failure. */
 export function isAdmitted(socket: TLSSocket, tls: ServerTlsOptions): boolean {
   if (!tls.requestClientCert) return true;
   const refusal = refusalOf(socket);

@@ -96,7 +96,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
     });
 
     criterion(
-      "send() drops the oldest of 1001 packets to a peer that hangs, and others go on (C-18)",
+      "send() drops the oldest of 1001 packets to a peer that hangs, and others go on",
       async ({ a, b, addrB, hanging }) => {
         const arrivals = new Arrivals(b);
         for (let i = 0; i < 1_001; i++) a.send(hanging, Uint8Array.of(i));
@@ -137,7 +137,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
       await b.close();
     });
 
-    criterion("close() refuses everything (C-13)", async ({ a, b, addrB }) => {
+    criterion("close() refuses everything", async ({ a, b, addrB }) => {
       new Arrivals(b);
       const dialled = await a.dial(addrB);
       await b.close();

@@ -44,7 +44,7 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(await readExactly(dialled, 1), Uint8Array.of(1));
   });
 
-  criterion("write() carries single bytes (C-16)", async (fixture) => {
+  criterion("write() carries single bytes", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const bytes = pattern(300);
     const writing = (async () => {

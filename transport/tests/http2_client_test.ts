@@ -63,7 +63,7 @@ const accepted: Parameters<typeof rawServer>[0] = (stream) =>
   stream.respond({ ":status": 200 }, { endStream: true });
 
 describe("http2 client", needs("net", "read", "run"), () => {
-  it("C-19 a peer that answers 500 loses the packet, nothing else", () =>
+  it("a peer that answers 500 loses the packet, nothing else", () =>
     using({}, async (transport, open) => {
       const server = await open.server((stream) =>
         stream.respond({ ":status": 500 }, { endStream: true })
@@ -117,7 +117,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
     }
   });
 
-  it("C-19 a peer that never answers loses the packet after the timeout", () =>
+  it("a peer that never answers loses the packet after the timeout", () =>
     using({ packetTimeoutMs: 50 }, async (transport, open) => {
       const server = await open.server(() => {});
       transport.send(server.addr, packet);

@@ -71,27 +71,27 @@ const servers: Record<string, Listen> = {
 
 for (const [name, listenOn] of Object.entries(servers)) {
   describe(`http2 endpoints on ${name}`, needs("net"), () => {
-    it("C-03 a CD frame may be short", () =>
+    it("a CD frame may be short", () =>
       serving(listenOn, async ({ client, packets }) => {
         const { status } = await client.ask(MESSAGE, [[0xcd, 0, 0, 0, 1, 0xff]]);
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(0xff)]);
       }));
 
-    it("C-04 an empty body is 200 and no packet", () =>
+    it("an empty body is 200 and no packet", () =>
       serving(listenOn, async ({ client, packets }) => {
         const { status, body } = await client.ask(MESSAGE);
         assertEquals([status, body.length, packets.length], [200, 0, 0]);
       }));
 
-    it("C-05 two frames are two packets in order", () =>
+    it("two frames are two packets in order", () =>
       serving(listenOn, async ({ client, packets }) => {
         const { status } = await client.ask(MESSAGE, [[...FRAME, 0xcc, 0, 1, 9]]);
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(7, 8), Uint8Array.of(9)]);
       }));
 
-    it("C-06 a good frame before a bad one counts, the answer is 400", () =>
+    it("a good frame before a bad one counts, the answer is 400", () =>
       serving(listenOn, async ({ client, packets, transport }) => {
         const { status } = await client.ask(MESSAGE, [[...FRAME, 0xaa, 0, 0]]);
         assertEquals(status, 400);
@@ -99,7 +99,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(transport.stats.requestsRefused, 1);
       }));
 
-    it("C-07 torn frames are 400", () =>
+    it("torn frames are 400", () =>
       serving(listenOn, async ({ client, packets }) => {
         for (const body of [[0xcc], [0xcc, 0], [0xcc, 0, 5, 1, 2]]) {
           assertEquals((await client.ask(MESSAGE, [body])).status, 400);
@@ -107,13 +107,13 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(packets, []);
       }));
 
-    it("C-08 a header without payload is dropped", () =>
+    it("a header without payload is dropped", () =>
       serving(listenOn, async ({ client, packets }) => {
         assertEquals((await client.ask(MESSAGE, [[0xcc, 0, 5]])).status, 200);
         assertEquals(packets, []);
       }));
 
-    it("C-09 another content type is 400, on both endpoints", () =>
+    it("another content type is 400, on both endpoints", () =>
       serving(listenOn, async ({ client, packets, conns, transport }) => {
         const types = ["Application/x.ckit", "application/x.ckit; charset=utf-8", "text/plain"];
         for (const path of [MESSAGE, STREAM]) {
@@ -128,7 +128,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
       }));
 
     if (listenOn !== adaptor) {
-      it("C-10 HTTP/1.1 is 505 on the endpoints, and works on the user's own routes", () =>
+      it("HTTP/1.1 is 505 on the endpoints, and works on the user's own routes", () =>
         serving(listenOn, async ({ listener, packets }) => {
           const { addr } = listener;
           for (const path of [MESSAGE, STREAM]) {
@@ -155,7 +155,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals([status, new TextDecoder().decode(body)], [200, "hi"]);
       }));
 
-    it("C-11 any method will do", () =>
+    it("any method will do", () =>
       serving(listenOn, async ({ client }) => {
         for (const method of ["GET", "PUT"]) {
           const stream = client.session.request({
@@ -167,12 +167,12 @@ for (const [name, listenOn] of Object.entries(servers)) {
         }
       }));
 
-    it("C-12 other paths below the base are 404", () =>
+    it("other paths below the base are 404", () =>
       serving(listenOn, async ({ client }) => {
         assertEquals((await client.ask("/api/v1/ckit/transport/foo", [])).status, 404);
       }));
 
-    it("C-13 everything is 503 before serve() and after close()", async () => {
+    it("everything is 503 before serve() and after close()", async () => {
       await serving(listenOn, async ({ client, transport }) => {
         await transport.close();
         for (const path of [MESSAGE, STREAM]) {
@@ -182,7 +182,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
       });
     });
 
-    it("C-14 the status of a stream arrives before any byte of the request", () =>
+    it("the status of a stream arrives before any byte of the request", () =>
       serving(listenOn, async ({ client, conns }) => {
         const stream = client.open(STREAM);
         const status = Promise.withResolvers<number>();
@@ -204,7 +204,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assert(body.length === 0 || (body.length === 3 && body[1] === 0 && body[2] === 0));
       }));
 
-    it("C-15 DATA frames of one byte mean nothing", () =>
+    it("DATA frames of one byte mean nothing", () =>
       serving(listenOn, async ({ client, packets }) => {
         const bytes = [...FRAME, 0xcd, 0, 0, 0, 3, 1, 2, 3];
         const { status } = await client.ask(MESSAGE, bytes.map((byte) => [byte]));
@@ -212,7 +212,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(packets, [Uint8Array.of(7, 8), Uint8Array.of(1, 2, 3)]);
       }));
 
-    it("C-17 a frame above the cap is 400, and ends a stream", () =>
+    it("a frame above the cap is 400, and ends a stream", () =>
       serving(listenOn, async ({ client, packets, conns }) => {
         const huge = [0xcd, 0xff, 0xff, 0xff, 0xff, 1, 2, 3];
         assertEquals((await client.ask(MESSAGE, [huge])).status, 400);

@@ -1,6 +1,6 @@
 /**
- * What keeps a certificate from being used, as far as it tells itself. The error of a handshake says no more than that the other end hung up, or
- * not which certificate it means.
+ * Diagnoses unusable certificates. Handshake errors often report only a disconnect, or do not
+ * identify the certificate.
  *
  * @module
  */
@@ -24,7 +24,7 @@ const MAX_NAME_LENGTH = 200;
 export interface Judged {
   /** In quotes, on one line. */
   readonly name: string;
-  /** A verb and what follows; `undefined`: none that it tells itself. */
+  /** The problem as a verb phrase, or `undefined` if none was found. */
   readonly fault: string | undefined;
 }
 
@@ -64,14 +64,14 @@ export function refusalOf(socket: TLSSocket): Error | undefined {
   });
 }
 
-/** What a server most likely has against a client that it hung up on after the handshake: no alert says it. */
+/** The likely reason why a server disconnected after the handshake without an alert. */
 export function suspicionOf(own: string | undefined): string {
   if (own === undefined) return "that wants a certificate, as none is given in 'tls'";
   const { name, fault } = judged(own, "client");
   return `that refuses the certificate ${name}${fault === undefined ? "" : `, which ${fault}`}`;
 }
 
-/** Adds to the error of a handshake what is wrong with the own certificate: clients that refuse it say little, or just hang up. */
+/** Adds to the error of a handshake what is wrong with the local certificate: clients that refuse it say little, or just hang up. */
 export function withOwnFault(error: Error, own: string | undefined): Error {
   const { name, fault } = own === undefined ? judgedNone : judged(own, "server");
   if (fault === undefined) return error;
@@ -82,7 +82,7 @@ export function withOwnFault(error: Error, own: string | undefined): Error {
 
 const judgedNone: Judged = { name: "", fault: undefined };
 
-/** What strangers send may be more than can be read. */
+/** An untrusted client's certificate may not parse. */
 function judgedOrNot(raw: Uint8Array): Judged {
   try {
     return judged(raw, "client");

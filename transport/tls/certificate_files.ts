@@ -1,5 +1,5 @@
 /**
- * Certificates in files that somebody else renews.
+ * Certificates loaded from files that are renewed externally.
  *
  * @module
  */
@@ -13,15 +13,15 @@ import type { TlsCredentials } from "../http2/options.ts";
 export interface CertificateFilesOptions {
   /** File with the authorities that peers are checked against, PEM. @default {undefined} those of the runtime */
   readonly ca?: string | URL;
-  /** File with the own certificate chain, PEM; only together with {@link key}. @default {undefined} none is shown to peers */
+  /** File with the local certificate chain, PEM; only together with {@link key}. @default {undefined} none is shown to peers */
   readonly cert?: string | URL;
   /** File with the private key of {@link cert}, PEM. @default {undefined} */
   readonly key?: string | URL;
-  /** How long what was read is taken for current before the files are looked at again, 0 to 86,400,000 ms. @default {1000} */
+  /** Minimum interval between checks for changed files, 0 to 86,400,000 ms. @default {1000} */
   readonly checkIntervalMs?: number;
   /**
-   * Told once of each set of files that cannot be used: one is missing or may not be read, is no PEM, or the key is not the certificate's.
-   * The former certificates stay in use, and the files are tried again at every look. @default {() => {}}
+   * Called once for each unusable set of files: missing, unreadable, not PEM, or a mismatched key. The
+   * previous certificates stay in use, and every check retries. @default {() => {}}
    */
   readonly onFailure?: (error: Error) => void;
   /** Monotonic time in milliseconds. @default {() => performance.now()} */
@@ -32,10 +32,11 @@ const known = ["ca", "cert", "key", "checkIntervalMs", "onFailure", "now"];
 const contents = ["ca", "cert", "key"] as const;
 
 /**
- * Certificates from files, re-read when these change: for `certificates` of {@link ClientTlsOptions} and `listen()`. At most once in
- * `checkIntervalMs`, when the certificates are asked for, the files' times, sizes and inodes are looked at (tens of microseconds); no
- * watcher and no timer, so there is nothing to close, and a renewal by renaming or by swapping a symbolic link (Kubernetes) is seen.
- * Files that do not fit together, as in the middle of a renewal, are not used.
+ * Loads certificates from files and reloads them on change, for `certificates` of
+ * {@link ClientTlsOptions} and `listen()`. On use, at most once per `checkIntervalMs`, it compares
+ * the files' times, sizes and inodes (tens of microseconds). It has no watcher or timer to close,
+ * and detects renames and symbolic link swaps (Kubernetes). Mismatched files, as during a renewal,
+ * are ignored.
  *
  * @example Usage
  * ```ts
@@ -49,7 +50,7 @@ const contents = ["ca", "cert", "key"] as const;
  * await using transport = http2({ tls: { certificates } }); // and listen({ tls: { certificates }, … })
  * ```
  *
- * @returns What gives the current certificates: the same object until they change.
+ * @returns A function that returns the current certificates, as the same object until they change.
  * @throws {TypeError} When an option is unknown, or the files cannot be used; the message names the file, never its content.
  * @throws {RangeError} When `checkIntervalMs` is outside its range.
  */

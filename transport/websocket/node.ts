@@ -53,7 +53,7 @@ const addedHeaders = new WeakMap<IncomingMessage, Headers>();
  *
  * @param fetch Gets each request for an upgrade, and must pass `env` on. Any answer but that of an object that took the socket is sent to
  * the client as it is.
- * @throws {TypeError} When `fetch` is no function.
+ * @throws {TypeError} When `fetch` is not a function.
  */
 export function upgrade(
   fetch: (request: Request, env: object) => Response | Promise<Response>,
