@@ -60,7 +60,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("tells a watcher exactly what changed, after it changed", async () => {
+  it("notifies a watcher of each change after applying it", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     const told = watched(a);
@@ -126,7 +126,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("a restart with the same name is another life: the old one expires first", async () => {
+  it("a restart with the same name is a new generation: the old one expires first", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     b.upsertLocal("old", "1");
@@ -249,7 +249,7 @@ describe("Node with scuttlebutt()", () => {
     assertEquals(made.size, 50);
   });
 
-  it("another process with the own name: the own generation rises, and says so", async () => {
+  it("raises and reports its generation on a name conflict", async () => {
     const w = world();
     const [a] = await cluster(w, 2) as [Node, Node];
     const raises: number[] = [];

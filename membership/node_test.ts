@@ -47,7 +47,7 @@ for (const [protocol, world] of worlds) {
       assertEquals([node.name, node.advertiseAddr, node.clusterName], ["a", "10.0.0.1:80", ""]);
     });
 
-    it("sharder tells the log what makes most keys move", async () => {
+    it("logs a sharder warning when most keys move", async () => {
       const logger = keptLog();
       const { clock, create, during, end } = world();
       const a = create("app-9", { advertiseAddr: addressOf("a"), sharder: jump(), logger });
@@ -105,7 +105,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() leaves the own address out, in whatever spelling", async () => {
+    it("start() skips the local address in any notation", async () => {
       const { create, during, end } = world();
       const a = create("a");
       await during(a.start([addressOf("a"), "[::ffff:10.0.0.1]:80"]));
@@ -220,7 +220,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("restarting with the same name at a new address replaces the old life", async () => {
+    it("restarting with the same name at a new address replaces the old generation", async () => {
       const { cluster, create, clock, during, end } = world();
       const [a] = await cluster(2) as [Node, Node];
       const again = create("b", { advertiseAddr: "10.0.0.99:80", generation: 2 });
@@ -231,7 +231,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() with a transport that serves somebody else fails, and changes nothing", async () => {
+    it("start() with a transport that is already serving fails, and changes nothing", async () => {
       const { create, end, network } = world();
       const transport = network.transport(addressOf("b"));
       transport.serve({ packet: () => {}, connection: (conn) => conn.abort() });
@@ -262,7 +262,7 @@ describe("swim: Node", () => {
     await end();
   });
 
-  it("a node whose clock went back tells the generation that it won its name with", async () => {
+  it("a node whose clock went back reports its raised generation", async () => {
     const { cluster, create, clock, during, end } = world();
     const [a, b] = await cluster(2, { generation: 7 }) as [Node, Node];
     await during(b.stop());
@@ -273,7 +273,7 @@ describe("swim: Node", () => {
     await end();
   });
 
-  it("two live nodes of one name are a conflict, told by event, log and counter", async () => {
+  it("two live nodes of one name are a conflict, reported by event, log and counter", async () => {
     const { cluster, create, clock, during, end } = world();
     const log = keptLog();
     const [a] = await cluster(2, { logger: log }) as [Node, Node];

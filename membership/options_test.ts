@@ -57,7 +57,7 @@ describe("resolveNodeOptions()", () => {
     assertEquals(given.limits.acceptedTimeoutMs, 600_000);
   });
 
-  it("gives a peer as long for its request as the own exchanges may take", () => {
+  it("defaults the inbound request timeout to the exchange timeout", () => {
     const limitsOf = (gossip: GossipStrategy) => resolveNodeOptions({ ...good, gossip }).limits;
     assertEquals(limitsOf(swim("lan")).requestTimeoutMs, 10_000);
     const { requestTimeoutMs, acceptedTimeoutMs } = limitsOf(swim("wan"));
@@ -72,7 +72,7 @@ describe("resolveNodeOptions()", () => {
     }
   });
 
-  it("writes the own address in one canonical way", () => {
+  it("canonicalizes the advertised address", () => {
     for (
       const [given, canonical] of [
         ["10.0.0.1:80", "10.0.0.1:80"],

@@ -94,7 +94,7 @@ describe("PacketQueue", () => {
     assertEquals(queue.push("a", bytes(4), "k"), { dropped: 0, replaced: true });
     assertEquals(queue.take("a", 9, 999), [bytes(4), bytes(2)]);
     assertEquals(queue.take("b", 9, 999), [bytes(3)]);
-    // What was taken is on its way: the key starts anew.
+    // A dequeued packet can no longer be replaced.
     assertEquals(queue.push("a", bytes(5), "k"), { dropped: 0, replaced: false });
   });
 

@@ -16,7 +16,7 @@ export interface DriverSetUp {
   readonly core: ScriptedCore;
   readonly transport: RecordingTransport;
   readonly clock: VirtualClock;
-  /** What the transport and the host were told, in order. */
+  /** Calls to the transport and the host, in order. */
   readonly log: string[];
   readonly faults: unknown[];
   readonly driver: Driver;

@@ -15,7 +15,7 @@ describe("Driver own exchanges", () => {
   };
   const opening = (input: GossipInput) => input.type === "timeout" ? [open] : [];
 
-  it("dials, writes, reads one whole reply and closes; the close keeps nobody waiting", async () => {
+  it("dials, writes, reads one whole reply and closes without waiting for the close", async () => {
     const { driver, core, transport, clock } = setUp(opening);
     const [near, far] = pipe();
     near.lingering = new Promise(() => {});
@@ -34,7 +34,7 @@ describe("Driver own exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("fails once, with a reason, when nobody answers the dial", async () => {
+  it("fails once, with a reason, when the dial gets no response", async () => {
     const { driver, core, clock } = setUp(opening);
     driver.run();
     await settle();

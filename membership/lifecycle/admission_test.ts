@@ -54,7 +54,7 @@ describe("Admission", () => {
     assert(!admission.admitted);
   });
 
-  it("close() rejects those who wait, and admits nobody", async () => {
+  it("close() rejects waiters and prevents admission", async () => {
     const { clock, admission, admissions } = setUp(3, 1_000);
     admission.begin();
     admission.close();

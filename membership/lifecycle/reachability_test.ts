@@ -21,7 +21,7 @@ describe("Reachability", () => {
   }
 
   for (const [protocol, make] of worlds) {
-    it(`${protocol}: a node that joined, and that nobody reaches, says so once it is alone again`, async () => {
+    it(`${protocol}: an unreachable node that joined warns once it is alone again`, async () => {
       const { create, clock, network, during, end } = make();
       const [a, log] = [create("a"), keptLog()];
       await during(a.start([]));
@@ -39,7 +39,7 @@ describe("Reachability", () => {
       await end();
     });
 
-    it(`${protocol}: says nothing where others were heard before they went`, async () => {
+    it(`${protocol}: does not warn if peers reached it before they left`, async () => {
       const { cluster, clock, during, end } = make();
       const log = keptLog();
       const [a, b] = await cluster(2, { logger: log });
@@ -51,7 +51,7 @@ describe("Reachability", () => {
     });
   }
 
-  it("a node that nobody reaches says so within seconds, also while others keep it in their lists", async () => {
+  it("an unreachable node warns within seconds, even while peers list it", async () => {
     const { create, cluster, clock, network, during, end } = world(1, swim());
     await cluster(8);
     const log = keptLog();

@@ -82,7 +82,7 @@ describe("Rejoin", () => {
     await rejoin.close();
   });
 
-  it("asks anew every round and keeps no failure", async () => {
+  it("repeats discovery every round without caching failures", async () => {
     let fail = true;
     const { clock, rejoin, joins, failures } = setUp({
       discover: () => fail ? Promise.reject(new Error("no answer")) : Promise.resolve(["c"]),
@@ -115,7 +115,7 @@ describe("Rejoin", () => {
     await rejoin.close();
   });
 
-  it("close() ends a search under way and joins nobody after it", async () => {
+  it("close() cancels a search in progress and prevents further joins", async () => {
     const { clock, rejoin, joins, failures } = setUp({
       discover: (signal) =>
         new Promise((resolve) => signal.addEventListener("abort", () => resolve(["c"]))),

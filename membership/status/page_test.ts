@@ -9,7 +9,7 @@ const statusOf = async (page: Hono): Promise<Status> =>
 
 for (const [protocol, world] of worlds) {
   describe(`node.page() with ${protocol}`, () => {
-    it("shows shares of keys, who left, and who fell silent", async () => {
+    it("shows key shares, departed nodes and unreachable nodes", async () => {
       const { cluster, create, network, clock, during, end } = world();
       const [a, b] = await cluster(2);
       const page = a!.page();
@@ -38,7 +38,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("asks the pages of others, and names who sees something else", async () => {
+    it("queries peer dashboards and names those with divergent views", async () => {
       const { cluster, create, clock, during, end } = world();
       const [a, b] = await cluster(3);
       const alone = create("c", { advertiseAddr: "10.0.9.9:80" });

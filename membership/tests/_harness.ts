@@ -1,5 +1,5 @@
 /**
- * What the tests of this room share: virtual time, a core that does as it is told, and a transport whose every call is on record.
+ * Shared fixtures: virtual time, a scripted core and a recording transport.
  *
  * @module
  */
@@ -55,7 +55,7 @@ export class VirtualClock implements Clock {
     return () => void this.#timers.delete(timer);
   }
 
-  /** How many timers are set. */
+  /** The number of pending timers. */
   get pending(): number {
     return this.#timers.size;
   }

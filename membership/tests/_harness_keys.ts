@@ -1,5 +1,5 @@
 /**
- * What the tests of nodes with keys share.
+ * Fixtures for nodes with keys.
  *
  * @module
  */

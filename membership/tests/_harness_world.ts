@@ -19,7 +19,7 @@ import { seeded } from "../../kit/pure/_harness_seeded.ts";
 export const addressOf = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:80`;
 /** The names of peers, as one word. */
 export const names = (peers: readonly Peer[]): string => peers.map((peer) => peer.name).join("");
-/** What a node sees, with states. */
+/** A node's view, with states. */
 export const states = (node: Node): string =>
   node.peers.map((peer) => `${peer.name}:${peer.state}`).join(" ");
 

@@ -42,7 +42,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("a start that finds nobody is no error; the log says so, and the loop goes on", async () => {
+  it("a start that finds no peers logs it and keeps retrying", async () => {
     const { create, clock, during, end } = world();
     const log = keptLog();
     let fail = true;
@@ -101,7 +101,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("a name that resolves to nobody at first is asked again until it does", async () => {
+  it("retries a name until it resolves", async () => {
     const { create, clock, during, end } = world();
     let found: readonly string[] | undefined = undefined;
     const answer = () =>
@@ -188,7 +188,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("that fails in the background is told, at most once a minute", async () => {
+  it("that fails in the background is logged, at most once a minute", async () => {
     const { create, clock, during, end } = world();
     const log = keptLog();
     const a = create("a", {
@@ -261,7 +261,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("start() through a node of the own name says that it is alone", async () => {
+  it("start() through a node with the same name logs that it is alone", async () => {
     const { create, during, end } = world();
     const [log, twins] = [keptLog(), keptLog()];
     await during(create("a").start([]));
@@ -274,7 +274,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("the log says who came, changed and went", async () => {
+  it("logs added, changed and removed peers", async () => {
     const { create, clock, during, end } = world();
     const log = keptLog();
     const a = create("a", { logger: log });

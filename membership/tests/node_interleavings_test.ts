@@ -12,7 +12,7 @@ interface Move {
   readonly act: Act;
   /** Virtual time before it. */
   readonly afterMs: number;
-  /** How long its caller waits. */
+  /** The caller's timeout. */
   readonly patienceMs: number | undefined;
 }
 
@@ -33,7 +33,7 @@ const moves = fc.array(
   { minLength: 1, maxLength: 10 },
 );
 
-/** What a call may end with. */
+/** The permitted outcomes of a call. */
 const expected = [JoinError, StateTransitionError, StoppedError, DOMException];
 
 async function follow(node: Node, signal: AbortSignal): Promise<void> {

@@ -7,7 +7,7 @@ import { JoinError } from "../errors.ts";
 
 const root = Symbol.for("logtape.rootLogger");
 
-/** What `run` writes to the console where LogTape is not loaded: other tests of the same process may have loaded it. */
+/** The console output of `run` when LogTape is not loaded: other tests of the same process may have loaded it. */
 async function printed(run: () => Promise<void>): Promise<readonly string[]> {
   const lines: string[] = [];
   const scope = globalThis as { [root]?: unknown };
@@ -27,7 +27,7 @@ async function printed(run: () => Promise<void>): Promise<readonly string[]> {
 }
 
 describe("a Node that looks for others and reaches none", () => {
-  it("says so within seconds, on the console when nobody configured anything", async () => {
+  it("warns within seconds, on the console by default", async () => {
     const lines = await printed(async () => {
       const w = world();
       w.network.transport(addressOf("b")).serve({ packet: () => {}, connection: () => {} });
@@ -71,7 +71,7 @@ describe("a Node that looks for others and reaches none", () => {
     await w.end();
   });
 
-  it("the first of a list with nobody else in it is not", async () => {
+  it("a node that is its only seed is not isolated", async () => {
     const w = world();
     const logger = keptLog();
     const none = () => Promise.reject(new Error("no such record"));
@@ -88,7 +88,7 @@ describe("a Node that looks for others and reaches none", () => {
     await w.end();
   });
 
-  it("no missing peer was joined when the only one who answers has the own name", async () => {
+  it("reports no rejoin when the only responder has the same name", async () => {
     const w = world();
     const logger = keptLog();
     const a = w.create("a", { logger });
@@ -107,7 +107,7 @@ describe("a Node that looks for others and reaches none", () => {
 });
 
 describe("two Nodes of one name in a process", () => {
-  it("the older one is told, and its end does not take the name from the newer one", async () => {
+  it("notifies the older node, whose shutdown leaves the name to the newer one", async () => {
     const w = world();
     const served = (address: string) =>
       Object.assign(w.network.transport(address), { routes: () => undefined as never });

@@ -30,7 +30,7 @@ function dns(table: Readonly<Record<string, readonly string[] | undefined>>) {
 describe("Node.join()", () => {
   const keyed: Partial<NodeOptions> = { gossip: scuttlebutt() };
 
-  it("of nobody is nobody, and starts the node", async () => {
+  it("starts the node and returns no names for an empty list", async () => {
     const w = world();
     const a = w.create("a", keyed);
     assertEquals(await w.during(a.join([])), []);
@@ -38,7 +38,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("tells who answered, in the order of the addresses, each once, without the own name", async () => {
+  it("returns each responding peer once, in address order", async () => {
     const w = world();
     await w.cluster(3, keyed);
     const d = w.create("d", keyed);
@@ -70,7 +70,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("another node with the own name at the address is a failure", async () => {
+  it("another node with the same name at the address is a failure", async () => {
     const w = world();
     const a = w.create("a", keyed);
     const twin = w.create("a", { ...keyed, advertiseAddr: "10.0.0.99:80" });
@@ -80,7 +80,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("a name with the own address alone, or with none, joins nobody and is no failure", async () => {
+  it("succeeds for a name that resolves to the local address or to none", async () => {
     const w = world();
     const log = keptLog();
     const resolver = dns({ "me.test": ["10.0.0.1"], "empty.test": [] });
@@ -147,7 +147,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("the own port is the default one; what is no address is refused before anything is tried", async () => {
+  it("defaults to the local port and rejects invalid addresses before dialling", async () => {
     const w = world();
     const resolver = dns({ h: ["10.0.0.2"] });
     const a = w.create("a", { ...keyed, resolver, advertiseAddr: "10.0.0.1:7100" });

@@ -7,7 +7,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Node } from "../node.ts";
 
 describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
-  it("leave() tells up to three; the others see it go, and it answers until it is closed", async () => {
+  it("leave() notifies up to three peers, and the node responds until it is closed", async () => {
     const w = world();
     const nodes = await cluster(w, 6);
     const [a, , f] = [nodes[0]!, nodes[1]!, nodes[5]!];
@@ -32,7 +32,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.end();
   });
 
-  it("leave() rejects when none could be told, and has left all the same", async () => {
+  it("leave() rejects when no peer was notified, but still leaves", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     w.network.hold(addressOf("b"));
@@ -45,7 +45,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.end();
   });
 
-  it("leave() of a node that knows nobody ends at once, started or not", async () => {
+  it("leave() of a node without peers ends at once, started or not", async () => {
     const w = world();
     for (const name of ["a", "b"]) {
       const node = w.create(name, keyed());
@@ -56,7 +56,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.end();
   });
 
-  it("close() says no goodbye: the others find the node down", async () => {
+  it("close() sends no leave message, so peers mark the node down", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     const told = watched(a);
@@ -67,7 +67,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.end();
   });
 
-  it("stop() and await using say goodbye first", async () => {
+  it("stop() and await using send a leave message first", async () => {
     const w = world();
     const [a, b, c] = await cluster(w, 3) as [Node, Node, Node];
     const told = watched(a);
@@ -78,7 +78,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.end();
   });
 
-  it("a node that is being stopped tells nothing more", async () => {
+  it("a stopping node emits no events", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     const told = watched(a);

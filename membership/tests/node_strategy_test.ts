@@ -15,7 +15,7 @@ import { keptLog } from "./_harness.ts";
 import { addressOf, names, world } from "./_harness_world.ts";
 import type { Node } from "../mod.ts";
 
-/** What a user's own protocol tells. */
+/** The events of a custom protocol. */
 interface Heard extends StrategyEvent {
   readonly type: "heard" | "peers";
   readonly from: string;
@@ -85,7 +85,7 @@ const greetings = (word: Heard["type"] = "heard"): GossipStrategy => ({
 });
 
 describe("a Node with a strategy from outside", () => {
-  it("tells the protocol's own events, after the view has changed", async () => {
+  it("dispatches protocol events, after the view has changed", async () => {
     const w = world(1, greetings());
     const a = w.create("a");
     const heard: string[] = [];

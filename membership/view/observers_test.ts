@@ -21,7 +21,7 @@ function setUp() {
 }
 
 describe("Observers", () => {
-  it("notify() tells all, in order of registration", () => {
+  it("notify() calls all observers, in order of registration", () => {
     const { observers } = setUp();
     const seen: string[] = [];
     observers.add((peers) => void seen.push(`1 ${names(peers)}`), []);
@@ -117,7 +117,7 @@ describe("Observers", () => {
     assertEquals(calls, 0);
   });
 
-  it("failures of both kinds are told, and the observer stays", async () => {
+  it("failures of both kinds are reported, and the observer stays", async () => {
     const { observers, failures, updates } = setUp();
     observers.add(() => {
       throw new Error("at once");
@@ -136,7 +136,7 @@ describe("Observers", () => {
     assertEquals(updates(), 0);
   });
 
-  it("stop() ends all, for good", () => {
+  it("stop() removes all observers permanently", () => {
     const { observers } = setUp();
     let calls = 0;
     observers.add(() => void (calls += 1), []);

@@ -62,7 +62,7 @@ describe("memConnPair", () => {
     await b.write(Uint8Array.of(1));
     a.abort(new Error("enough"));
     await assertRejects(() => b.read(), ConnResetError, "other end");
-    await assertRejects(() => a.read(), ConnResetError, "own end");
+    await assertRejects(() => a.read(), ConnResetError, "local end");
     a.abort();
     b.abort();
   });

@@ -12,7 +12,7 @@ import { shareTransport } from "../shared.ts";
 import type { Transport } from "../transport.ts";
 import { Protocols } from "./protocols.ts";
 
-/** What gives the Raft half of a transport, and the next one when that is closed. */
+/** Provides the Raft half of a transport, and the next one when that is closed. */
 type Halves = (transport: Transport) => () => Transport;
 
 const ways: Readonly<Record<string, Halves>> = {

@@ -1,5 +1,5 @@
 /**
- * What every transport must do. Run with {@link transportConformance} from the transport's own test file.
+ * The transport conformance suite. Run with {@link transportConformance} from the transport's own test file.
  *
  * @module
  */
@@ -23,7 +23,7 @@ export interface ConformanceOptions {
   readonly create: () => Promise<Fixture>;
   /** Criteria that do not hold, each with its reason. */
   readonly deviations?: Readonly<Record<string, string>>;
-  /** What the transport needs. Default: nothing. */
+  /** The transport's requirements. Default: nothing. */
   readonly permissions?: readonly Permission[];
 }
 

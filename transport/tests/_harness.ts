@@ -25,7 +25,7 @@ export const STREAM = "/api/v1/ckit/transport/stream";
 /** The content type. */
 export const CKIT = "application/x.ckit";
 
-/** What {@link RawClient.ask} got. */
+/** The result of {@link RawClient.ask}. */
 export interface Answer {
   readonly status: number;
   readonly body: Uint8Array;

@@ -1,5 +1,5 @@
 /**
- * What the conformance suite works with.
+ * Fixtures of the conformance suite.
  *
  * @module
  */
@@ -25,10 +25,10 @@ export interface Fixture {
 /** Registers one thing that must hold for a fixture. */
 export type Criterion = (title: string, check: (fixture: Fixture) => Promise<void>) => void;
 
-/** How long anything may take before the test fails. */
+/** The timeout of each test step. */
 export const PATIENCE_MS: number = 10_000;
 
-/** What arrives at a transport, one at a time. */
+/** A queue of a transport's incoming traffic. */
 export class Arrivals {
   readonly #packets: Uint8Array[] = [];
   readonly #conns: Conn[] = [];

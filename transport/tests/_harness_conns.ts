@@ -1,5 +1,5 @@
 /**
- * What the connections of every transport must do.
+ * Conformance tests for connections.
  *
  * @module
  */

@@ -62,7 +62,7 @@ export function fields(headers: Readonly<Record<string, string>>): number[] {
 /** Both ends' socket, cut into frames. */
 export class FrameSocket {
   readonly socket: Socket;
-  /** What comes in. */
+  /** Incoming traffic. */
   onFrame: (frame: Frame) => void = () => {};
   #pending = new Uint8Array();
   #skip: number;

@@ -50,7 +50,7 @@ interface Opener {
   readonly listen: typeof listen;
 }
 
-/** What `node:http2` has beside its types. */
+/** Parts of `node:http2` that its types omit. */
 interface Numbered {
   request(...args: unknown[]): unknown;
   setNextStreamID(id: number): void;

@@ -76,7 +76,7 @@ async function secured(
   }
 }
 
-/** What a dial that fails says. */
+/** The error message of a failed dial. */
 async function failure(dial: () => Promise<unknown>): Promise<string> {
   return (await assertRejects(dial, UnreachableError)).message;
 }

@@ -78,7 +78,7 @@ export function certificateFiles(options: CertificateFilesOptions): () => TlsCre
     checkedAt = at;
     // Taken before reading: what is written meanwhile shows as a change at the next look.
     const found = stamp(options);
-    // What failed may succeed without a change that shows: a file that may be read now, a disk that answers again.
+    // Retry even unchanged files: permissions may have been fixed, or the disk may have recovered.
     if (found === seen && failure === undefined) return current;
     try {
       current = read(options);
@@ -94,7 +94,7 @@ export function certificateFiles(options: CertificateFilesOptions): () => TlsCre
   };
 }
 
-/** What tells one state of the files from another; a missing file is a state as well. */
+/** A fingerprint of the files, including missing ones. */
 function stamp(options: CertificateFilesOptions): string {
   return contents.map((content) => {
     const file = options[content];

@@ -52,7 +52,7 @@ export function sameCredentials(
       a.ca === b.ca && a.cert === b.cert && a.key === b.key;
 }
 
-/** What a server shows: checked when it begins, and again whenever it is renewed. */
+/** A server's certificates, validated at startup and on each renewal. */
 export class ServerCertificates {
   readonly #tls: ServerTlsOptions;
   #seen: TlsCredentials | undefined;

@@ -11,7 +11,7 @@ interface DenoSockets {
 }
 
 /**
- * How the server that a request came to upgrades it. `undefined`: the client's handshake is none.
+ * The upgrade method of the request's server, or `undefined` if the handshake is invalid.
  *
  * @throws {TypeError} When `env` is not that of a server that can.
  */

@@ -1,5 +1,5 @@
 /**
- * What the servers of three runtimes give beside a request, and their WebSockets behind one interface.
+ * The request environments of the three runtimes, and their WebSockets behind one interface.
  *
  * @module
  */
@@ -8,7 +8,7 @@
 export interface ClientSocket {
   send(data: string | Uint8Array): void;
   close(code: number, reason: string): void;
-  /** What was sent and the system has not taken yet. */
+  /** Bytes sent but not yet accepted by the kernel. */
   bufferedBytes(): number;
 }
 
@@ -27,7 +27,7 @@ export type Accept = (listener: SocketListener) => Response;
 /** Where an `env` has its {@link Accept}, if it brings its own. */
 export const ACCEPT: unique symbol = Symbol.for("@ck/cluster/accept");
 
-/** What is used of `Bun.serve`. */
+/** The required subset of `Bun.serve`. */
 export interface BunServer {
   upgrade(
     request: Request,

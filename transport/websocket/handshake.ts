@@ -32,7 +32,7 @@ export function isHandshake(request: Request): boolean {
     protocols.every((name) => TOKEN.test(name)) && new Set(protocols).size === protocols.length;
 }
 
-/** What to add to the 101 response: the headers that middleware set, and the subprotocol. @throws {TypeError} When one cannot be sent. */
+/** Additions to the 101 response: the headers that middleware set, and the subprotocol. @throws {TypeError} When one cannot be sent. */
 export function handshakeHeaders(request: Request, response: Response): Headers {
   const headers = endToEnd(response.headers);
   assertSendable(headers);

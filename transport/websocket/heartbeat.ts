@@ -1,7 +1,7 @@
 /** Below the idle timeouts of common proxies, which are 30 to 60 s. A client has as long again to answer. */
 export const PING_INTERVAL_MS = 25_000;
 
-/** What a {@link Heartbeat} needs of a socket. */
+/** The socket operations that a {@link Heartbeat} needs. */
 export interface Pingable {
   ping(): void;
   /** Closes without a closing handshake. */

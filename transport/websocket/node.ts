@@ -13,7 +13,7 @@ import { ACCEPT, type SocketListener } from "./env.ts";
 import { handshakeHeaders, PROTOCOL_HEADER } from "./handshake.ts";
 import { Heartbeat } from "./heartbeat.ts";
 
-/** What is used of `ws`. */
+/** The required subset of `ws`. */
 interface WsServer {
   on(event: "headers", listener: (lines: string[], request: IncomingMessage) => void): this;
   handleUpgrade(
@@ -35,7 +35,7 @@ interface WsSocket {
   on(event: "close" | "error", listener: (code: number, reason: Buffer) => void): void;
 }
 
-/** What each accepted request adds to its 101 response. */
+/** Each accepted request's additions to its 101 response. */
 const addedHeaders = new WeakMap<IncomingMessage, Headers>();
 
 /**
@@ -148,7 +148,7 @@ function connect(server: WsServer, { incoming, socket, head, listener }: Handsha
     const uncork = () => socket.uncork();
     listener.opened({
       send(data) {
-        // What a client is sent in one turn takes one system call.
+        // Writes to a client in one turn share one system call.
         if (socket.writableCorked === 0) {
           socket.cork();
           globalThis.process.nextTick(uncork);

@@ -22,7 +22,7 @@ export interface JsonRpcOptions {
 
 /** Options of {@link JsonRpc.request}. */
 export interface RequestOptions {
-  /** How long a response may take, dialling included. */
+  /** The response timeout, including dialling. */
   readonly timeoutMs: number;
 }
 

@@ -47,7 +47,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("waits until the news left", async () => {
+    it("waits until the update is broadcast", async () => {
       const { cluster, clock, during, end } = world();
       const [a] = await cluster(2) as [Node, Node];
       let done = false;
@@ -145,7 +145,7 @@ for (const [protocol, world] of worlds) {
   });
 
   describe(`${protocol}: Node.stop()`, () => {
-    it("tells the others, who drop the node at once", async () => {
+    it("notifies peers, which drop the node at once", async () => {
       const { cluster, clock, during, end } = world();
       const [a, b, c] = await cluster(3) as [Node, Node, Node];
       await during(c.stop());
@@ -173,7 +173,7 @@ for (const [protocol, world] of worlds) {
       assertEquals(clock.pending, 0);
     });
 
-    it("by who hears that the node is admitted ends the start under way", async () => {
+    it("from an admission listener ends the start in progress", async () => {
       const { cluster, create, during, end } = world();
       const [a] = await cluster(1) as [Node];
       const b = create("b");
@@ -264,7 +264,7 @@ for (const [protocol, world] of worlds) {
       assert(clock.now() - before < 2_000, `${clock.now() - before} ms`);
     });
 
-    it("before start() closes the transport and tells nobody", async () => {
+    it("before start() closes the transport without notifying peers", async () => {
       const transport = new RecordingTransport();
       const node = new Node({
         name: "a",

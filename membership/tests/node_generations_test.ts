@@ -45,7 +45,7 @@ for (const [protocol, create] of worlds) {
 }
 
 describe("swim: what a Node tells of the others' lives", () => {
-  it("down and up, for one that falls silent and is heard again", async () => {
+  it("down and up, for a peer that becomes unreachable and recovers", async () => {
     const w = world();
     const [a] = await w.cluster(3) as [Node];
     const told = watched(a);
