@@ -29,8 +29,12 @@ describe("simulated stores", () => {
   );
 
   it("stay within the memory budget", { timeout: 300_000 }, async () => {
-    const { violation, counts } = await playCluster(2, { scenario: budget });
-    assertEquals(violation, undefined, "deno task sim:cluster --scenario budget --seed 2");
-    assert(counts["refused"]! > 0);
+    // Not every schedule fills a member during its faults.
+    for (let seed = 2, refused = 0; refused === 0; seed++) {
+      assert(seed < 8, "no seed had a refused write");
+      const { violation, counts } = await playCluster(seed, { scenario: budget });
+      assertEquals(violation, undefined, `deno task sim:cluster --scenario budget --seed ${seed}`);
+      refused = counts["refused"] ?? 0;
+    }
   });
 });
