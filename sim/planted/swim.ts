@@ -1,4 +1,10 @@
-import type { PlantedBug } from "./patch.ts";
+import type { Patch, PlantedBug } from "./patch.ts";
+
+const IMPORT_ALIVE: Patch = {
+  file: "swim/members/admission.ts",
+  search: 'from "./member.ts";',
+  replace: 'from "./member.ts";\nimport { ALIVE } from "./member.ts";',
+};
 
 /** The bugs of SWIM that the simulator must find. */
 export const swimBugs: readonly PlantedBug[] = Object.freeze([
@@ -102,7 +108,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
       search: "return update.incarnation <= known.incarnation && known.port",
       replace:
         "return update.incarnation === known.incarnation && known.state === ALIVE && known.port",
-    }],
+    }, IMPORT_ALIVE],
   },
   {
     name: "alive-overrides-dead",
@@ -117,7 +123,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
       search: "return update.incarnation <= known.incarnation && known.port",
       replace:
         "return (update.incarnation < known.incarnation || known.state === ALIVE) && update.incarnation <= known.incarnation && known.port",
-    }],
+    }, IMPORT_ALIVE],
   },
   {
     name: "stale-generation-accepted",
