@@ -1,11 +1,12 @@
 import type { Address } from "../../strategy.ts";
-import { formatAddress, parseAddress } from "../members/address.ts";
+import { formatAddress, parseAddress, sameBytes } from "../members/address.ts";
 import { pushPullIntervalMs } from "../formulas.ts";
+import { DIGEST_SEQ_NO, digestOf } from "./digest.ts";
 import { Join } from "./join.ts";
 import { ALIVE, isPeer, type Member, metaOf } from "../members/member.ts";
 import type { MemberTable } from "../members/member_table.ts";
 import { mergeNodes } from "./merge.ts";
-import type { PushPull, StreamMessage, User } from "../messages.ts";
+import type { Ping, PushPull, StreamMessage, User } from "../messages.ts";
 import type { SwimSettings } from "../options.ts";
 import type { PeerStates } from "../members/peer_states.ts";
 import type { Self } from "../members/self.ts";
@@ -31,6 +32,17 @@ const ENTRY_BYTES = 300;
  */
 const SETTLING_GROWTH = 4;
 
+/** From this many members on, a periodic push/pull compares digests first. Smaller states are cheap. */
+const MIN_DIGEST_MEMBERS = 8;
+const DIGEST_REQUEST: Ping = {
+  type: "ping",
+  seqNo: DIGEST_SEQ_NO,
+  node: "",
+  sourceAddr: new Uint8Array(),
+  sourcePort: 0,
+  sourceNode: "",
+};
+
 /** Dependencies of {@link Exchanges}. */
 export interface ExchangesOptions {
   readonly turn: Turn;
@@ -47,6 +59,7 @@ export interface ExchangesOptions {
 interface Own {
   readonly to: Address;
   readonly join: Join | undefined;
+  readonly isDigest: boolean;
   readonly since: number;
 }
 
@@ -132,7 +145,11 @@ export class Exchanges {
         return this.#answer(
           exchange,
           codec.seal(
-            { type: "ack", seqNo: message.seqNo, payload: undefined },
+            {
+              type: "ack",
+              seqNo: message.seqNo,
+              payload: message.seqNo === DIGEST_SEQ_NO ? this.#digest() : undefined,
+            },
             { label: false },
           ),
         );
@@ -163,6 +180,13 @@ export class Exchanges {
       return this.#ended(exchange, message.message);
     }
     if (message.type === "error") return this.#ended(exchange, `remote error: ${message.error}`);
+    const { to, isDigest } = this.#own.get(exchange)!;
+    if (isDigest && message.type === "ack") {
+      this.#ended(exchange, undefined);
+      if (this.#stopped || sameBytes(message.payload, this.#digest())) return;
+      this.#periodic = this.#exchange(to, undefined);
+      return;
+    }
     if (message.type !== "pushPull") {
       return this.#ended(exchange, `answered with ${message.type} instead of its state`);
     }
@@ -235,7 +259,10 @@ export class Exchanges {
       1,
       (member) => member.state === ALIVE && member.name !== self.name,
     );
-    if (partner !== undefined) this.#periodic = this.#exchange(partner.address, undefined);
+    if (partner === undefined) return;
+    // Go peers have no generation, and no digest.
+    const isDigest = table.size >= MIN_DIGEST_MEMBERS && partner.generation !== undefined;
+    this.#periodic = this.#exchange(partner.address, undefined, isDigest);
   }
 
   #dial(join: Join): void {
@@ -246,11 +273,13 @@ export class Exchanges {
     join.settle();
   }
 
-  #exchange(to: Address, join: Join | undefined): number {
-    const { turn, settings } = this.#parts;
+  #exchange(to: Address, join: Join | undefined, isDigest = false): number {
+    const { turn, settings, codec } = this.#parts;
     const exchange = this.#nextExchange++;
-    this.#own.set(exchange, { to, join, since: turn.now });
-    const bytes = this.#state(join !== undefined, true);
+    this.#own.set(exchange, { to, join, isDigest, since: turn.now });
+    const bytes = isDigest
+      ? codec.seal(DIGEST_REQUEST, { label: true })
+      : this.#state(join !== undefined, true);
     turn.emit({ type: "exchange", exchange, to, bytes, timeoutMs: settings.streamTimeoutMs });
     return exchange;
   }
@@ -267,6 +296,10 @@ export class Exchanges {
 
   #answer(exchange: number, bytes: Uint8Array): void {
     this.#parts.turn.emit({ type: "reply", exchange, bytes });
+  }
+
+  #digest(): Uint8Array {
+    return digestOf(this.#parts.table.list, this.#parts.states);
   }
 
   #state(join: boolean, label: boolean): Uint8Array {

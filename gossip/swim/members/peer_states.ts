@@ -114,13 +114,16 @@ export class PeerStates implements MemberEvents {
     for (const message of spread) this.#parts.dissemination.broadcastState(message);
   }
 
+  /** Returns a peer's latest declaration. A peer without one is a viewer at time 0. */
+  declaredBy(name: string): StateMessage {
+    return this.#states.get(name) ?? { nodeName: name, newState: 0, time: 0n };
+  }
+
   /** Returns the peers' states for a push/pull. */
   local(peers: Iterable<Member>): LocalState {
     this.#parts.turn.count("eventLocalState");
     const nodeStates: StateMessage[] = [];
-    for (const { name } of peers) {
-      nodeStates.push(this.#states.get(name) ?? { nodeName: name, newState: 0, time: 0n });
-    }
+    for (const { name } of peers) nodeStates.push(this.declaredBy(name));
     return { currentTime: this.clock.now, nodeStates };
   }
 

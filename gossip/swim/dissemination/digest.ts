@@ -1,0 +1,39 @@
+import { writeU32 } from "../../../kit/pure/little_endian.ts";
+import { isPeer, type Member } from "../members/member.ts";
+import type { PeerStates } from "../members/peer_states.ts";
+
+/**
+ * A stream ping with this sequence number requests the digest as the payload of its ack. memberlist
+ * and earlier releases respond without a payload. Probes count from 1.
+ */
+export const DIGEST_SEQ_NO = 0;
+
+/**
+ * Returns 64 bits that summarize what a push/pull could change, in any order of the members. Dead
+ * members are left out: nodes reap them at different times, and they matter only to a node that
+ * still counts them as peers.
+ */
+export function digestOf(members: readonly Member[], states: PeerStates): Uint8Array {
+  let lowSum = 0, highSum = 0;
+  for (const { name, address, generation, incarnation, state } of members) {
+    if (!isPeer(state)) continue;
+    const { newState, time } = states.declaredBy(name);
+    const text = `${address} ${generation} ${incarnation} ${state} ${newState} ${time} ${name}`;
+    lowSum = lowSum + hash(text, 0x9e37_79b1) >>> 0;
+    highSum = highSum + hash(text, 0x85eb_ca77) >>> 0;
+  }
+  const digest = new Uint8Array(8);
+  writeU32(digest, 0, lowSum);
+  writeU32(digest, 4, highSum);
+  return digest;
+}
+
+/** Not linear, unlike a CRC, so equal changes to two members do not cancel in the sum. */
+function hash(text: string, multiplier: number): number {
+  let value = multiplier;
+  for (let at = 0; at < text.length; at++) {
+    value = Math.imul(value ^ text.charCodeAt(at), multiplier);
+    value ^= value >>> 15;
+  }
+  return value;
+}
