@@ -165,13 +165,11 @@ export class Lifecycle {
     const simulatedHost = this.simulatedHost;
     const others = [...seeds, ...backendOf(coordination)!.servers ?? []];
     if (simulatedHost === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
-    if (runtimeModule === undefined) {
-      const loading = import("./create_runtime.ts");
-      backendOf(coordination)!.hold?.(loading);
-      runtimeModule = await loading;
-    }
-    const { createRuntime } = runtimeModule;
-    const create = await backendOf(coordination)!.load();
+    const backend = backendOf(coordination)!;
+    const loading = Promise.all([runtimeModule ?? import("./create_runtime.ts"), backend.load()]);
+    backend.holdForImport?.(loading);
+    const [module, create] = await loading;
+    const { createRuntime } = runtimeModule = module;
     if (this.#closing !== undefined) throw new StoppedError("start");
     const monitor = monitorOf(this.#cluster);
     const runtime = this.runtime = createRuntime(this.#cluster, {

@@ -31,6 +31,8 @@ export interface Backend {
   readonly leaseMs?: number;
   /** Stops virtual time while a hook does real work. */
   readonly hold?: (work: unknown) => unknown;
+  /** Stops virtual time until modules have loaded, however long that takes. */
+  readonly holdForImport?: (loading: Promise<unknown>) => void;
   /** Creates a host in the backend's simulated network, if it has one. */
   readonly simulatedHost?: (name: string | undefined) => SimulatedHost;
 }

@@ -40,7 +40,8 @@ async function watched(
     stdin: "null",
     stdout: "piped",
     stderr: "piped",
-    env: { NO_COLOR: "1" },
+    // Without the cache, Node strips the types of every module again for each test file.
+    env: { NO_COLOR: "1", NODE_COMPILE_CACHE: `${rootFolder}.runtimes/compile-cache` },
   }).spawn();
   let text = "";
   const copy = async (from: ReadableStream<Uint8Array>, to: typeof Deno.stdout) => {

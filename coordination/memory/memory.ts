@@ -90,6 +90,7 @@ function inWorld(name: string, backend: Backend, world: MemoryWorld): MemoryCoor
       if (work instanceof Promise) world.time.hold(work);
       return work;
     },
+    holdForImport: (loading) => world.time.holdUntil(loading),
   }, {
     advance: async (ms: number) => await world.time.advance(duration(ms)),
     crash: (member: string) => world.crash(member),

@@ -24,6 +24,7 @@ export class VirtualTime {
   /** Calls of `advance` that end with this instant. */
   readonly #due: (() => void)[] = [];
   readonly #held = new Set<unknown>();
+  readonly #awaited: Promise<unknown>[] = [];
   #released: () => void = () => {};
   #running = false;
   /** Checks invariants after every instant. If it throws, the run ends. */
@@ -81,6 +82,11 @@ export class VirtualTime {
     work.then(done, done);
   }
 
+  /** Stops time until work ends that never waits for virtual time. */
+  holdUntil(work: Promise<unknown>): void {
+    this.#awaited.push(work);
+  }
+
   #release(): void {
     this.#held.clear();
     this.#released();
@@ -130,6 +136,10 @@ export class VirtualTime {
       this.#soon = [];
       for (const run of soon) run();
       await turn();
+      while (this.#awaited.length > 0) {
+        await Promise.allSettled(this.#awaited.splice(0));
+        await turn();
+      }
       while (this.#held.size > 0) {
         const timer = setTimeout(() => this.#release(), MAX_HOLD_MS);
         await new Promise<void>((resolve) => this.#released = resolve);
