@@ -23,18 +23,18 @@ export interface AutopilotOptions {
   readonly stabilizationMs?: number;
   /** The maximum time since last contact for a healthy member. @default {1000} */
   readonly maxSilenceMs?: number;
-  /** Entries behind the commit index up to which a member counts as caught up. @default {1000} */
+  /** The maximum lag behind the commit index, in entries, of a caught-up member. @default {1000} */
   readonly maxTrailingEntries?: number;
   /** The time without contact after which a member is removed. @default {Infinity} */
   readonly deadAfterMs?: number;
   /** The minimum number of voters to keep when removing dead ones. @default {3} */
   readonly minVoters?: number;
   /**
-   * The zone of a member: then each zone has one voter, and a healthy learner of the zone takes the place of a voter that is not.
-   * `undefined` for a member without a zone. Default: no zones, every healthy learner gets a vote.
+   * Returns a member's zone, or `undefined` if it has none. Each zone gets one voter, and a healthy
+   * learner replaces its zone's unhealthy voter. Without zones, every healthy learner is promoted.
    */
   readonly zoneOf?: (id: NodeId) => string | undefined;
-  /** Which learners may get a vote at all. Default: all. */
+  /** Returns whether a learner is eligible for promotion. By default, all are. */
   readonly mayVote?: (id: NodeId) => boolean;
   /** Called after each successful or failed change. */
   readonly onChange?: (changes: readonly MemberChange[], error: unknown) => void;
@@ -60,7 +60,7 @@ export interface MemberHealth {
 export interface AutopilotView {
   /** The leader. */
   readonly self: NodeId;
-  /** The configuration in force. */
+  /** The active configuration. */
   readonly config: ClusterConfig;
   /** The health of the other members. */
   readonly health: ReadonlyMap<NodeId, MemberHealth>;
@@ -102,15 +102,15 @@ export function decide(view: AutopilotView, rules: AutopilotRules): readonly Mem
     const stable = known?.healthy === true && now - known.since >= rules.stabilizationMs;
     if (!stable || rules.mayVote?.(learner) === false) continue;
     const zone = zoneOf(learner);
-    const rival = zone === undefined
+    const zoneVoter = zone === undefined
       ? undefined
       : config.voters.find((voter) => zoneOf(voter) === zone);
-    if (rival === undefined) return [promote(learner)];
-    if (!isHealthy(rival)) {
+    if (zoneVoter === undefined) return [promote(learner)];
+    if (!isHealthy(zoneVoter)) {
       return [promote(learner), {
         type: "addLearner",
-        id: rival,
-        address: addresses.get(rival) ?? "",
+        id: zoneVoter,
+        address: addresses.get(zoneVoter) ?? "",
       }];
     }
   }
@@ -120,8 +120,8 @@ export function decide(view: AutopilotView, rules: AutopilotRules): readonly Mem
   }
   const alive = config.voters.filter((voter) => !isDead(voter));
   const dead = config.voters.filter(isDead);
-  const enough = alive.length > config.voters.length / 2;
-  if (dead.length > 0 && enough && config.voters.length - 1 >= rules.minVoters) {
+  const hasQuorum = alive.length > config.voters.length / 2;
+  if (dead.length > 0 && hasQuorum && config.voters.length - 1 >= rules.minVoters) {
     return [{ type: "remove", id: dead[0]! }];
   }
   return [];
@@ -135,7 +135,7 @@ export function decide(view: AutopilotView, rules: AutopilotRules): readonly Mem
  * import { Autopilot, decide } from "@ck/cluster/raft/autopilot";
  * import { assertEquals } from "@std/assert";
  *
- * // In a program: `await using autopilot = new Autopilot({ node, deadAfterMs: 300_000 });`. What it would do is a pure function:
+ * // In a program: `await using autopilot = new Autopilot({ node, deadAfterMs: 300_000 });`. Its decision is a pure function:
  * const changes = decide({
  *   self: "a",
  *   now: 60_000,
@@ -192,7 +192,7 @@ export class Autopilot implements AsyncDisposable {
     for (const peer of status.peers) {
       if (peer.isDeparting) continue;
       present.add(peer.id);
-      this.#note(peer, status.commitIndex - maxTrailingEntries, now);
+      this.#updateHealth(peer, status.commitIndex - maxTrailingEntries, now);
     }
     for (const id of this.#health.keys()) if (!present.has(id)) this.#health.delete(id);
     if (!status.configCommitted) return;
@@ -242,7 +242,7 @@ export class Autopilot implements AsyncDisposable {
     harmless(this.#options.logger ?? logtape()).error("the autopilot's callback threw", { error });
   }
 
-  #note({ id, silentMs, match }: MemberProgress, caughtUp: Index, now: number): void {
+  #updateHealth({ id, silentMs, match }: MemberProgress, caughtUp: Index, now: number): void {
     // A new member appears active, and caught up if the log is short, so require one response.
     const healthy = match > 0 && match >= caughtUp &&
       silentMs <= (this.#options.maxSilenceMs ?? 1_000);

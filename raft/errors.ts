@@ -8,25 +8,27 @@ import type { NodeId } from "./core/entry.ts";
 /**
  * The outcome of a failed proposal.
  *
- * - `not-proposed`: it was not appended anywhere. Nothing happened; trying again is safe.
- * - `dropped`: it was appended, and another entry was committed in its place. Nothing happened; trying again is safe.
- * - `unknown`: it may be committed, now or later, or never. Trying again may apply it twice, unless it carries a session.
+ * - `not-proposed`: the command is in no log. Retrying is safe.
+ * - `dropped`: the command was appended, but another entry was committed at its index. Retrying is
+ *   safe.
+ * - `unknown`: the command may be committed now, later or never. Retrying may apply it twice unless
+ *   it carries a session.
  */
 export type ProposalOutcome = "not-proposed" | "dropped" | "unknown";
 
-/** Why a proposal did not succeed. */
+/** The reason a proposal failed. */
 export type ProposalFailure =
-  /** This node does not lead, or the leader is not known. */
+  /** This node is not the leader, or no leader is known. */
   | "notLeader"
-  /** Leadership is being handed over. */
+  /** A leadership transfer is in progress. */
   | "transferring"
   /** The queue is full. */
   | "overloaded"
   /** The command exceeds `maxCommandBytes`. */
   | "tooLarge"
-  /** It waited longer than `enqueueTimeoutMs` to be appended. */
+  /** The proposal was not appended within `enqueueTimeoutMs`. */
   | "enqueueTimeout"
-  /** It took longer than `timeoutMs`. */
+  /** The proposal did not complete within `timeoutMs`. */
   | "timeout"
   /** The caller's signal aborted. */
   | "aborted"
@@ -34,13 +36,13 @@ export type ProposalFailure =
   | "superseded"
   /** A snapshot covers its index, so this node cannot tell which entry was committed. */
   | "snapshot"
-  /** Its session is unknown or older than what the group remembers. */
+  /** The proposal's session or stored result was evicted. */
   | "sessionExpired"
   /** Another configuration change is in progress. */
   | "configPending"
-  /** The change of the configuration is illegal now. */
+  /** The change is invalid for the current configuration. */
   | "configIllegal"
-  /** The configuration is not the expected one any more. */
+  /** The active configuration is not at `expectedConfigIndex`. */
   | "configChanged"
   /** The node is closed. */
   | "closed"
@@ -49,14 +51,14 @@ export type ProposalFailure =
 
 /** The leader to retry on. */
 export interface LeaderHint {
-  /** The leader, as far as this node knows. */
+  /** The last known leader's ID. */
   readonly id: NodeId;
   /** The leader's address, if the configuration has it. */
   readonly address: string | undefined;
 }
 
 /** Returns the leader hint or underlying failure for an error message. */
-function explained(reason: string, leader: LeaderHint | undefined, cause: unknown): string {
+function explain(reason: string, leader: LeaderHint | undefined, cause: unknown): string {
   if (reason === "notLeader" || reason === "noLeader") {
     if (leader === undefined) return "no leader is known yet";
     return `${leader.id} leads${leader.address === undefined ? "" : `, at ${leader.address}`}`;
@@ -65,9 +67,9 @@ function explained(reason: string, leader: LeaderHint | undefined, cause: unknow
   return cause.cause instanceof Error ? `${cause.message}: ${cause.cause.message}` : cause.message;
 }
 
-/** A proposal did not succeed. Look at {@link ProposalError.outcome} before trying again. */
+/** A proposal failed. Check {@link ProposalError.outcome} before retrying. */
 export class ProposalError extends Error {
-  /** For `switch` across realms. */
+  /** The class name, which unlike `instanceof` works across realms. */
   override readonly name = "ProposalError";
   /** Whether the proposal may have taken effect. */
   readonly outcome: ProposalOutcome;
@@ -86,7 +88,7 @@ export class ProposalError extends Error {
       readonly cause?: unknown;
     },
   ) {
-    const because = detail || explained(reason, leader, cause);
+    const because = detail || explain(reason, leader, cause);
     super(`Cannot commit a proposal (${reason}, ${outcome})${because && `: ${because}`}`, {
       cause,
     });
@@ -96,9 +98,9 @@ export class ProposalError extends Error {
   }
 }
 
-/** A linearizable read, or a check of leadership, did not succeed. Nothing happened; trying again is safe. */
+/** A linearizable read or leadership check failed. Retrying is safe. */
 export class ReadError extends Error {
-  /** For `switch` across realms. */
+  /** The class name, which unlike `instanceof` works across realms. */
   override readonly name = "ReadError";
   /** The cause of the failure. */
   readonly reason:
@@ -118,16 +120,16 @@ export class ReadError extends Error {
     leader?: LeaderHint | undefined,
     options?: ErrorOptions,
   ) {
-    const because = explained(reason, leader, options?.cause);
+    const because = explain(reason, leader, options?.cause);
     super(`Cannot serve a read (${reason})${because && `: ${because}`}`, options);
     this.reason = reason;
     this.leader = leader;
   }
 }
 
-/** Leadership was not handed over. */
+/** A leadership transfer failed. */
 export class TransferError extends Error {
-  /** For `switch` across realms. */
+  /** The class name, which unlike `instanceof` works across realms. */
   override readonly name = "TransferError";
   /** The cause of the failure. */
   readonly reason: string;
@@ -139,8 +141,8 @@ export class TransferError extends Error {
   }
 }
 
-/** The store holds state already, and `bootstrap` was asked for with another configuration. Nothing changed. */
+/** The store already has state that conflicts with `bootstrap`. The store is unchanged. */
 export class AlreadyBootstrappedError extends Error {
-  /** For `switch` across realms. */
+  /** The class name, which unlike `instanceof` works across realms. */
   override readonly name = "AlreadyBootstrappedError";
 }

@@ -21,15 +21,15 @@ export type Persist = Extract<RaftEffect, { readonly type: "persist" }>;
 
 /** The contents of a recovered log. */
 export interface RecoveredLog extends Recovered {
-  /** Bytes of an unfinished last write that were cut off. They were never acknowledged. */
+  /** Bytes of a torn final write that recovery discarded. They were never acknowledged. */
   readonly tornBytes: number;
 }
 
-/** A member of a group. */
+/** The member that a log belongs to. */
 export interface LogOwner {
-  /** Name of the group. */
+  /** The group's name. */
   readonly cluster: string;
-  /** The member. */
+  /** The member's node ID. */
   readonly nodeId: NodeId;
 }
 
@@ -46,11 +46,11 @@ export interface OpenedLog extends RecoveredLog {
 
 /** The recorded storage identity of a member. */
 export interface KnownStorage {
-  /** The member. */
+  /** The member's node ID. */
   readonly id: NodeId;
-  /** The {@link OpenedLog.storageId} that it has. */
+  /** The member's {@link OpenedLog.storageId}. */
   readonly storageId: string;
-  /** Index of the configuration in which it was seen. */
+  /** The index of the latest configuration in which the storage ID was observed. */
   readonly since: Index;
   /** The member's address, if it differs from the configuration. */
   readonly address?: string;
@@ -61,9 +61,9 @@ export type FoundSnapshots =
   | readonly SnapshotMeta[]
   | (() => Promise<readonly SnapshotMeta[]>);
 
-/** Counts since {@link LogStore.open}, and sizes now. */
+/** Counters since {@link LogStore.open}, and current sizes. */
 export interface LogStoreStats {
-  /** Calls of `persist` that were answered. */
+  /** Completed `persist` calls. */
   readonly batches: number;
   /** Entries written. */
   readonly entries: number;
@@ -75,15 +75,15 @@ export interface LogStoreStats {
   readonly inlineSyncs: number;
   /** The duration of the last sync, in milliseconds. */
   readonly lastSyncMs: number;
-  /** Calls of `persist` that wait. */
+  /** Pending `persist` calls. */
   readonly pendingBatches: number;
-  /** Bytes that wait. */
+  /** Bytes waiting to be written. */
   readonly pendingBytes: number;
-  /** Files of the log. */
+  /** The number of segment files. */
   readonly segments: number;
-  /** First index held; `lastIndex + 1` when there is none. */
+  /** The first stored index, or `lastIndex + 1` if the log is empty. */
   readonly firstIndex: Index;
-  /** Last index held, durable or not. */
+  /** The last stored index, which may not be durable yet. */
   readonly lastIndex: Index;
 }
 
@@ -98,11 +98,11 @@ export interface LogStore {
   /** The member that this store is bound to, if any. Other nodes cannot open it. */
   readonly owner?: LogOwner;
   /**
-   * Recovers what was acknowledged. Once only.
+   * Recovers all acknowledged writes. Call it once.
    *
-   * @param snapshots What the snapshot store verified, in any order; a function is called once the store is this process's alone. The
-   * recovered snapshot is the newest of them that the log knows: marked in it, or taken at an entry that it holds.
-   * @throws {WalCorruptError} Something acknowledged is lost or damaged: refuse to start.
+   * @param snapshots The verified snapshots in any order, or a function that is called once the
+   * store is locked. Recovery uses the newest one that is marked in the log or matches an entry.
+   * @throws {WalCorruptError} When acknowledged data is lost or corrupt. The node must not start.
    */
   open(snapshots?: FoundSnapshots): Promise<OpenedLog>;
   /**
@@ -110,7 +110,7 @@ export interface LogStore {
    * a sync. Calls resolve in order, once the write and all earlier ones are durable. Empty writes
    * and those with `sync: false` wait only for earlier ones.
    *
-   * @throws {StoragePoisonedError} It may or may not be on disk; nothing will ever be written again.
+   * @throws {StoragePoisonedError} After an I/O error. The write may or may not be on disk.
    */
   persist(effect: Persist): Promise<void>;
   /**
@@ -121,14 +121,14 @@ export interface LogStore {
   /**
    * Durably replaces the recorded storage identities of other members. Calls must not overlap.
    *
-   * @throws {Error} When it cannot be kept. The log is as before.
+   * @throws {Error} When the write fails. The log is unchanged.
    */
   remember(storages: readonly KnownStorage[]): Promise<void>;
   /** Waits for pending writes, records a clean shutdown and releases the store. Idempotent. */
   close(): Promise<void>;
   /** The same as {@link LogStore.close}. */
   [Symbol.asyncDispose](): Promise<void>;
-  /** Counts and sizes. */
+  /** Counters and sizes. */
   readonly stats: LogStoreStats;
 }
 
@@ -138,13 +138,13 @@ export interface SnapshotSink {
   readonly meta: SnapshotMeta;
   /** Bytes written, including those of an earlier transfer attempt. Resume from here. */
   readonly offset: number;
-  /** Appends bytes of the state. One at a time: wait for the last. The bytes may be reused once it resolves. */
+  /** Appends a chunk. Calls must not overlap. The buffer may be reused once the call resolves. */
   write(chunk: Uint8Array): Promise<void>;
   /**
-   * Makes it durable and visible, atomically.
+   * Atomically makes the snapshot durable and visible.
    *
    * @param expected The sender's digest. A mismatch aborts the snapshot.
-   * @throws {SnapshotCorruptError} It is not what was expected. The store is as before.
+   * @throws {SnapshotCorruptError} When the digest does not match. The store is unchanged.
    */
   commit(expected?: SnapshotDigest): Promise<void>;
   /** Discards the snapshot. A no-op after `commit`. */
@@ -158,7 +158,7 @@ export interface SnapshotSink {
 
 /** The size and checksum of a snapshot's data. */
 export interface SnapshotDigest {
-  /** Bytes of state. */
+  /** The data size in bytes. */
   readonly sizeBytes: number;
   /** SHA-256 of the state, 32 bytes. */
   readonly sha256: Uint8Array;
@@ -177,7 +177,7 @@ export interface SnapshotSource extends AsyncIterable<Uint8Array> {
   close(): Promise<void>;
 }
 
-/** From whom a snapshot is being received. */
+/** The sender of an incoming snapshot. */
 export interface SnapshotOrigin {
   /** The sender. */
   readonly leader: NodeId;
@@ -185,11 +185,14 @@ export interface SnapshotOrigin {
   readonly term: Term;
 }
 
-/** Keeps whole states of the state machine. */
+/** Stores snapshots of the state machine. */
 export interface SnapshotStore {
-  /** Drops what was unfinished, but may keep what a leader has sent in part; verifies the rest. Newest first. Once only. */
+  /**
+   * Verifies the stored snapshots and returns them, newest first. Discards incomplete ones, but may
+   * keep a partial transfer. Call it once.
+   */
   open(): Promise<readonly SnapshotMeta[]>;
-  /** The newest one at or after `atLeast`. @param atLeast @default {0} */
+  /** Returns the newest snapshot at or after `atLeast`. @param atLeast @default {0} */
   latest(atLeast?: Index): SnapshotMeta | undefined;
   /** Starts a snapshot of the local state machine. */
   create(meta: SnapshotMeta): Promise<SnapshotSink>;
@@ -199,21 +202,22 @@ export interface SnapshotStore {
    */
   receive(meta: SnapshotMeta, origin: SnapshotOrigin): Promise<SnapshotSink>;
   /**
-   * Reads one.
+   * Opens a snapshot for reading.
    *
-   * @param options.offset First byte of the state to give. @default {0}
-   * @throws {SnapshotCorruptError} While reading: a chunk does not verify.
-   * @throws {RangeError} There is none of that id, or the offset is beyond its end.
+   * @param options.offset The byte offset to start from. @default {0}
+   * @throws {SnapshotCorruptError} During iteration, when a chunk fails its checksum.
+   * @throws {RangeError} When the ID is unknown or the offset is past the end.
    */
   read(id: string, options?: { readonly offset?: number }): Promise<SnapshotSource>;
   /**
-   * Drops all but the newest `count` at or before `marked`. What is newer than `marked` stays: the log may not know it yet.
+   * Deletes all but the newest `count` snapshots at or before `marked`. Later ones are kept, since
+   * the log may not refer to them yet.
    *
    * @param count At least 1; 2 or more leaves one to fall back on.
-   * @param marked Index of the newest snapshot that the log durably names.
+   * @param marked Index of the newest snapshot that the log durably refers to.
    */
   retain(count: number, marked: Index): Promise<void>;
-  /** Drops one; nothing if there is none. */
+  /** Deletes a snapshot if it exists. */
   remove(id: string): Promise<void>;
   /**
    * Closes the store and discards unfinished sinks. A partial transfer may be kept for resumption.

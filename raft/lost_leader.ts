@@ -13,7 +13,7 @@ import type { RaftNode } from "./node/raft_node.ts";
 
 /** Options of {@link forgetLostLeaders}. */
 export interface ForgetLostLeadersOptions {
-  /** The member of the group. */
+  /** The local Raft node. */
   readonly raft: Pick<RaftNode, "id" | "status" | "forgetLeader" | "campaign">;
   /** The failure detector: a `Node` of `@ck/cluster`. Gossip names must equal Raft node IDs. */
   readonly gossip: Pick<TypedEventTarget<NodeEventMap>, "addEventListener"> & {

@@ -1,19 +1,19 @@
 /**
- * For a group whose members all came back at new addresses.
+ * Offline repair for a group whose members have all changed address.
  *
  * @module
  */
 import { decodeConfig, membersOf } from "./core/group/config.ts";
 import type { NodeId } from "./core/entry.ts";
-import { locatedAt } from "./driver/member_storages.ts";
+import { recordWithAddress } from "./driver/member_storages.ts";
 import type { LogStore, SnapshotStore } from "./log_store.ts";
-import { addressesFault } from "./member_address.ts";
+import { addressListProblem } from "./member_address.ts";
 
 /** Options of {@link moveMembers}. */
 export interface MoveMembersOptions {
-  /** The log of a member that does not run; opened and closed here. */
+  /** A stopped member's log store. The call opens and closes it. */
   readonly log: LogStore;
-  /** Its snapshots; opened and closed here. */
+  /** The member's snapshot store. The call opens and closes it. */
   readonly snapshots: SnapshotStore;
   /** The new `host:port` of each member, by ID. Omitted members keep their address. */
   readonly addresses: Readonly<Record<NodeId, string>>;
@@ -32,10 +32,10 @@ export interface MoveMembersOptions {
  * import { bootstrapState, MemoryLogStore, MemorySnapshotStore, moveMembers } from "@ck/cluster/raft";
  * import { assertEquals } from "@std/assert";
  *
- * const log = new MemoryLogStore(); // of a member: FileLogStore
+ * const log = new MemoryLogStore(); // in production: FileLogStore
  * await log.open();
- * const founding = bootstrapState([{ id: "a", address: "10.0.0.1:80" }, { id: "b", address: "10.0.0.2:80" }]);
- * await log.persist({ type: "persist", token: 1, sync: true, ...founding, snapshot: undefined! });
+ * const initial = bootstrapState([{ id: "a", address: "10.0.0.1:80" }, { id: "b", address: "10.0.0.2:80" }]);
+ * await log.persist({ type: "persist", token: 1, sync: true, ...initial, snapshot: undefined! });
  * await log.close();
  *
  * const stopped = new MemoryLogStore(log);
@@ -46,16 +46,16 @@ export interface MoveMembersOptions {
  * ```
  *
  * @throws {RangeError} For an invalid or duplicate address, or an unknown ID. Nothing changed.
- * @throws {Error} When the stores refuse.
+ * @throws {Error} When a store cannot be opened or written.
  */
 export async function moveMembers(options: MoveMembersOptions): Promise<void> {
   const { log, snapshots } = options;
   const moved = new Map(Object.entries(options.addresses));
-  const fail = (fault: string): never => {
-    throw new RangeError(`Cannot move members as ${fault}`);
+  const fail = (problem: string): never => {
+    throw new RangeError(`Cannot move members as ${problem}`);
   };
-  const fault = addressesFault(moved);
-  if (fault !== undefined) fail(fault);
+  const problem = addressListProblem(moved);
+  if (problem !== undefined) fail(problem);
   try {
     const { entries, snapshot, knownStorages } = await log.open(() => snapshots.open());
     const last = entries.findLast(({ kind }) => kind === "config");
@@ -64,8 +64,8 @@ export async function moveMembers(options: MoveMembersOptions): Promise<void> {
     for (const id of moved.keys()) {
       if (!members.includes(id)) fail(`'${id}' must be a member: these are ${members.join(", ")}`);
     }
-    const known = new Map(knownStorages.map((one) => [one.id, one]));
-    for (const [id, address] of moved) known.set(id, locatedAt(id, address, known.get(id)));
+    const known = new Map(knownStorages.map((record) => [record.id, record]));
+    for (const [id, address] of moved) known.set(id, recordWithAddress(id, address, known.get(id)));
     await log.remember([...known.values()]);
   } finally {
     await snapshots.close().finally(() => log.close()); // the log's lock covers both

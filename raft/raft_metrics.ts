@@ -19,9 +19,9 @@ import type { Registry } from "../metrics/registry.ts";
 
 /** The parts of a node that {@link raftMetrics} reads. */
 export interface RaftReading {
-  /** The node as it is now. */
+  /** The node's current status. */
   readonly status: RaftNodeStatus;
-  /** Counts and gauges. */
+  /** Counters and gauges. */
   readonly stats: RaftNodeStats;
   /** Ends when the node closes, which unregisters the metrics. If absent, they stay registered. */
   watch?(): AsyncIterator<unknown>;
@@ -29,14 +29,17 @@ export interface RaftReading {
 
 /** Options of {@link raftMetrics}. */
 export interface RaftMetricsOptions {
-  /** Where the metrics go; a registry holds one member at a time. A new one when absent. */
+  /** The registry, which serves one member at a time. Defaults to a new one. */
   readonly registry?: Registry;
-  /** The name of the group, the label `cluster_name`. */
+  /** The group's name, used as the `cluster_name` label. */
   readonly clusterName: string;
-  /** The node. Read at every scrape. While that throws, the metrics concerned are missing; all others are served. */
+  /**
+   * The node, which is read on every scrape. A read that throws omits only the affected metrics.
+   */
   readonly node: RaftReading;
   /**
-   * Told once of each metric that could not be read; every time counts in `cluster_metrics_failed_reads_total`.
+   * Called on each metric's first failed read. Every failure increments
+   * `cluster_metrics_failed_reads_total`.
    *
    * @default {a warning in LogTape's category `["@ck/cluster"]`}
    */
@@ -47,8 +50,8 @@ const ROLES = ["follower", "preCandidate", "candidate", "leader", "halted", "clo
 const PEER_STATES = ["probe", "replicate", "snapshot"] as const;
 
 /**
- * Registers the metrics of a node. All are read when scraped; nothing is counted beside what the node counts itself. Once the node is closed
- * they are gone, and the registry can take those of another one.
+ * Registers a node's metrics, which are read from its status and statistics on each scrape. Closing
+ * the node unregisters them, so another node can reuse the registry.
  *
  * @example Usage
  * ```ts ignore
@@ -56,18 +59,18 @@ const PEER_STATES = ["probe", "replicate", "snapshot"] as const;
  * app.route("/", metricsRoutes(registry)); // GET /metrics
  * ```
  *
- * @throws {Error} When the registry holds a member, or something else has one of the names. It is then unchanged.
+ * @throws {Error} When a member or metric name is already registered. The registry is unchanged.
  * @returns The registry.
  */
 export function raftMetrics(options: RaftMetricsOptions): Registry {
   const { node, clusterName } = options;
   // Use a separate registry first, so a name conflict leaves no partial registration.
-  const own = new OwnRegistry();
+  const staging = new OwnRegistry();
   const registry = options.registry ?? new OwnRegistry();
   const failures = new FailedReads(registry, options.readFailed);
-  const to: Destination = { registry: own, failures };
+  const to: Destination = { registry: staging, failures };
   const cluster = { cluster_name: clusterName };
-  const one = (
+  const scalar = (
     kind: "counter" | "gauge",
     name: string,
     help: string,
@@ -78,7 +81,7 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
       help,
       read: () => [[cluster, read(node)]],
     });
-  const many = (
+  const labeled = (
     kind: "counter" | "gauge",
     name: string,
     help: string,
@@ -92,64 +95,64 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
         [...read(node)].map(([value, count]): Sample => [{ ...cluster, [label]: value }, count]),
     });
 
-  many(
+  labeled(
     "gauge",
     "role",
     "1 for the node's current role, 0 for the others",
     "role",
     ({ status }) => ROLES.map((role) => [role, status.role === role ? 1 : 0]),
   );
-  one("gauge", "term", "The latest term that the node knows of", ({ status }) => status.term);
-  one(
+  scalar("gauge", "term", "Current term", ({ status }) => status.term);
+  scalar(
     "gauge",
     "has_leader",
     "Whether a leader is known",
     ({ status }) => status.role === "leader" || status.leader !== undefined ? 1 : 0,
   );
-  one("gauge", "last_index", "Last index of the log", ({ status }) => status.lastIndex);
-  one(
+  scalar("gauge", "last_index", "Last index of the log", ({ status }) => status.lastIndex);
+  scalar(
     "gauge",
     "durable_index",
     "Last locally durable index",
     ({ status }) => status.durableIndex,
   );
-  one("gauge", "commit_index", "Last index committed", ({ status }) => status.commitIndex);
-  one(
+  scalar("gauge", "commit_index", "Last index committed", ({ status }) => status.commitIndex);
+  scalar(
     "gauge",
     "applied_index",
-    "Last index that the state machine holds",
+    "Last index applied to the state machine",
     ({ status }) => status.appliedIndex,
   );
-  one(
+  scalar(
     "gauge",
     "snapshot_index",
     "Index of the newest snapshot",
     ({ status }) => status.snapshot?.index ?? 0,
   );
-  one("gauge", "voters", "Members with a vote", ({ status }) => status.config.voters.length);
-  one("gauge", "learners", "Non-voting members", ({ status }) => status.config.learners.length);
-  many(
+  scalar("gauge", "voters", "Voting members", ({ status }) => status.config.voters.length);
+  scalar("gauge", "learners", "Non-voting members", ({ status }) => status.config.learners.length);
+  labeled(
     "gauge",
     "peer_match_index",
     "Highest index replicated to a peer (leader only)",
     "peer",
     ({ status }) => status.peers.map(({ id, match }) => [id, match]),
   );
-  many(
+  labeled(
     "gauge",
     "peer_inflight_bytes",
     "Unacknowledged append bytes for a peer (leader only)",
     "peer",
     ({ status }) => status.peers.map(({ id, inflightBytes }) => [id, inflightBytes]),
   );
-  many(
+  labeled(
     "gauge",
     "peer_silent_seconds",
     "Seconds since the last contact with a peer (leader only)",
     "peer",
     ({ status }) => status.peers.map(({ id, silentMs }) => [id, silentMs / 1_000]),
   );
-  const answered = (name: string, help: string, of: "appendTimes" | "heartbeatTimes") =>
+  const roundTrip = (name: string, help: string, of: "appendTimes" | "heartbeatTimes") =>
     pulledSummary(`raft_${name}`, {
       ...to,
       help,
@@ -159,17 +162,17 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
           return [{ ...cluster, peer: peer.id }, { count, sum: sumMs / 1_000 }];
         }),
     });
-  answered(
+  roundTrip(
     "peer_append_seconds",
     "Append round-trip time, including the peer's disk write (leader only)",
     "appendTimes",
   );
-  answered(
+  roundTrip(
     "peer_heartbeat_seconds",
     "Heartbeat round-trip time (leader only)",
     "heartbeatTimes",
   );
-  many(
+  labeled(
     "gauge",
     "peers",
     "Peers by replication state (leader only)",
@@ -181,74 +184,74 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
       ]),
   );
 
-  many(
+  labeled(
     "counter",
     "role_changes_total",
     "Role transitions, by new role",
     "role",
     ({ stats }) => Object.entries(stats.roles),
   );
-  one(
+  scalar(
     "counter",
     "quorums_lost_total",
     "Leader step-downs after losing quorum contact",
     ({ stats }) => stats.quorumsLost,
   );
-  many(
+  labeled(
     "counter",
     "pre_votes_refused_total",
     "Rejected pre-votes, by reason",
     "reason",
     ({ stats }) => Object.entries(stats.preVotesRefused),
   );
-  one(
+  scalar(
     "counter",
     "proposals_committed_total",
-    "Proposals that were committed and answered here",
+    "Local proposals committed and applied",
     ({ stats }) => stats.proposalsCommitted,
   );
-  many(
+  labeled(
     "counter",
     "proposals_failed_total",
-    "Proposals that failed here, by reason",
+    "Failed local proposals, by reason",
     "reason",
     ({ stats }) => Object.entries(stats.proposalsFailed),
   );
-  one(
+  scalar(
     "gauge",
     "proposals_queued",
-    "Proposals that wait to be appended",
+    "Proposals waiting to be appended",
     ({ stats }) => stats.proposalsQueued,
   );
-  one(
+  scalar(
     "gauge",
     "unapplied_bytes",
     "Bytes of local proposals appended and not yet applied",
     ({ stats }) => stats.unappliedBytes,
   );
-  one("gauge", "reads_pending", "Pending linearizable reads", ({ stats }) => stats.readsPending);
-  one("counter", "applied_total", "Entries applied", ({ stats }) => stats.entriesApplied);
-  one(
+  scalar("gauge", "reads_pending", "Pending linearizable reads", ({ stats }) => stats.readsPending);
+  scalar("counter", "applied_total", "Entries applied", ({ stats }) => stats.entriesApplied);
+  scalar(
     "gauge",
     "apply_waiting",
-    "Entries committed that wait for the state machine",
+    "Committed entries waiting to be applied",
     ({ stats }) => stats.entriesWaiting,
   );
-  one("gauge", "sessions", "Clients with sessions", ({ stats }) => stats.sessions);
-  one(
+  scalar("gauge", "sessions", "Active client sessions", ({ stats }) => stats.sessions);
+  scalar(
     "gauge",
     "oldest_entry_age_seconds",
     "Seconds since the oldest entry not in a snapshot was applied",
     ({ stats }) => stats.oldestEntryAgeMs / 1_000,
   );
-  many(
+  labeled(
     "counter",
     "snapshots_total",
     "Snapshots, by outcome",
     "outcome",
     ({ stats }) => Object.entries(stats.snapshots),
   );
-  many(
+  labeled(
     "counter",
     "refused_total",
     "Rejected inputs and non-fatal errors, by reason",
@@ -270,109 +273,124 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
   timed("snapshot_send_seconds", "Time to send a snapshot to a peer", "snapshotSend");
   timed("restore_seconds", "Time to restore the state machine from a snapshot", "restore");
 
-  one("counter", "log_batches_total", "Writes of the log", ({ stats }) => stats.log.batches);
-  one(
+  scalar(
+    "counter",
+    "log_batches_total",
+    "Batches written to the log",
+    ({ stats }) => stats.log.batches,
+  );
+  scalar(
     "counter",
     "log_entries_total",
     "Entries written to the log",
     ({ stats }) => stats.log.entries,
   );
-  one(
+  scalar(
     "counter",
     "log_bytes_total",
     "Bytes written to the log",
     ({ stats }) => stats.log.bytesWritten,
   );
-  one(
+  scalar(
     "counter",
     "log_syncs_total",
     "Log syncs; entries / syncs measures group commit",
     ({ stats }) => stats.log.syncs,
   );
-  one(
+  scalar(
     "gauge",
     "log_last_sync_seconds",
     "Duration of the last log sync",
     ({ stats }) => stats.log.lastSyncMs / 1_000,
   );
-  one(
+  scalar(
     "gauge",
     "log_pending_bytes",
     "Bytes waiting to be written to the log",
     ({ stats }) => stats.log.pendingBytes,
   );
-  one("gauge", "log_segments", "Files of the log", ({ stats }) => stats.log.segments);
+  scalar("gauge", "log_segments", "Log segment files", ({ stats }) => stats.log.segments);
 
-  one("counter", "steps_total", "Inputs processed by the core", ({ stats }) => stats.driver.steps);
-  one(
+  scalar(
+    "counter",
+    "steps_total",
+    "Inputs processed by the core",
+    ({ stats }) => stats.driver.steps,
+  );
+  scalar(
     "counter",
     "late_timers_total",
     "Timers more than 20 ms late: the event loop was blocked",
     ({ stats }) => stats.driver.lateTimers,
   );
-  one(
+  scalar(
     "gauge",
     "worst_timer_lateness_seconds",
     "Maximum timer delay since startup",
     ({ stats }) => stats.driver.worstTimerLatenessMs / 1_000,
   );
 
-  one(
+  scalar(
     "counter",
     "frames_sent_total",
     "Frames sent to members",
     ({ stats }) => stats.transport.framesSent,
   );
-  one("counter", "bytes_sent_total", "Frame bytes sent", ({ stats }) => stats.transport.bytesSent);
-  one(
+  scalar(
+    "counter",
+    "bytes_sent_total",
+    "Frame bytes sent",
+    ({ stats }) => stats.transport.bytesSent,
+  );
+  scalar(
     "counter",
     "frames_received_total",
     "Frames received",
     ({ stats }) => stats.transport.framesReceived,
   );
-  one(
+  scalar(
     "counter",
     "appends_dropped_total",
     "Appends dropped because of the local write backlog",
     ({ stats }) => stats.transport.appendsDropped,
   );
-  one(
+  scalar(
     "counter",
     "frames_dropped_total",
     "Frames dropped: member unreachable, or queue full",
     ({ stats }) => stats.transport.framesDropped,
   );
-  one(
+  scalar(
     "counter",
     "streams_opened_total",
     "Streams opened to members",
     ({ stats }) => stats.transport.streamsOpened,
   );
-  one(
+  scalar(
     "counter",
     "streams_failed_total",
     "Streams that broke, or could not be opened",
     ({ stats }) => stats.transport.streamsFailed,
   );
-  one(
+  scalar(
     "counter",
     "snapshot_bytes_sent_total",
     "Bytes of snapshots sent",
     ({ stats }) => stats.transport.snapshotBytesSent,
   );
-  one(
+  scalar(
     "counter",
     "snapshot_bytes_received_total",
     "Bytes of snapshots received",
     ({ stats }) => stats.transport.snapshotBytesReceived,
   );
-  one(
+  scalar(
     "gauge",
     "send_queue_bytes",
-    "Bytes that wait to be sent",
+    "Bytes queued for sending",
     ({ stats }) => stats.transport.queuedBytes,
   );
-  const unregister = own.registerIn(registry, "a member of a Raft group");
+  const unregister = staging.registerIn(registry, "a member of a Raft group");
   if (node.watch !== undefined) void ended(node.watch()).then(unregister, unregister);
   return registry;
 }

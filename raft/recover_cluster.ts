@@ -6,36 +6,36 @@
 import process from "node:process";
 import { harmless, type LogFields, type Logger, logtape } from "../kit/logger.ts";
 import { decodeConfig, encodeConfig, membersOf } from "./core/group/config.ts";
-import { givenUp } from "./driver/member_storages.ts";
+import { fencedRecord } from "./driver/member_storages.ts";
 import type { ClusterConfig, Entry, Index, NodeId, Term } from "./core/entry.ts";
 import type { LogStore, SnapshotStore } from "./log_store.ts";
-import { addressFault } from "./member_address.ts";
+import { addressProblem } from "./member_address.ts";
 
 /** Options of {@link recoverCluster}. */
 export interface RecoverClusterOptions {
-  /** The survivor. */
+  /** The surviving member's ID. */
   readonly id: NodeId;
-  /** Where it will be reached. */
+  /** The survivor's advertised `host:port`. */
   readonly address: string;
-  /** Its log; opened and closed here. */
+  /** The survivor's log store. The call opens and closes it. */
   readonly log: LogStore;
-  /** Its snapshots; opened and closed here. */
+  /** The survivor's snapshot store. The call opens and closes it. */
   readonly snapshots: SnapshotStore;
-  /** Spells out what is given up. Nothing else is accepted. */
+  /** Acknowledges the risk of data loss. It must be this exact sentence. */
   readonly iAcceptThat: "acknowledged writes may be lost and the other members never come back";
-  /** Where to warn. Default: LogTape, and a warning of the process, which shows without any configuration. */
+  /** Receives the warning. Defaults to LogTape and a process warning, which needs no setup. */
   readonly logger?: Logger;
 }
 
 /** The result of {@link recoverCluster}. */
 export interface RecoveredCluster {
-  /** The only voter now. */
+  /** The sole remaining voter. */
   readonly voter: NodeId;
   /** The removed members, including former members still recorded in the log. */
   readonly given: readonly NodeId[];
   /** The new configuration's index. All earlier entries count as committed. */
   readonly index: Index;
-  /** Its term. */
+  /** The new configuration's term. */
   readonly term: Term;
 }
 
@@ -50,8 +50,8 @@ export interface RecoveredCluster {
  *
  * @throws {TypeError} When `iAcceptThat` is not the exact sentence.
  * @throws {RangeError} When the address cannot be dialed.
- * @throws {Error} When the survivor was never a member with a log, or its stores refuse. What they held is as before, unless they fail while
- * they are written to: then do it again.
+ * @throws {Error} When the survivor has no configuration or a store fails. The stores are unchanged
+ * unless a write failed, in which case the recovery must be repeated.
  */
 export async function recoverCluster(options: RecoverClusterOptions): Promise<RecoveredCluster> {
   const { id, address, log, snapshots, logger } = options;
@@ -60,11 +60,11 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
       "acknowledged writes may be lost and the other members never come back"
   ) {
     throw new TypeError(
-      "Cannot recover a cluster as 'iAcceptThat' must spell out what is given up",
+      "Cannot recover a cluster as 'iAcceptThat' must be the exact sentence that acknowledges data loss",
     );
   }
-  const fault = addressFault(address);
-  if (fault !== undefined) throw new RangeError(`Cannot recover a cluster as ${fault}`);
+  const problem = addressProblem(address);
+  if (problem !== undefined) throw new RangeError(`Cannot recover a cluster as ${problem}`);
   try {
     const { hardState, entries, snapshot, knownStorages } = await log.open(() => snapshots.open());
     const configs: ClusterConfig[] = snapshot === undefined ? [] : [snapshot.config];
@@ -85,7 +85,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
     );
     // Fence the old members first, in case one was not wiped.
     const others = knownStorages.filter((known) => !given.includes(known.id)); // may include earlier fences
-    await log.remember([...others, ...given.map(givenUp)]);
+    await log.remember([...others, ...given.map(fencedRecord)]);
     const entry: Entry = {
       index,
       term,
@@ -112,7 +112,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   }
 }
 
-/** Logs; without a logger of the caller's also to standard error, as LogTape is silent until somebody configures it. */
+/** Without a custom logger, also warns on stderr, since unconfigured LogTape prints nothing. */
 function warn(logger: Logger | undefined, message: string, fields: LogFields): void {
   harmless(logger ?? logtape()).warn(message, fields);
   if (logger === undefined) process.emitWarning(`${message}: ${JSON.stringify(fields)}`);

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { abc, founders, Group, line } from "./node/_harness_nodes.ts";
 import { bootstrapState } from "./core/bootstrap.ts";
-import { givenUp } from "./driver/member_storages.ts";
+import { fencedRecord } from "./driver/member_storages.ts";
 import { recoverCluster } from "./recover_cluster.ts";
 import { MemorySnapshotStore } from "./snapshot/memory_snapshot_store.ts";
 import { MemoryLogStore } from "./wal/memory_log_store.ts";
@@ -55,7 +55,7 @@ describe("recoverCluster()", () => {
     await group.time.pass(1_000);
     assertEquals([node.status.role, node.failure], ["leader", undefined]);
     await group.agree(["x", "y", "z"], ["b"]);
-    assert(refusals.some((detail) => detail.includes("was given up")), refusals[0]);
+    assert(refusals.some((detail) => detail.includes("was fenced")), refusals[0]);
     await group.close();
   });
 
@@ -91,13 +91,13 @@ describe("recoverCluster()", () => {
     const { hardState, entries } = bootstrapState(founders(["a", "d"]));
     await before.open();
     await before.persist({ type: "persist", token: 1, hardState, entries, sync: true });
-    await before.remember([givenUp("b"), { id: "d", storageId: "0d", since: 1 }]);
+    await before.remember([fencedRecord("b"), { id: "d", storageId: "0d", since: 1 }]);
     await before.close();
     const log = new MemoryLogStore(before);
     const snapshots = new MemorySnapshotStore();
     await recoverCluster({ ...accepted, id: "a", log, snapshots });
     const { knownStorages } = await new MemoryLogStore(log).open();
-    assertEquals(knownStorages, [givenUp("b"), givenUp("d")]);
+    assertEquals(knownStorages, [fencedRecord("b"), fencedRecord("d")]);
   });
 
   it("refuses without the sentence, and a node that never was a member", async () => {

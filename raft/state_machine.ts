@@ -16,11 +16,11 @@ export interface AppliedCommand {
 }
 
 /**
- * A deterministic state machine: the same commands in the same order make the same state and the same results on every member. No clock,
- * no randomness, nothing of the process.
+ * A deterministic state machine: the same command sequence must produce the same state and results
+ * on every member. It must not depend on clocks, randomness or process-local state.
  *
- * The methods are called one at a time and never while another one's promise is pending. Only the chunks of a {@link snapshot} are read
- * while later commands are applied.
+ * Method calls never overlap, even if they return promises. Only the chunks of a {@link snapshot}
+ * are read while later commands are applied.
  */
 export interface StateMachine<Result = unknown> {
   /**
@@ -31,27 +31,28 @@ export interface StateMachine<Result = unknown> {
    */
   apply(commands: readonly AppliedCommand[]): readonly Result[] | Promise<readonly Result[]>;
   /**
-   * Captures the state as it is now. Returns at once; the chunks are read while later commands are applied, and must not show them: hand
-   * out copies, or keep the state in immutable values.
+   * Captures the current state and returns immediately. The chunks are read while later commands
+   * are applied and must not reflect them, so copy the state or keep it immutable.
    */
   snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /**
-   * Replaces the state by one that was captured, here or on another member. To readers of the state it must be one change: build the new
-   * state aside and swap. Chunk boundaries are not those that were written.
+   * Replaces the state with a snapshot from any member. The change must be atomic to readers: build
+   * the new state separately, then swap it in. Chunk boundaries may differ from those written.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /**
-   * Results of commands that carry a session are part of the replicated state, so that a repeated command is answered as the first was.
+   * Serializes the results of commands with a session. They are replicated state, so that a
+   * duplicate gets the original's result.
    *
    * @default {JSON}
    */
   readonly results?: ResultCodec<Result>;
 }
 
-/** Results as bytes. Deterministic. */
+/** Serializes results deterministically. */
 export interface ResultCodec<Result> {
   /** Encodes a result. */
   encode(result: Result): Uint8Array;
-  /** Decodes what {@link encode} made. */
+  /** Decodes the output of {@link encode}. */
   decode(bytes: Uint8Array): Result;
 }

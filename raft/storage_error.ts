@@ -9,7 +9,7 @@ export { type DirectoryHolder, DirectoryLockedError } from "../kit/lock/director
 
 /** The location and extent of log corruption. */
 export interface LogDamage {
-  /** The file. */
+  /** The corrupt file. */
   readonly file: string;
   /** The byte offset in the file. */
   readonly offset: number;
@@ -22,13 +22,13 @@ export interface LogDamage {
 }
 
 /**
- * Something that was acknowledged is lost or damaged. The node must not start: a voter that forgets can elect a leader without committed
- * entries. Nothing on disk was changed.
+ * Acknowledged data is lost or corrupt. The node must not start, because it could help elect a
+ * leader that lacks committed entries. The files are unchanged.
  */
 export class WalCorruptError extends Error implements LogDamage {
   /** The class name. */
   override readonly name = "WalCorruptError";
-  /** The file. */
+  /** The corrupt file. */
   readonly file: string;
   /** The byte offset in the file. */
   readonly offset: number;
@@ -79,11 +79,11 @@ export function isFull(error: unknown): boolean {
 export class StoragePoisonedError extends Error {
   /** The class name. */
   override readonly name = "StoragePoisonedError";
-  /** Whether the medium was full, or a quota used up. */
+  /** Whether the disk was full or a quota was exceeded. */
   readonly full: boolean;
 
   /**
-   * Wraps what failed first.
+   * Wraps the first I/O error.
    *
    * @param cause The underlying error.
    */
@@ -130,7 +130,7 @@ export class ForeignStorageError extends Error {
   }
 }
 
-/** The directory cannot be made, read or written. `cause` is what the system said. */
+/** The directory cannot be created, read or written. `cause` is the system error. */
 export class StorageUnusableError extends Error {
   /** The class name. */
   override readonly name = "StorageUnusableError";
@@ -156,17 +156,17 @@ export class StorageUnusableError extends Error {
   }
 }
 
-/** A snapshot does not verify. */
+/** A snapshot failed verification. */
 export class SnapshotCorruptError extends Error {
   /** The class name. */
   override readonly name = "SnapshotCorruptError";
-  /** The snapshot. */
+  /** The snapshot ID. */
   readonly id: string;
 
   /**
    * Creates the error.
    *
-   * @param id The snapshot.
+   * @param id The snapshot ID.
    * @param detail A description of the corruption.
    */
   constructor(id: string, detail: string) {

@@ -44,7 +44,7 @@ export class Announcer {
   }
 
   /** Dispatches an event and notifies watchers. */
-  tell<Type extends keyof RaftNodeEventMap>(type: Type, detail: RaftNodeEventMap[Type]): void {
+  emit<Type extends keyof RaftNodeEventMap>(type: Type, detail: RaftNodeEventMap[Type]): void {
     this.events.dispatchEvent(new CustomEvent(type, { detail }));
     this.watchers.changedSoon();
   }
@@ -57,10 +57,10 @@ export class Announcer {
   }
 
   /** Reports a non-fatal failure. */
-  failed(what: string, error: unknown): void {
-    this.#warn(what, what, { error });
+  failed(summary: string, error: unknown): void {
+    this.#warn(summary, summary, { error });
     this.refusals.add("snapshot");
-    const detail = `${what}: ${error instanceof Error ? error.message : error}`;
+    const detail = `${summary}: ${error instanceof Error ? error.message : error}`;
     this.events.dispatchEvent(
       new CustomEvent("refused", { detail: { reason: "snapshot", detail } }),
     );

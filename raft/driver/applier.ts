@@ -1,5 +1,5 @@
 /**
- * Feeds the state machine: one job at a time, off the path of the protocol.
+ * Runs state machine jobs one at a time, off the protocol's critical path.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { type CommandSession, decodeCommand, type LoggedSession } from "./comman
 import { Durations } from "../../kit/pure/durations.ts";
 import { jsonResults, type SessionLimits, Sessions, type SessionSlot } from "./sessions.ts";
 
-/** The result of a command whose session is forgotten. */
+/** The result of a command whose session was evicted. */
 export const SESSION_EXPIRED: unique symbol = Symbol("session expired");
 
 /** The last applied entry. */
@@ -21,40 +21,44 @@ export interface AppliedPosition {
   readonly term: Term;
 }
 
-/** The chunks of a stored state. */
+/** The chunks of a stored snapshot. */
 export interface StateSource extends AsyncIterable<Uint8Array> {
   close?(): Promise<void>;
 }
 
-/** A captured state. */
+/** A point-in-time snapshot that is not stored yet. */
 export interface Captured extends AppliedPosition {
-  /** The state, behind the sessions. */
+  /** The state machine's data, written after `head`. */
   readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-  /** The sessions; goes first. */
+  /** The encoded session table. */
   readonly head: Uint8Array;
 }
 
 /** Options of {@link Applier}. */
 export interface ApplierOptions<Result> {
   readonly clock: Clock;
-  /** Calls back in a later turn of the event loop. */
+  /** Schedules a callback in a later event loop turn. */
   readonly defer: (callback: () => void) => void;
   readonly stateMachine: StateMachine<Result>;
   /** The maximum number of commands per batch. */
   readonly maxBatchCommands: number;
-  /** For tests: all members must have the same. */
+  /** Overridden in tests only. The limits must match on all members. */
   readonly sessionLimits?: SessionLimits;
-  /** Entries were applied; `results` hold one for each, `undefined` for those that are no commands. */
+  /** Reports applied entries with one result each, which is `undefined` for non-commands. */
   applied(
     entries: readonly Entry[],
     results: readonly (Result | typeof SESSION_EXPIRED | undefined)[],
   ): void;
-  /** The state was replaced. */
+  /** Reports that a snapshot was restored. */
   readonly restored: (meta: SnapshotMeta) => void;
-  /** A command with a session was applied, or found to have been. */
-  answered(session: CommandSession, index: Index, result: Result | typeof SESSION_EXPIRED): void;
+  /** Reports the result of a command with a session, whether applied or deduplicated. */
+  sessionApplied(
+    session: CommandSession,
+    index: Index,
+    result: Result | typeof SESSION_EXPIRED,
+  ): void;
   /** The state machine failed, so its state is undefined. */
-  readonly broken: (error: unknown) => void;
+  readonly onFailure: (error: unknown) => void;
 }
 
 type Job =
@@ -75,7 +79,7 @@ type Job =
  */
 const TURN_MS = 10;
 
-/** Applies, restores, captures. */
+/** Serializes the state machine's apply, restore and snapshot calls. */
 export class Applier<Result> {
   /** The time to apply a batch. */
   readonly durations: Durations = new Durations();
@@ -98,7 +102,7 @@ export class Applier<Result> {
    */
   #spentMs = Infinity;
 
-  /** Creates an applier whose state machine is new. */
+  /** The state machine must be in its initial state. */
   constructor(options: ApplierOptions<Result>) {
     this.#options = options;
     this.#sessions = new Sessions(
@@ -111,20 +115,20 @@ export class Applier<Result> {
     return this.#position;
   }
 
-  /** Entries that wait. */
+  /** The number of entries waiting to be applied. */
   get waiting(): number {
     return this.#waiting;
   }
 
-  /** Clients with sessions. */
+  /** The number of client sessions. */
   get sessions(): number {
     return this.#sessions.size;
   }
 
-  /** Restores the state that the node begins with. @throws {Error} When it cannot be. */
+  /** Restores a snapshot immediately, bypassing the queue. @throws {Error} When that fails. */
   async begin(meta: SnapshotMeta, open: () => Promise<StateSource>): Promise<void> {
     const { clock } = this.#options;
-    const begunAt = clock.now();
+    const startedAt = clock.now();
     const source = await open();
     try {
       const { head, rest } = await split(source);
@@ -133,18 +137,18 @@ export class Applier<Result> {
     } finally {
       await source.close?.(); // a state machine need not read to the end
     }
-    this.restoreDurations.add(clock.now() - begunAt);
+    this.restoreDurations.add(clock.now() - startedAt);
     this.#position = { index: meta.index, term: meta.term };
   }
 
-  /** Applies entries after what was handed over before. */
+  /** Queues entries to apply. */
   push(entries: readonly Entry[]): void {
     this.#jobs.push({ type: "apply", entries, next: 0 });
     this.#waiting += entries.length;
     this.#schedule();
   }
 
-  /** Replaces the state after what was handed over before. */
+  /** Queues a snapshot restore. */
   restore(meta: SnapshotMeta, chunks: () => Promise<StateSource>): void {
     this.#jobs.push({ type: "restore", meta, chunks });
     this.#schedule();
@@ -184,28 +188,28 @@ export class Applier<Result> {
         else if (job.type === "apply") this.#apply(this.#batch());
         else {
           this.#advance();
-          this.#hold(this.#restore(job.meta, job.chunks));
+          this.#pauseFor(this.#restore(job.meta, job.chunks));
         }
       } catch (error) {
-        this.#break(error);
+        this.#fail(error);
       }
     }
   }
 
   /** Merges pending entries into a batch of up to `maxBatchCommands`. */
   #batch(): readonly Entry[] {
-    const pieces: (readonly Entry[])[] = [];
-    for (let room = this.#options.maxBatchCommands; room > 0;) {
+    const slices: (readonly Entry[])[] = [];
+    for (let remaining = this.#options.maxBatchCommands; remaining > 0;) {
       const job = this.#jobs[this.#head];
       if (job?.type !== "apply") break;
       const { entries, next } = job;
-      job.next = Math.min(entries.length, next + room);
-      room -= job.next - next;
+      job.next = Math.min(entries.length, next + remaining);
+      remaining -= job.next - next;
       const isWhole = next === 0 && job.next === entries.length;
-      pieces.push(isWhole ? entries : entries.slice(next, job.next));
+      slices.push(isWhole ? entries : entries.slice(next, job.next));
       if (job.next === entries.length) this.#advance();
     }
-    return pieces.length === 1 ? pieces[0]! : pieces.flat();
+    return slices.length === 1 ? slices[0]! : slices.flat();
   }
 
   /** Dequeues the first job. */
@@ -219,16 +223,16 @@ export class Applier<Result> {
   #apply(entries: readonly Entry[]): void {
     const commands: AppliedCommand[] = [];
     const results: (Result | typeof SESSION_EXPIRED | undefined)[] = new Array(entries.length);
-    /** Where in `results` the result of each command goes. */
-    const places: number[] = [];
-    let sessions: Sessioned[] | undefined;
-    /** Where in `results` the result of each slot goes. */
+    /** The position in `results` of each command. */
+    const positions: number[] = [];
+    let sessions: SessionCommand[] | undefined;
+    /** The position in `results` of each session slot. */
     const slots = new Map<SessionSlot, number>();
     for (let at = 0; at < entries.length; at++) {
       const { kind, data, index, term } = entries[at]!;
       if (kind !== "command") continue;
       if (data[0] === 0) {
-        places.push(at);
+        positions.push(at);
         commands.push({ index, term, command: data.subarray(1) });
         continue;
       }
@@ -236,60 +240,60 @@ export class Applier<Result> {
       if (decoded.type !== "session") continue;
       sessions ??= [];
       const { session } = decoded;
-      const verdict = this.#sessions.look(session, index);
-      switch (verdict.type) {
+      const lookup = this.#sessions.lookUp(session, index);
+      switch (lookup.type) {
         case "new":
-          slots.set(verdict.slot, at);
-          sessions.push({ session, at, slot: verdict.slot });
-          places.push(at);
+          slots.set(lookup.slot, at);
+          sessions.push({ session, at, slot: lookup.slot });
+          positions.push(at);
           commands.push({ index, term, command: decoded.command });
           break;
         case "pending":
-          // The same command twice in one batch: the second takes the first's result.
-          sessions.push({ session, at, sameAs: slots.get(verdict.slot)! });
+          // A duplicate within the batch gets the original's result.
+          sessions.push({ session, at, sameAs: slots.get(lookup.slot)! });
           break;
         default:
-          results[at] = verdict.type === "repeated" ? verdict.result : SESSION_EXPIRED;
+          results[at] = lookup.type === "repeated" ? lookup.result : SESSION_EXPIRED;
           sessions.push({ session, at });
       }
     }
     const { clock, stateMachine } = this.#options;
-    const begunAt = clock.now();
+    const startedAt = clock.now();
     const finish = (outcome: readonly Result[]) => {
       if (commands.length > 0) {
-        const tookMs = clock.now() - begunAt;
+        const tookMs = clock.now() - startedAt;
         this.durations.add(tookMs);
         this.#spentMs += tookMs;
       }
       if (outcome?.length !== commands.length) {
         throw new RangeError(
-          `Cannot apply as there must be one result a command: current value is ${outcome?.length} for ${commands.length}`,
+          `Cannot apply as there must be one result per command: current value is ${outcome?.length} for ${commands.length}`,
         );
       }
-      for (let i = 0; i < places.length; i++) results[places[i]!] = outcome[i]!;
+      for (let i = 0; i < positions.length; i++) results[positions[i]!] = outcome[i]!;
       const last = entries[entries.length - 1]!;
       this.#position = { index: last.index, term: last.term };
       this.#waiting -= entries.length;
-      if (sessions !== undefined) this.#answer(sessions, entries, results);
+      if (sessions !== undefined) this.#reportSessionResults(sessions, entries, results);
       this.#options.applied(entries, results);
     };
     if (commands.length === 0) return finish([]);
     const outcome = stateMachine.apply(commands);
     if (!isPromise(outcome)) return finish(outcome);
-    this.#hold(outcome.then((results) => {
+    this.#pauseFor(outcome.then((results) => {
       if (!this.#closed) finish(results);
     }));
   }
 
-  #answer(
-    sessions: readonly Sessioned[],
+  #reportSessionResults(
+    sessions: readonly SessionCommand[],
     entries: readonly Entry[],
     results: (Result | typeof SESSION_EXPIRED | undefined)[],
   ): void {
     for (const { session, at, sameAs, slot } of sessions) {
       if (sameAs !== undefined) results[at] = results[sameAs];
-      if (slot !== undefined) this.#sessions.fill(slot, results[at] as Result);
-      this.#options.answered(
+      if (slot !== undefined) this.#sessions.storeResult(slot, results[at] as Result);
+      this.#options.sessionApplied(
         session,
         entries[at]!.index,
         results[at] as Result | typeof SESSION_EXPIRED,
@@ -315,26 +319,26 @@ export class Applier<Result> {
 
   #yield(): void {
     this.#spentMs = 0;
-    this.#hold(new Promise((resolve) => this.#options.defer(resolve)));
+    this.#pauseFor(new Promise((resolve) => this.#options.defer(resolve)));
   }
 
-  /** Waits for a job. */
-  #hold(job: Promise<void>): void {
+  /** Pauses the queue until an asynchronous job completes. */
+  #pauseFor(job: Promise<void>): void {
     this.#busy = true;
     job.then(() => {
       this.#busy = false;
       this.#run();
-    }, (error) => this.#break(error));
+    }, (error) => this.#fail(error));
   }
 
-  #break(error: unknown): void {
+  #fail(error: unknown): void {
     if (this.#closed) return;
     this.close();
-    this.#options.broken(error);
+    this.#options.onFailure(error);
   }
 }
 
-interface Sessioned {
+interface SessionCommand {
   readonly session: LoggedSession;
   readonly at: number;
   /** The position of an earlier duplicate in the batch. */
@@ -343,17 +347,19 @@ interface Sessioned {
   readonly slot?: SessionSlot;
 }
 
-/** Cuts a snapshot into the sessions and the state. */
+/** Splits a snapshot into the session table and the state machine's data. */
 async function split(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<{ head: Uint8Array; rest: AsyncIterable<Uint8Array> }> {
   const iterator = chunks[Symbol.asyncIterator]();
   let bytes = new Uint8Array(0);
   let length = 0;
-  const fill = async (needed: number) => {
+  const readAtLeast = async (needed: number) => {
     while (length < needed) {
       const { done, value } = await iterator.next();
-      if (done) throw new SyntaxError("Cannot restore a snapshot as it ends within its sessions");
+      if (done) {
+        throw new SyntaxError("Cannot restore a snapshot as it ends inside its session table");
+      }
       if (length + value.length > bytes.length) {
         const grown = new Uint8Array(Math.max(2 * bytes.length, length + value.length));
         grown.set(bytes.subarray(0, length));
@@ -363,9 +369,9 @@ async function split(
       length += value.length;
     }
   };
-  await fill(4);
+  await readAtLeast(4);
   const end = 4 + readU32(bytes, 0);
-  await fill(end);
+  await readAtLeast(end);
   const head = bytes.slice(4, end);
   const first = bytes.subarray(end, length);
   return {

@@ -38,8 +38,8 @@ class Log implements StateMachine<number> {
 function world(maxBatchCommands = 100, sessionLimits?: SessionLimits) {
   const machine = new Log();
   const applied: (readonly [number, readonly unknown[]])[] = [];
-  const answered: string[] = [];
-  const broken: unknown[] = [];
+  const sessionApplied: string[] = [];
+  const onFailure: unknown[] = [];
   let next: () => void = () => {};
   const bench = new Bench();
   const applier = new Applier<number>({
@@ -53,11 +53,11 @@ function world(maxBatchCommands = 100, sessionLimits?: SessionLimits) {
       next();
     },
     restored: () => next(),
-    answered: ({ sequence }, index, result) => {
-      answered.push(`${sequence}@${index}=${String(result)}`);
+    sessionApplied: ({ sequence }, index, result) => {
+      sessionApplied.push(`${sequence}@${index}=${String(result)}`);
     },
-    broken: (error) => {
-      broken.push(error);
+    onFailure: (error) => {
+      onFailure.push(error);
       next();
     },
   });
@@ -71,7 +71,7 @@ function world(maxBatchCommands = 100, sessionLimits?: SessionLimits) {
     })));
   const skip = (through: number) => void (index = through);
   const happens = () => new Promise<void>((resolve) => next = resolve);
-  return { bench, machine, applied, answered, broken, applier, push, skip, happens };
+  return { bench, machine, applied, sessionApplied, onFailure, applier, push, skip, happens };
 }
 
 const session = (sequence: number, lowestPending = 1): CommandSession => ({
@@ -127,7 +127,7 @@ describe("Applier", () => {
   });
 
   it("applies a command with a session once, in one batch or in many", async () => {
-    const { machine, applied, answered, push, happens } = world();
+    const { machine, applied, sessionApplied, push, happens } = world();
     const x = encodeCommand(bytes("x"), session(1));
     push(x, x, encodeCommand(bytes("y"), session(2)));
     await happens();
@@ -137,7 +137,7 @@ describe("Applier", () => {
     await happens();
     assertEquals(machine.state, ["x", "y", "z"]);
     assertEquals(applied.map(([, results]) => results), [[1, 1, 2], [1, 3], [SESSION_EXPIRED]]);
-    assertEquals(answered, [
+    assertEquals(sessionApplied, [
       "1@1=1",
       "1@2=1",
       "2@3=2",
@@ -304,21 +304,23 @@ describe("Applier", () => {
   });
 
   it("says so when a state machine answers nothing", async () => {
-    const { machine, broken, push, happens } = world();
+    const { machine, onFailure, push, happens } = world();
     machine.apply = (() => {}) as never;
     push(encodeCommand(bytes("x")));
     await happens();
-    assert(String(broken[0]).includes("one result a command: current value is undefined for 1"));
+    assert(
+      String(onFailure[0]).includes("one result per command: current value is undefined for 1"),
+    );
   });
 
   it("ends at the first fault of the state machine", async () => {
-    const { machine, broken, applied, push, happens } = world();
+    const { machine, onFailure, applied, push, happens } = world();
     machine.apply = () => [];
     push(encodeCommand(bytes("x")));
     push("noop");
     await happens();
-    assertEquals(broken.length, 1);
-    assert(String(broken[0]).includes("one result a command"));
+    assertEquals(onFailure.length, 1);
+    assert(String(onFailure[0]).includes("one result per command"));
     push("noop");
     await Promise.resolve();
     assertEquals(applied, []);

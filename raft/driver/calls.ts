@@ -21,16 +21,16 @@ import {
 } from "../node/call_options.ts";
 import { SESSION_EXPIRED } from "./applier.ts";
 import {
-  addressesOfChangeFault,
-  type ChangeFault,
+  type ChangeRejection,
   type CheckedChange,
   missingMajority,
-  stillMissing,
+  probeNewVoters,
+  validateAddresses,
 } from "./change_check.ts";
 import { BARRIER_DATA, CommandEncoder, encodeCommand } from "./command.ts";
 import type { Engine, PendingTransfer } from "./engine.ts";
 import type { Committed, Pending, ProposalSink } from "./pending.ts";
-import { settle } from "./proposals.ts";
+import { failProposal } from "./proposals.ts";
 import type { PendingRead } from "./reads.ts";
 
 interface AbortableSink<Result> extends ProposalSink<Result> {
@@ -38,9 +38,9 @@ interface AbortableSink<Result> extends ProposalSink<Result> {
   release: (() => void) | undefined;
 }
 
-/** The calls of one node. */
+/** Implements one node's calls. */
 export class Calls<Result> {
-  /** Proposals committed and answered. */
+  /** Local proposals that were committed and applied. */
   committed = 0;
   /** Proposals that failed, by reason. */
   readonly failures: Tally = new Tally();
@@ -69,7 +69,7 @@ export class Calls<Result> {
           `it must have at most ${maxCommandBytes} bytes: current value is ${command.length}`,
         );
       }
-      if (view.role !== "leader") return this.#elsewhere(command, options, sink);
+      if (view.role !== "leader") return this.#proposeOnFollower(command, options, sink);
       const data = options.session === undefined
         ? this.#encoder.encode(command)
         : encodeCommand(command, options.session);
@@ -86,7 +86,7 @@ export class Calls<Result> {
       const pending = this.#pending(BARRIER_DATA, options, sink);
       this.#abortable(pending, sink, options.signal);
       if (view.role === "leader") proposals.add(pending);
-      else settle(pending, "not-proposed", down ?? "notLeader");
+      else failProposal(pending, "not-proposed", down ?? "notLeader");
     });
     return index;
   }
@@ -111,11 +111,11 @@ export class Calls<Result> {
     return new Promise((resolve, reject) => {
       const waitMs = resolveTimeoutMs("timeoutMs", options, timeoutMs);
       let cancel = () => {};
-      const end = (settle: () => void) => {
+      const end = (complete: () => void) => {
         signal?.removeEventListener("abort", abort);
         cancel();
         if (engine.transfer === transfer) engine.transfer = undefined;
-        settle();
+        complete();
       };
       const transfer: PendingTransfer = {
         done: () => end(resolve),
@@ -147,20 +147,20 @@ export class Calls<Result> {
   async change(change: ConfigChange, options: ChangeOptions): Promise<Index> {
     const { expectedConfigIndex } = options;
     const { view, proposals, down } = this.#engine;
-    const patient = { ...options, enqueueTimeoutMs: Infinity };
-    const { doneBy } = this.#times(patient);
-    const fault = this.#changeFault(change, options);
-    const refusal = fault instanceof Promise ? await fault : fault;
+    const withoutEnqueueTimeout = { ...options, enqueueTimeoutMs: Infinity };
+    const { doneBy } = this.#deadlines(withoutEnqueueTimeout);
+    const problem = this.#validateChange(change, options);
+    const refusal = problem instanceof Promise ? await problem : problem;
     if (refusal !== undefined) {
       throw this.#error("not-proposed", refusal.reason, refusal.detail);
     }
     const { index } = await new Promise<Committed<Result>>((resolve, reject) => {
       const sink = this.#sink(resolve, reject);
-      const pending = this.#pending(new Uint8Array(0), patient, sink);
+      const pending = this.#pending(new Uint8Array(0), withoutEnqueueTimeout, sink);
       this.#abortable(pending, sink, options.signal);
       if (pending.settled) return;
-      if (down !== undefined) return settle(pending, "not-proposed", down);
-      proposals.handOver(pending, (proposal) => ({
+      if (down !== undefined) return failProposal(pending, "not-proposed", down);
+      proposals.submitAlone(pending, (proposal) => ({
         type: "changeConfig",
         proposal,
         change,
@@ -169,15 +169,15 @@ export class Calls<Result> {
     });
     // The leader appends the final configuration when the joint one commits. Wait for it to commit
     // too.
-    if (view.settledIndex < index) await this.#leftJoint(index, doneBy, options.signal);
-    return view.settledIndex;
+    if (view.stableConfigIndex < index) await this.#waitToLeaveJoint(index, doneBy, options.signal);
+    return view.stableConfigIndex;
   }
 
   /** Validates a change. Asynchronous only if it may need to dial new voters. */
-  #changeFault(
+  #validateChange(
     change: ConfigChange,
     { force, signal }: ChangeOptions,
-  ): ChangeFault | undefined | Promise<ChangeFault | undefined> {
+  ): ChangeRejection | undefined | Promise<ChangeRejection | undefined> {
     const { view, core, options, transport } = this.#engine;
     if (view.role !== "leader") return undefined; // only the leader validates
     const checked: CheckedChange = {
@@ -187,11 +187,11 @@ export class Calls<Result> {
       progress: core.status.progress,
       maxSilenceMs: options.electionTimeoutMs,
     };
-    const fault = addressesOfChangeFault(checked);
+    const problem = validateAddresses(checked);
     const missing = force ? undefined : missingMajority(checked);
-    if (fault !== undefined || missing === undefined) return fault;
-    const find = (id: NodeId, address: string) => transport.finds(id, address, signal);
-    return stillMissing(checked, missing, find);
+    if (problem !== undefined || missing === undefined) return problem;
+    const canReach = (id: NodeId, address: string) => transport.probe(id, address, signal);
+    return probeNewVoters(checked, missing, canReach);
   }
 
   #read(
@@ -227,16 +227,20 @@ export class Calls<Result> {
   }
 
   /** Handles a proposal on a non-leader. */
-  #elsewhere(command: Uint8Array, options: ProposeOptions, sink: AbortableSink<Result>): void {
+  #proposeOnFollower(
+    command: Uint8Array,
+    options: ProposeOptions,
+    sink: AbortableSink<Result>,
+  ): void {
     const { down, forwarding, options: { forwardProposals } } = this.#engine;
     if (down !== undefined) return sink.failed("not-proposed", down, "");
     if (!forwardProposals) return sink.failed("not-proposed", "notLeader", "");
     const { session } = options;
-    const pending = forwarding.add(command, sink, { ...this.#times(options), session });
+    const pending = forwarding.add(command, sink, { ...this.#deadlines(options), session });
     this.#abortable(pending, sink, options.signal);
   }
 
-  #times(options: ProposeOptions): { enqueueBy: number; doneBy: number } {
+  #deadlines(options: ProposeOptions): { enqueueBy: number; doneBy: number } {
     const { clock, enqueueTimeoutMs, timeoutMs } = this.#engine.options;
     const now = clock.now();
     return {
@@ -250,7 +254,7 @@ export class Calls<Result> {
     options: ProposeOptions,
     sink: ProposalSink<Result>,
   ): Pending<Result> {
-    return { data, sink, ...this.#times(options), settled: false, appended: false };
+    return { data, sink, ...this.#deadlines(options), settled: false, appended: false };
   }
 
   /** Returns a sink that settles the caller's promise and removes its abort listener. */
@@ -288,19 +292,26 @@ export class Calls<Result> {
     signal: AbortSignal | undefined,
   ): void {
     if (signal === undefined || pending.settled) return;
-    const abort = () => settle(pending, pending.appended ? "unknown" : "not-proposed", "aborted");
+    const abort = () =>
+      failProposal(pending, pending.appended ? "unknown" : "not-proposed", "aborted");
     if (signal.aborted) return abort();
     signal.addEventListener("abort", abort, { once: true });
     // A signal may outlive a million calls.
     sink.release = () => signal.removeEventListener("abort", abort);
   }
 
-  /** Waits until a joint phase that began at `index` is over, but not beyond the instant `doneBy`. */
-  #leftJoint(index: Index, doneBy: number, signal: AbortSignal | undefined): Promise<void> {
+  /** Waits until the group leaves the joint configuration at `index`, or until `doneBy`. */
+  #waitToLeaveJoint(index: Index, doneBy: number, signal: AbortSignal | undefined): Promise<void> {
     const { view, options: { clock }, down } = this.#engine;
     return new Promise((resolve, reject) => {
       const fail = (reason: ProposalFailure) =>
-        reject(this.#error("unknown", reason, "the joint phase is committed, its end is not"));
+        reject(
+          this.#error(
+            "unknown",
+            reason,
+            "the joint configuration is committed, but the final one is not",
+          ),
+        );
       if (down !== undefined) return fail(down);
       // The signal may have aborted since the commit, while no listener was attached.
       if (signal?.aborted) return fail("aborted");
@@ -312,7 +323,7 @@ export class Calls<Result> {
         else fail(reason);
       };
       const abort = () => end("aborted");
-      const forget = view.whenSettled(index, () => end(this.#engine.down));
+      const forget = view.whenConfigStable(index, () => end(this.#engine.down));
       const cancel = clock.setTimer(doneBy - clock.now(), () => end("timeout"));
       signal?.addEventListener("abort", abort, { once: true });
     });

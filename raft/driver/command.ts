@@ -24,30 +24,35 @@ const decoder = new TextDecoder();
 export interface CommandSession {
   /** The client's name, unique among clients: 1 to 255 bytes of UTF-8. */
   readonly client: string;
-  /** Number of the command, from 1: a retry has the same. */
+  /** The command's sequence number, from 1. A retry reuses it. */
   readonly sequence: number;
-  /** The client has seen the results of all below it, so the group may forget them. @default {1} */
+  /**
+   * The client has the results of all lower sequence numbers, so the group may discard them.
+   *
+   * @default {1}
+   */
   readonly lowestPending?: number;
   /**
-   * An index that was committed when the command was proposed for the first time, such as `node.status.commitIndex` then: from 1, and the
-   * same in every retry. With it, a command is refused as `sessionExpired` when its client may have been forgotten since, and never
-   * applied twice. Without it, a client that was forgotten altogether counts as new, unless its `lowestPending` is more than 1.
+   * An index, from 1, that was already committed at the first attempt, such as
+   * `node.status.commitIndex`. Retries must reuse it. If the session may have been evicted since,
+   * the command fails with `sessionExpired` instead of being applied twice. Without it, an evicted
+   * client counts as new unless its `lowestPending` exceeds 1.
    */
   readonly after?: Index;
 }
 
-/** Memory is taken in slabs of this size; what is longer than a quarter of it has memory of its own. */
+/** The slab size. Commands larger than a quarter of it are allocated separately. */
 const SLAB_BYTES = 128 * 1024;
 
 /**
- * Encodes commands, one after the other into shared memory: on V8 an array of its own costs 0.7 µs, a view 0.1. A slab lives as long as
- * one of its commands, which are dropped from the log together.
+ * Encodes consecutive commands into shared slabs: on V8 an allocation costs 0.7 µs and a view 0.1
+ * µs. Any command retains its whole slab, but adjacent commands are compacted together.
  */
 export class CommandEncoder {
   #slab = new Uint8Array(0);
   #at = 0;
 
-  /** Encodes a command; the bytes are copied, so the caller's may change. */
+  /** Copies and encodes a command, so the caller may reuse its buffer. */
   encode(command: Uint8Array): Uint8Array {
     const length = command.length + 1;
     if (length > SLAB_BYTES / 4) return encodeCommand(command);
@@ -104,7 +109,7 @@ export function hasSession(data: Uint8Array): boolean {
 /** The data of a barrier. */
 export const BARRIER_DATA: Uint8Array = Uint8Array.of(BARRIER);
 
-/** A session as an entry holds it. */
+/** A session as stored in an entry. */
 export type LoggedSession =
   & Required<Omit<CommandSession, "after">>
   & Pick<CommandSession, "after">;
@@ -117,7 +122,7 @@ export type DecodedCommand =
     readonly command: Uint8Array;
     readonly session: LoggedSession;
   }
-  /** A barrier, or bytes that no driver wrote: nothing is applied. */
+  /** A barrier or unrecognized data. Neither is applied. */
   | { readonly type: "nothing" };
 
 const NOTHING: DecodedCommand = Object.freeze({ type: "nothing" });

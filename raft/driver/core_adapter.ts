@@ -1,5 +1,5 @@
 /**
- * From a node's options to its core.
+ * Bootstraps the log and creates the core from a node's options.
  *
  * @module
  */
@@ -9,14 +9,17 @@ import type { Entry } from "../core/entry.ts";
 import { decodeConfig } from "../core/group/config.ts";
 import { AlreadyBootstrappedError } from "../errors.ts";
 import type { OpenedLog } from "../log_store.ts";
-import { addressesFault } from "../member_address.ts";
+import { addressListProblem } from "../member_address.ts";
 import type { Founder, ResolvedRaftNodeOptions } from "../node/node_options.ts";
 import { crc32 } from "../../kit/machine_crc32.ts";
 
-/** Bytes that a command's session may add to it. */
+/** The maximum bytes that a session adds to a command. */
 export const COMMAND_OVERHEAD_BYTES = 512;
 
-/** Creates the core of a node. @throws {RecoveredStateError} When what was recovered contradicts itself. */
+/**
+ * Creates a node's core.
+ * @throws {RecoveredStateError} When the recovered state is inconsistent.
+ */
 export function createCore<Result>(
   options: ResolvedRaftNodeOptions<Result>,
   recovered: OpenedLog,
@@ -35,7 +38,7 @@ export function createCore<Result>(
     maxEntryBytes: options.maxCommandBytes + COMMAND_OVERHEAD_BYTES,
     maxAppendBytes: options.maxBatchBytes,
     maxAppendEntries: options.maxBatchCommands,
-    // The node's own bound holds proposals back before the core has to refuse them.
+    // The driver applies backpressure before the core reaches this limit and rejects proposals.
     maxUncommittedBytes: finite(options.maxUnappliedBytes * 2),
     maxPendingReads: finite(options.maxPendingReads),
     trailingEntries: finite(options.trailingEntries),
@@ -52,15 +55,15 @@ function finite(count: number): number {
  *
  * @throws {AlreadyBootstrappedError} When they differ.
  */
-export async function foundation(
+export async function bootstrapLog(
   { log, bootstrap }: Pick<ResolvedRaftNodeOptions<never>, "log" | "bootstrap">,
   opened: OpenedLog,
 ): Promise<OpenedLog> {
   if (bootstrap === undefined) return opened;
   const { hardState, entries } = bootstrapState(bootstrap);
   if (isEmpty(opened)) {
-    const fault = addressesFault(bootstrap.map(({ id, address }) => [id, address]));
-    if (fault !== undefined) throw new RangeError(`Cannot bootstrap a Raft group as ${fault}`);
+    const problem = addressListProblem(bootstrap.map(({ id, address }) => [id, address]));
+    if (problem !== undefined) throw new RangeError(`Cannot bootstrap a Raft group as ${problem}`);
     await log.persist({ type: "persist", token: 0, entries, hardState, sync: true });
     return { ...opened, hardState, entries };
   }
@@ -83,8 +86,8 @@ export async function foundation(
   return opened;
 }
 
-/** Checksum of the first entry, the same on all members of a group; 0 when the log does not hold it. */
-export function foundingOf({ entries }: OpenedLog): number {
+/** Returns the checksum of entry 1, which identifies the group, or 0 if the log lacks it. */
+export function bootstrapChecksumOf({ entries }: OpenedLog): number {
   const first = entries[0];
   return first?.index === 1 ? crc32(first.data) : 0;
 }
@@ -93,13 +96,13 @@ function isEmpty({ hardState, entries, snapshot }: OpenedLog): boolean {
   return entries.length === 0 && snapshot === undefined && hardState.term === 0;
 }
 
-function hasSameVoters(first: Entry, founding: Entry): boolean {
-  if (first.term !== founding.term || first.kind !== founding.kind) return false;
+function hasSameVoters(first: Entry, bootstrapEntry: Entry): boolean {
+  if (first.term !== bootstrapEntry.term || first.kind !== bootstrapEntry.kind) return false;
   const { voters, learners } = decodeConfig(first.data);
   return learners.length === 0 &&
-    JSON.stringify(voters) === JSON.stringify(decodeConfig(founding.data).voters);
+    JSON.stringify(voters) === JSON.stringify(decodeConfig(bootstrapEntry.data).voters);
 }
 
-function names(founders: readonly Founder[]): string {
-  return founders.map(({ id }) => id).join(", ");
+function names(initialVoters: readonly Founder[]): string {
+  return initialVoters.map(({ id }) => id).join(", ");
 }

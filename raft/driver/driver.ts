@@ -1,5 +1,5 @@
 /**
- * Runs a core: the only place where Raft meets time and waiting.
+ * Drives the pure core with timers and asynchronous I/O.
  *
  * @module
  */
@@ -10,36 +10,40 @@ import type { RaftCoreContract, RaftEffect, RaftInput } from "../core/contract.t
 import { Durations } from "../../kit/pure/durations.ts";
 import type { LogStore, Persist } from "../log_store.ts";
 
-/** An effect that is not the driver's own to perform. */
-export type PortedEffect = Exclude<RaftEffect, { readonly type: "persist" | "halt" }>;
+/** An effect that the driver delegates to `perform`. */
+export type DelegatedEffect = Exclude<RaftEffect, { readonly type: "persist" | "halt" }>;
 
 /** Options of {@link RaftDriver}. */
 export interface RaftDriverOptions {
   readonly core: RaftCoreContract;
   readonly clock: Clock;
-  /** Where `persist` effects go. */
+  /** Performs `persist` effects. */
   readonly log: LogStore;
-  /** Performs an effect. Must neither throw nor wait. */
-  readonly perform: (effect: PortedEffect) => void;
+  /** Performs an effect. Must not throw or block. */
+  readonly perform: (effect: DelegatedEffect) => void;
   /** Called on a fatal core or storage error. No further inputs or effects are processed. */
   readonly halted: (error: Error) => void;
   /** Called when a write is submitted. Entries that it truncates are already gone. */
   readonly persisting?: (effect: Persist) => void;
   /** Called when a write is durable, before the effects that wait for it. */
   readonly persisted?: (effect: Persist) => void;
-  /** Bytes handed to the store and not durable, above which the driver is {@link RaftDriver.full}. @default {67108864} */
+  /**
+   * The write backlog in bytes above which the driver is {@link RaftDriver.full}.
+   *
+   * @default {67108864}
+   */
   readonly maxPersistingBytes?: number;
 }
 
-/** Counts since creation, and gauges. */
+/** Driver counters since startup, and gauges. */
 export interface RaftDriverStats {
-  /** Inputs taken. */
+  /** Inputs processed. */
   readonly steps: number;
-  /** Writes handed to the store. */
+  /** Writes submitted to the log store. */
   readonly persists: number;
-  /** Those that are not durable, now. */
+  /** Submitted writes that are not yet durable. */
   readonly persisting: number;
-  /** Their bytes. */
+  /** Submitted bytes that are not yet durable. */
   readonly persistingBytes: number;
   /** Timers that fired more than 20 ms late: the event loop was blocked. */
   readonly lateTimers: number;
@@ -59,7 +63,7 @@ export class RaftDriver {
   readonly durations: Durations = new Durations();
   readonly #options: RaftDriverOptions;
   readonly #timer: DeadlineTimer;
-  /** When the timer goes off; `Infinity` when it is not set. */
+  /** The timer's deadline, or `Infinity` if it is not armed. */
   #wakesAt = Infinity;
   #state: "created" | "running" | "stopped" = "created";
   #inbox: RaftInput[] = [];
@@ -84,7 +88,6 @@ export class RaftDriver {
     });
   }
 
-  /** Counts and gauges. */
   get stats(): RaftDriverStats {
     return Object.freeze({
       ...this.#counts,
@@ -93,21 +96,21 @@ export class RaftDriver {
     });
   }
 
-  /** Begins to take inputs and to keep time. */
+  /** Starts processing inputs and timers. */
   start(): void {
     if (this.#state !== "created") return;
     this.#state = "running";
     this.feed({ type: "timeout" });
   }
 
-  /** Takes an input; during a step, after it. */
+  /** Processes an input, or queues it if a step is running. */
   feed(input: RaftInput): void {
     if (this.#state !== "running") return;
     this.#inbox.push(input);
     if (!this.#running) this.#drain();
   }
 
-  /** Whether the store has so much to write that no more entries should be taken from a leader. */
+  /** Whether the write backlog is too large to accept more entries from the leader. */
   get full(): boolean {
     return this.#persistingBytes > (this.#options.maxPersistingBytes ?? 64 * 1024 * 1024);
   }
@@ -132,14 +135,14 @@ export class RaftDriver {
     }
     this.#inbox = [];
     this.#running = false;
-    if (this.#state === "running") this.#keepTime();
+    if (this.#state === "running") this.#armTimer();
   }
 
   /**
    * Re-arms the timer only for an earlier deadline. Every append postpones a follower's deadline,
    * and one harmless early wake-up per election timeout is cheaper than a new timer per command.
    */
-  #keepTime(): void {
+  #armTimer(): void {
     const { deadline } = this.#options.core;
     if (deadline >= this.#wakesAt) return;
     this.#wakesAt = deadline;
@@ -163,10 +166,10 @@ export class RaftDriver {
     this.#persisting++;
     this.#persistingBytes += bytes;
     this.#options.persisting?.(effect);
-    const begunAt = this.#options.clock.now();
+    const startedAt = this.#options.clock.now();
     this.#options.log.persist(effect).then(
       () => {
-        if (effect.sync) this.durations.add(this.#options.clock.now() - begunAt);
+        if (effect.sync) this.durations.add(this.#options.clock.now() - startedAt);
         this.#durable(effect, bytes, effects, next);
       },
       (error) => this.#halt(error),

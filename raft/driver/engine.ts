@@ -7,7 +7,7 @@ import { Tally } from "../../kit/pure/tally.ts";
 import { decodeConfig, emptyConfig } from "../core/group/config.ts";
 import type { RaftInput } from "../core/contract.ts";
 import type { RaftCore } from "../core/core.ts";
-import { type PortedEffect, RaftDriver } from "./driver.ts";
+import { type DelegatedEffect, RaftDriver } from "./driver.ts";
 import type { Entry, NodeId, SnapshotMeta } from "../core/entry.ts";
 import type { OpenedLog } from "../log_store.ts";
 import type { ResolvedRaftNodeOptions } from "../node/node_options.ts";
@@ -17,11 +17,11 @@ import { RaftTransport } from "../transport/raft_transport.ts";
 import type { Forwarded } from "../wire/proposal_codec.ts";
 import { Announcer } from "./announcer.ts";
 import { Applier, type SESSION_EXPIRED } from "./applier.ts";
-import { createCore, foundation, foundingOf } from "./core_adapter.ts";
+import { bootstrapChecksumOf, bootstrapLog, createCore } from "./core_adapter.ts";
 import { Forwarding } from "./forwarding.ts";
 import { GroupView } from "./group_view.ts";
-import { HandedOn } from "./handed_on.ts";
-import { letGo } from "./let_go.ts";
+import { ForwardedProposals } from "./forwarded_proposals.ts";
+import { closeResources } from "./close_resources.ts";
 import { MemberStorages } from "./member_storages.ts";
 import { Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
@@ -34,7 +34,7 @@ export interface PendingTransfer {
   readonly failed: (reason: string) => void;
 }
 
-/** The inside of a node. */
+/** The internal components of a `RaftNode`. */
 export class Engine<Result> {
   readonly options: ResolvedRaftNodeOptions<Result>;
   readonly core: RaftCore;
@@ -48,8 +48,8 @@ export class Engine<Result> {
   readonly applier: Applier<Result>;
   readonly snapshots: Snapshots;
   readonly forwarding: Forwarding<Result>;
-  readonly handedOn: HandedOn<Result>;
-  /** Changes of the role, by role. */
+  readonly forwardedProposals: ForwardedProposals<Result>;
+  /** Role transitions, by new role. */
   readonly roles: Tally = new Tally();
   /** The error that halted the node. */
   failure: Error | undefined;
@@ -61,7 +61,7 @@ export class Engine<Result> {
   /** The configuration at the applied index. */
   #applied: KnownConfig;
   #closing: Promise<void> | undefined;
-  #cancelMeeting: () => void = () => {};
+  #cancelDiscovery: () => void = () => {};
 
   private constructor(
     options: ResolvedRaftNodeOptions<Result>,
@@ -79,7 +79,8 @@ export class Engine<Result> {
     this.storages = new MemberStorages({
       known: opened.knownStorages,
       remember: (storages) => options.log.remember(storages),
-      failed: (error) => this.announcer.refuse("storage", `could not be remembered: ${error}`),
+      failed: (error) =>
+        this.announcer.refuse("storage", `could not persist the members' storage IDs: ${error}`),
     }, this.view);
     this.transport = this.#createTransport(feed, opened);
     this.driver = new RaftDriver({
@@ -125,13 +126,13 @@ export class Engine<Result> {
           !peer.isDeparting
         ),
       retained: options.retainedSnapshots,
-      failed: (what, error) => this.announcer.failed(what, error),
-      stored: (meta, from) => this.announcer.tell("snapshot", { meta, from }),
+      failed: (summary, error) => this.announcer.failed(summary, error),
+      stored: (meta, from) => this.announcer.emit("snapshot", { meta, from }),
     }, opened.snapshot);
-    const word = () => Math.floor(random() * 2 ** 52).toString(36).padStart(11, "0");
+    const randomPart = () => Math.floor(random() * 2 ** 52).toString(36).padStart(11, "0");
     this.forwarding = new Forwarding({
       clock,
-      client: () => `~${word()}-${word()}`,
+      client: () => `~${randomPart()}-${randomPart()}`,
       committed: () => applier.position.index,
       firstRequest: Math.floor(random() * 2 ** 48),
       send: (to, request, data) => this.transport.forward(to, { type: "propose", request, data }),
@@ -139,7 +140,7 @@ export class Engine<Result> {
       retryMs: electionTimeoutMs,
       maxPendingBytes: options.maxQueuedBytes,
     });
-    this.handedOn = new HandedOn({
+    this.forwardedProposals = new ForwardedProposals({
       ...options,
       view: this.view,
       add: (pending) => this.proposals.add(pending),
@@ -149,12 +150,15 @@ export class Engine<Result> {
     this.#connect();
   }
 
-  /** Opens the stores, restores the state machine and starts. When it fails, stores and transport are closed. */
+  /**
+   * Opens the stores, restores the state machine and starts. A failure closes the stores and the
+   * transport.
+   */
   static async open<Result>(options: ResolvedRaftNodeOptions<Result>): Promise<Engine<Result>> {
     const { log, snapshots, stateMachine, maxBatchCommands } = options;
     let engine: Engine<Result> | undefined;
     try {
-      const opened = await foundation(options, await log.open(() => snapshots.open()));
+      const opened = await bootstrapLog(options, await log.open(() => snapshots.open()));
       const applier = new Applier<Result>({
         clock: options.clock,
         defer: options.defer,
@@ -162,8 +166,9 @@ export class Engine<Result> {
         maxBatchCommands,
         applied: (entries, results) => engine!.#appliedEntries(entries, results),
         restored: (meta) => engine!.#restored(meta),
-        answered: (session, index, result) => engine!.forwarding.answered(session, index, result),
-        broken: (cause) => engine!.#halt(new Error("The state machine failed", { cause })),
+        sessionApplied: (session, index, result) =>
+          engine!.forwarding.sessionApplied(session, index, result),
+        onFailure: (cause) => engine!.#halt(new Error("The state machine failed", { cause })),
       });
       const { snapshot } = opened;
       if (snapshot !== undefined) {
@@ -172,10 +177,10 @@ export class Engine<Result> {
       engine = new Engine(options, opened, applier);
       engine.transport.serve();
       engine.driver.start();
-      engine.#meet();
+      engine.#discoverStorageIds();
       return engine;
     } catch (error) {
-      await letGo(options);
+      await closeResources(options);
       throw error;
     }
   }
@@ -185,7 +190,7 @@ export class Engine<Result> {
     return this.#state === "running" ? undefined : this.#state;
   }
 
-  /** Ends the node. Idempotent. */
+  /** Stops the node and releases its resources. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -195,7 +200,7 @@ export class Engine<Result> {
     if (this.#state === "running") this.#stop("closed");
     this.view.end("closed");
     this.announcer.end();
-    const results = await letGo({ ...this.options, transport: this.transport });
+    const results = await closeResources({ ...this.options, transport: this.transport });
     if (this.failure !== undefined) return; // the store would only repeat its earlier error
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
@@ -203,7 +208,7 @@ export class Engine<Result> {
   /** Fails all pending calls. Nothing is acknowledged afterwards. */
   #stop(reason: "closed" | "halted"): void {
     this.#state = reason;
-    this.#cancelMeeting();
+    this.#cancelDiscovery();
     this.driver.stop();
     this.applier.close();
     this.snapshots.close();
@@ -220,19 +225,19 @@ export class Engine<Result> {
     this.#stop("halted");
     this.options.logger.error("the Raft node halted", { id: this.options.id, error });
     void this.transport.close().catch(() => {});
-    this.announcer.tell("halted", error);
+    this.announcer.emit("halted", error);
     this.announcer.end();
   }
 
   /** Dials members until each storage ID is known, so that a later wipe can be detected. */
-  #meet(): void {
-    this.#cancelMeeting();
+  #discoverStorageIds(): void {
+    this.#cancelDiscovery();
     const { id, clock, electionTimeoutMs } = this.options;
     if (this.#state !== "running") return;
-    this.storages.met(this.transport.storages());
-    if (this.storages.unmet(id).length === 0) return;
+    this.storages.recordConnected(this.transport.storages());
+    if (this.storages.unidentified(id).length === 0) return;
     this.#connect();
-    this.#cancelMeeting = clock.setTimer(electionTimeoutMs, () => this.#meet());
+    this.#cancelDiscovery = clock.setTimer(electionTimeoutMs, () => this.#discoverStorageIds());
   }
 
   /**
@@ -241,8 +246,12 @@ export class Engine<Result> {
    */
   #connect(): void {
     const { addresses, config } = this.view;
-    const unmet = this.storages.unmet(this.options.id);
-    this.transport.members(addresses, [...config.voters, ...config.votersOutgoing, ...unmet]);
+    const unidentified = this.storages.unidentified(this.options.id);
+    this.transport.members(addresses, [
+      ...config.voters,
+      ...config.votersOutgoing,
+      ...unidentified,
+    ]);
   }
 
   #createTransport(feed: (input: RaftInput) => void, opened: OpenedLog): RaftTransport {
@@ -256,17 +265,17 @@ export class Engine<Result> {
       id: options.id,
       address: options.address,
       storage: opened.storageId,
-      founding: foundingOf(opened),
+      bootstrapChecksum: bootstrapChecksumOf(opened),
       announced: opened.knownStorages.flatMap(({ id, address }) =>
         address === undefined ? [] : [[id, address] as const]
       ),
-      given: options.bootstrap?.map(({ id, address }) => [id, address] as const) ?? [],
+      fallbacks: options.bootstrap?.map(({ id, address }) => [id, address] as const) ?? [],
       ...(options.transportLimits && { limits: options.transportLimits }),
       handlers: {
         message: (message) => feed({ type: "message", message }),
         forwarded: (from, forwarded) => this.#forwarded(from, forwarded),
         snapshot: (message) => this.snapshots.begin(message),
-        snapshotTaken: (message) => this.snapshots.received(message),
+        snapshotReceived: (message) => this.snapshots.received(message),
         unreachable: (node, error) => {
           this.announcer.unreachable(node, error);
           feed({ type: "unreachable", node });
@@ -284,7 +293,7 @@ export class Engine<Result> {
     });
   }
 
-  #perform(effect: PortedEffect): void {
+  #perform(effect: DelegatedEffect): void {
     switch (effect.type) {
       case "send":
         this.transport.send(effect.message);
@@ -319,9 +328,9 @@ export class Engine<Result> {
       case "config":
         this.view.changeConfig(effect);
         this.storages.changed(effect.config, effect.index, this.transport.storages());
-        this.#meet();
+        this.#discoverStorageIds();
         this.#connect();
-        this.announcer.tell("config", effect);
+        this.announcer.emit("config", effect);
         break;
       case "transferEnded":
         if (effect.ok) this.transfer?.done();
@@ -336,16 +345,16 @@ export class Engine<Result> {
     }
   }
 
-  #changeRole(effect: Extract<PortedEffect, { type: "role" }>): void {
+  #changeRole(effect: Extract<DelegatedEffect, { type: "role" }>): void {
     const { role, term, leader } = effect;
     if (role !== this.view.role) this.roles.add(role);
     this.view.changeRole(effect);
     if (role === "leader") {
-      this.forwarding.leads();
+      this.forwarding.becameLeader();
     } else this.forwarding.leader(leader);
     if (leader !== undefined) this.reads.leaderKnown();
     this.options.logger.debug("role", { id: this.options.id, role, term, leader });
-    this.announcer.tell("role", { role, term, leader });
+    this.announcer.emit("role", { role, term, leader });
   }
 
   #appliedEntries(
@@ -357,7 +366,9 @@ export class Engine<Result> {
     let bytes = 0;
     for (const { kind, data, index } of entries) {
       bytes += data.length;
-      if (kind === "config") this.#standIn({ config: decodeConfig(data), configIndex: index });
+      if (kind === "config") {
+        this.#configApplied({ config: decodeConfig(data), configIndex: index });
+      }
     }
     this.entriesApplied += entries.length;
     this.driver.feed({ type: "applied", index: last });
@@ -370,15 +381,15 @@ export class Engine<Result> {
    * Records an applied configuration. Members absent from it may have been re-added, so their
    * storage IDs are learned again.
    */
-  #standIn({ config, configIndex }: KnownConfig): void {
+  #configApplied({ config, configIndex }: KnownConfig): void {
     this.#applied = { config, configIndex };
     this.storages.applied(config, configIndex);
-    this.#meet();
+    this.#discoverStorageIds();
   }
 
   #restored(meta: SnapshotMeta): void {
     if (this.#state !== "running") return;
-    this.#standIn(meta);
+    this.#configApplied(meta);
     this.snapshots.restored(meta);
     this.driver.feed({ type: "restored", index: meta.index });
     this.proposals.restored(meta.index);
@@ -393,6 +404,6 @@ export class Engine<Result> {
     if (forwarded.type === "proposeReply") {
       return this.forwarding.refused(forwarded.request, forwarded.reason);
     }
-    this.handedOn.take(from, forwarded);
+    this.forwardedProposals.take(from, forwarded);
   }
 }

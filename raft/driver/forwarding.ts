@@ -10,7 +10,7 @@ import type { ProposalFailure } from "../errors.ts";
 import { SESSION_EXPIRED } from "./applier.ts";
 import { type CommandSession, decodeCommand, encodeCommand } from "./command.ts";
 import { Deadlines, type Pending, type ProposalSink } from "./pending.ts";
-import { settle } from "./proposals.ts";
+import { failProposal } from "./proposals.ts";
 
 /** Options of {@link Forwarding}. */
 export interface ForwardingOptions<Result> {
@@ -32,8 +32,8 @@ export interface ForwardingOptions<Result> {
 interface Forward<Result> {
   readonly pending: Pending<Result>;
   session: CommandSession;
-  /** Whether the session is one of the node's own. */
-  readonly own: boolean;
+  /** Whether the session is internal rather than supplied by the caller. */
+  readonly isInternal: boolean;
   /** Whether a snapshot restore may have hidden that the command was applied. */
   maybeInSnapshot: boolean;
   sent: number;
@@ -53,14 +53,14 @@ export class Forwarding<Result> {
   readonly #bySession = new Map<string, Set<number>>();
   #bytes = 0;
   #request: number;
-  /** The internal client ID. `#own` has its pending sequence numbers in ascending order. */
+  /** The internal client ID. `#internalSequences` has its pending sequence numbers in ascending order. */
   #client: string;
   #sequence = 0;
-  readonly #own = new Set<number>();
-  /** Whether the group has a session of this client. */
-  #known = false;
+  readonly #internalSequences = new Set<number>();
+  /** Whether the session table has the internal client. */
+  #isRegistered = false;
   #leader: NodeId | undefined;
-  #leads = false;
+  #isLeader = false;
 
   constructor(options: ForwardingOptions<Result>) {
     this.#options = options;
@@ -81,50 +81,56 @@ export class Forwarding<Result> {
   add(
     command: Uint8Array,
     sink: ProposalSink<Result>,
-    { session: callers, ...times }: {
+    { session: callerSession, ...deadlines }: {
       readonly enqueueBy: number;
       readonly doneBy: number;
-      /** The caller's. */
+      /** The caller's session, if any. */
       readonly session?: CommandSession | undefined;
     },
   ): Pending<Result> {
     const { maxPendingBytes } = this.#options;
-    const own = callers === undefined;
-    const session = callers ?? this.#ownSession();
+    const isInternal = callerSession === undefined;
+    const session = callerSession ?? this.#internalSession();
     const pending: Pending<Result> = {
       data: encodeCommand(command, session),
       sink,
-      ...times,
+      ...deadlines,
       settled: false,
       appended: false,
     };
     if (this.#bytes > 0 && this.#bytes + pending.data.length > maxPendingBytes) {
-      if (own) this.#own.delete(session.sequence);
-      settle(pending, "not-proposed", "overloaded");
+      if (isInternal) this.#internalSequences.delete(session.sequence);
+      failProposal(pending, "not-proposed", "overloaded");
       return pending;
     }
     const { retryMs } = this.#options;
     const counts = { sent: 0, refused: 0, backoffMs: retryMs, retryAt: Infinity };
-    const forward: Forward<Result> = { pending, session, own, maybeInSnapshot: false, ...counts };
+    const forward: Forward<Result> = {
+      pending,
+      session,
+      isInternal,
+      maybeInSnapshot: false,
+      ...counts,
+    };
     const request = this.#request++;
-    this.#remember(request, forward);
-    this.#deadlines.add(Math.min(times.enqueueBy, times.doneBy));
+    this.#track(request, forward);
+    this.#deadlines.add(Math.min(deadlines.enqueueBy, deadlines.doneBy));
     this.#send(request, forward);
     return pending;
   }
 
   /** Resends pending commands when the leader changes. */
   leader(leader: NodeId | undefined): void {
-    this.#leads = false;
+    this.#isLeader = false;
     if (leader === this.#leader) return;
     this.#leader = leader;
     this.#sendAll();
   }
 
   /** Appends pending commands locally when this node becomes leader. */
-  leads(): void {
+  becameLeader(): void {
     this.#leader = undefined;
-    this.#leads = true;
+    this.#isLeader = true;
     this.#sendAll();
   }
 
@@ -135,28 +141,32 @@ export class Forwarding<Result> {
     forward.refused++;
     forward.pending.appended = forward.sent > forward.refused;
     if (reason === "tooLarge") {
-      settle(forward.pending, forward.pending.appended ? "unknown" : "not-proposed", "tooLarge");
-      this.#forget(request);
+      failProposal(
+        forward.pending,
+        forward.pending.appended ? "unknown" : "not-proposed",
+        "tooLarge",
+      );
+      this.#untrack(request);
       return;
     }
     this.#retrySoon(forward);
   }
 
-  /** A command with a session was applied here; perhaps one of these. */
-  answered(
+  /** Completes any forwarded proposals that match a locally applied command. */
+  sessionApplied(
     session: CommandSession,
     index: Index,
     result: Result | typeof SESSION_EXPIRED,
   ): void {
     const expired = result === SESSION_EXPIRED;
-    if (session.client === this.#client && !expired) this.#known = true;
+    if (session.client === this.#client && !expired) this.#isRegistered = true;
     if (this.#pending.size === 0) return;
     for (const request of [...this.#bySession.get(keyOf(session)) ?? []]) {
       const forward = this.#pending.get(request)!;
       const { pending } = forward;
-      this.#forget(request);
+      this.#untrack(request);
       if (pending.settled) continue;
-      if (expired && forward.own && !forward.maybeInSnapshot) this.#renew(forward);
+      if (expired && forward.isInternal && !forward.maybeInSnapshot) this.#renew(forward);
       else {
         pending.settled = true;
         pending.sink.committed(index, result as Result);
@@ -178,17 +188,17 @@ export class Forwarding<Result> {
     if (forward.session.client === this.#client) {
       this.#client = this.#options.client();
       this.#sequence = 0;
-      this.#own.clear();
-      this.#known = false;
+      this.#internalSequences.clear();
+      this.#isRegistered = false;
     }
     const { pending } = forward;
     const { command } = decodeCommand(pending.data) as { readonly command: Uint8Array };
-    forward.session = this.#ownSession();
+    forward.session = this.#internalSession();
     pending.data = encodeCommand(command, forward.session);
     pending.appended = false;
     forward.sent = forward.refused = 0;
     const request = this.#request++;
-    this.#remember(request, forward);
+    this.#track(request, forward);
     this.#send(request, forward);
   }
 
@@ -196,19 +206,21 @@ export class Forwarding<Result> {
   close(reason: "closed" | "halted"): void {
     this.#deadlines.stop();
     for (const { pending } of this.#pending.values()) {
-      settle(pending, pending.appended ? "unknown" : "not-proposed", reason);
+      failProposal(pending, pending.appended ? "unknown" : "not-proposed", reason);
     }
     this.#pending.clear();
     this.#bySession.clear();
-    this.#own.clear();
+    this.#internalSequences.clear();
     this.#bytes = 0;
   }
 
-  #ownSession(): CommandSession {
+  #internalSession(): CommandSession {
     const sequence = ++this.#sequence;
     // The group must accept whichever command of a new client arrives first.
-    const lowestPending = this.#known ? this.#own.values().next().value ?? sequence : 1;
-    this.#own.add(sequence);
+    const lowestPending = this.#isRegistered
+      ? this.#internalSequences.values().next().value ?? sequence
+      : 1;
+    this.#internalSequences.add(sequence);
     const session = { client: this.#client, sequence, lowestPending };
     // Without `after` or `lowestPending`, a client evicted between two attempts would look new.
     return lowestPending > 1
@@ -216,7 +228,7 @@ export class Forwarding<Result> {
       : { ...session, after: Math.max(1, this.#options.committed()) };
   }
 
-  #remember(request: number, forward: Forward<Result>): void {
+  #track(request: number, forward: Forward<Result>): void {
     this.#bytes += forward.pending.data.length;
     this.#pending.set(request, forward);
     const key = keyOf(forward.session);
@@ -236,10 +248,10 @@ export class Forwarding<Result> {
   #send(request: number, forward: Forward<Result>): void {
     const { pending } = forward;
     forward.retryAt = Infinity;
-    if (pending.settled || (this.#leader === undefined && !this.#leads)) return;
+    if (pending.settled || (this.#leader === undefined && !this.#isLeader)) return;
     forward.sent++;
     pending.appended = true; // assumed until rejected
-    if (this.#leads) return this.#append(request, forward);
+    if (this.#isLeader) return this.#append(request, forward);
     forward.retryAt = this.#options.clock.now() + forward.backoffMs;
     this.#deadlines.add(forward.retryAt);
     this.#options.send(this.#leader!, request, pending.data);
@@ -257,7 +269,7 @@ export class Forwarding<Result> {
       settled: false,
       appended: false,
       sink: {
-        committed: () => {}, // reported through `answered`
+        committed: () => {}, // reported through `sessionApplied`
         failed: (outcome, reason) => {
           if (outcome !== "unknown") this.refused(request, reason);
           else if (reason === "snapshot") this.#retrySoon(forward);
@@ -271,13 +283,13 @@ export class Forwarding<Result> {
     this.#deadlines.add(forward.retryAt);
   }
 
-  #forget(request: number): void {
+  #untrack(request: number): void {
     const forward = this.#pending.get(request);
     if (forward === undefined) return;
     const { pending, session } = forward;
     this.#bytes -= pending.data.length;
     this.#pending.delete(request);
-    if (session.client === this.#client) this.#own.delete(session.sequence);
+    if (session.client === this.#client) this.#internalSequences.delete(session.sequence);
     const key = keyOf(session);
     const same = this.#bySession.get(key);
     same?.delete(request);
@@ -290,9 +302,9 @@ export class Forwarding<Result> {
       const { pending } = forward;
       if (!pending.settled) {
         if (pending.doneBy <= now) {
-          settle(pending, pending.appended ? "unknown" : "not-proposed", "timeout");
+          failProposal(pending, pending.appended ? "unknown" : "not-proposed", "timeout");
         } else if (!pending.appended && pending.enqueueBy <= now) {
-          settle(pending, "not-proposed", "enqueueTimeout");
+          failProposal(pending, "not-proposed", "enqueueTimeout");
         } else {
           if (forward.retryAt <= now) {
             forward.backoffMs *= 2; // back off to spare a slow group
@@ -302,7 +314,7 @@ export class Forwarding<Result> {
           if (!pending.appended) next = Math.min(next, pending.enqueueBy);
         }
       }
-      if (pending.settled) this.#forget(request);
+      if (pending.settled) this.#untrack(request);
     }
     return next;
   }

@@ -5,7 +5,7 @@ import { SESSION_EXPIRED } from "./applier.ts";
 import { type CommandSession, decodeCommand } from "./command.ts";
 import { Forwarding } from "./forwarding.ts";
 import type { Pending } from "./pending.ts";
-import { settle } from "./proposals.ts";
+import { failProposal } from "./proposals.ts";
 
 function world({ firstRequest = 1 } = {}) {
   const bench = new Bench();
@@ -30,7 +30,7 @@ function world({ firstRequest = 1 } = {}) {
   const add = (name: string, enqueueBy = 1_000, doneBy = 2_000) =>
     forwarding.add(new Uint8Array(5), noted(name, told).sink, { enqueueBy, doneBy });
   const answer = (sequence: number, result: string) =>
-    forwarding.answered({ client: "me", sequence }, 40 + sequence, result);
+    forwarding.sessionApplied({ client: "me", sequence }, 40 + sequence, result);
   return { bench, told, sent, own, forwarding, add, answer };
 }
 
@@ -44,7 +44,7 @@ describe("Forwarding", () => {
     add("y");
     assertEquals(sent, ["1 to b, lowest 1", "2 to b, lowest 1"]);
     answer(2, "ry");
-    forwarding.answered({ client: "somebody", sequence: 1 }, 9, "no");
+    forwarding.sessionApplied({ client: "somebody", sequence: 1 }, 9, "no");
     answer(1, "rx");
     answer(1, "again");
     assertEquals(told, ["y@42=ry", "x@41=rx"]);
@@ -112,9 +112,9 @@ describe("Forwarding", () => {
     const { bench, told, own, forwarding, add } = world();
     forwarding.leader("b");
     add("x");
-    forwarding.leads();
+    forwarding.becameLeader();
     assertEquals(own.length, 1);
-    settle(own[0]!, "not-proposed", "notLeader");
+    failProposal(own[0]!, "not-proposed", "notLeader");
     assertEquals(told, []);
     forwarding.leader("c");
     forwarding.refused(1, "notLeader");
@@ -126,8 +126,8 @@ describe("Forwarding", () => {
     const { told, own, forwarding, add, answer } = world();
     forwarding.leader("b");
     add("x");
-    forwarding.leads();
-    settle(own[0]!, "dropped", "superseded");
+    forwarding.becameLeader();
+    failProposal(own[0]!, "dropped", "superseded");
     assertEquals(told, []);
     answer(1, "rx");
     assertEquals(told, ["x@41=rx"]);
@@ -136,8 +136,8 @@ describe("Forwarding", () => {
   it("retries a command that the local log temporarily rejected", () => {
     const { bench, told, own, forwarding, add, answer } = world();
     add("x");
-    forwarding.leads();
-    settle(own[0]!, "not-proposed", "transferring");
+    forwarding.becameLeader();
+    failProposal(own[0]!, "not-proposed", "transferring");
     bench.pass(12.5);
     assertEquals(own.length, 2);
     answer(1, "rx");
@@ -145,7 +145,7 @@ describe("Forwarding", () => {
     assertEquals(told, ["x@41=rx"]);
     add("y", 20, 100);
     assertEquals(own.length, 3, "it still leads");
-    settle(own[2]!, "not-proposed", "enqueueTimeout");
+    failProposal(own[2]!, "not-proposed", "enqueueTimeout");
     bench.pass(100);
     assertEquals(told.slice(1), ["y not-proposed enqueueTimeout"]);
   });
@@ -167,8 +167,8 @@ describe("Forwarding", () => {
       "3 to b, lowest 5",
       "4 to b, lowest 1",
     ]);
-    forwarding.answered(session, 50, "r7");
-    forwarding.answered(session, 51, "r7");
+    forwarding.sessionApplied(session, 50, "r7");
+    forwarding.sessionApplied(session, 51, "r7");
     assertEquals(told, ["first@50=r7", "again@50=r7"]);
     answer(1, "mine");
     assertEquals(told.at(-1), "own@41=mine");
@@ -200,14 +200,14 @@ describe("Forwarding", () => {
     add("z");
     assertEquals(sent.at(-1), "3 to b, lowest 2");
     const expire = (client: string, sequence: number) =>
-      forwarding.answered({ client, sequence }, 60, SESSION_EXPIRED);
+      forwarding.sessionApplied({ client, sequence }, 60, SESSION_EXPIRED);
     expire("me", 2);
     assertEquals(sent.at(-1), "4 to b, lowest 1");
     expire("me", 3); // it was under way at that time
     assertEquals(sent.at(-1), "5 to b, lowest 1");
     assertEquals(told, ["x@41=rx"]);
-    forwarding.answered({ client: "me2", sequence: 1 }, 61, "ry");
-    forwarding.answered({ client: "me2", sequence: 2 }, 62, "rz");
+    forwarding.sessionApplied({ client: "me2", sequence: 1 }, 61, "ry");
+    forwarding.sessionApplied({ client: "me2", sequence: 2 }, 62, "rz");
     assertEquals(told.slice(1), ["y@61=ry", "z@62=rz"]);
     add("w");
     assertEquals(sent.at(-1), "6 to b, lowest 3");
@@ -224,7 +224,7 @@ describe("Forwarding", () => {
     answer(1, "rx");
     add("y");
     bench.pass(100); // nothing was heard: another copy
-    forwarding.answered({ client: "me", sequence: 2 }, 60, SESSION_EXPIRED);
+    forwarding.sessionApplied({ client: "me", sequence: 2 }, 60, SESSION_EXPIRED);
     forwarding.refused(2, "overloaded");
     forwarding.close("closed");
     assertEquals(told, ["x@41=rx", "y unknown closed"]);
@@ -236,21 +236,21 @@ describe("Forwarding", () => {
     add("sent");
     forwarding.leader(undefined);
     add("unsent", 500);
-    forwarding.leads();
+    forwarding.becameLeader();
     assertEquals(own.length, 2);
     // Leadership was lost before they were appended.
     for (const { sink } of own) sink.failed("not-proposed", "notLeader", "");
     assertEquals(told, []);
     forwarding.leader("c");
     assertEquals(sent.length, 3);
-    forwarding.leads();
+    forwarding.becameLeader();
     for (const { sink } of own.slice(2)) sink.failed("dropped", "superseded", "");
     forwarding.leader(undefined);
     forwarding.refused(1, "notLeader");
     forwarding.refused(2, "notLeader");
     bench.pass(500);
     assertEquals(told, ["unsent not-proposed enqueueTimeout"]);
-    forwarding.leads();
+    forwarding.becameLeader();
     own.at(-1)!.sink.failed("unknown", "snapshot", "");
     bench.pass(12.5);
     answer(1, "r");
@@ -262,7 +262,7 @@ describe("Forwarding", () => {
     const { told, own, forwarding, add } = world();
     for (const name of ["a", "b", "c", "d", "e"]) add(name);
     assertEquals(told, ["e not-proposed overloaded"]);
-    forwarding.leads();
+    forwarding.becameLeader();
     assertEquals(own.length, 4);
     forwarding.close("closed");
     assertEquals(told.slice(1), ["a", "b", "c", "d"].map((name) => `${name} unknown closed`));

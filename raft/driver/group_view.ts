@@ -10,7 +10,7 @@ import type { LeaderHint } from "../errors.ts";
 import type { RaftNodeStatus } from "../node/node_status.ts";
 import type { RaftStatus } from "../core/status.ts";
 
-/** The group as one node sees it. */
+/** A node's local view of its group. */
 export class GroupView {
   readonly #self: NodeId;
   role: RaftNodeStatus["role"] = "follower";
@@ -22,7 +22,7 @@ export class GroupView {
   configCommitted: boolean;
   addresses: ReadonlyMap<NodeId, string>;
   /** The index of the latest non-joint configuration known to be committed. */
-  settledIndex: Index = 0;
+  stableConfigIndex: Index = 0;
   #waiters: { readonly from: Index; readonly resolve: () => void }[] = [];
 
   constructor(initial: RaftStatus) {
@@ -35,7 +35,7 @@ export class GroupView {
   }
 
   /** The leader, if known. It may be this node. */
-  get leading(): LeaderHint | undefined {
+  get knownLeader(): LeaderHint | undefined {
     const id = this.leader;
     return id === undefined || (id === this.#self && this.role !== "leader")
       ? undefined
@@ -44,38 +44,38 @@ export class GroupView {
 
   /** The leader, if known to be another node. */
   get hint(): LeaderHint | undefined {
-    return this.leader === this.#self ? undefined : this.leading;
+    return this.leader === this.#self ? undefined : this.knownLeader;
   }
 
-  /** The role, the term or the leader changed. */
+  /** Records a change of role, term or leader. */
   changeRole({ role, term, leader }: Extract<RaftEffect, { type: "role" }>): void {
     this.role = role;
     this.term = term;
     this.leader = leader;
   }
 
-  /** Another configuration is in force, or it was committed. */
+  /** Records a new or newly committed configuration. */
   changeConfig({ config, index, committed }: Extract<RaftEffect, { type: "config" }>): void {
     this.config = config;
     this.configIndex = index;
     this.configCommitted = committed;
     this.addresses = new Map(config.addresses);
     if (!committed || isJoint(config)) return;
-    this.settledIndex = index;
+    this.stableConfigIndex = index;
     const waiters = this.#waiters;
     this.#waiters = waiters.filter(({ from }) => index < from);
     for (const { from, resolve } of waiters) if (index >= from) resolve();
   }
 
   /**
-   * Calls back when {@link settledIndex} reaches `from` or the node stops. Returns a cancel
+   * Calls back when {@link stableConfigIndex} reaches `from` or the node stops. Returns a cancel
    * function.
    */
-  whenSettled(from: Index, resolve: () => void): () => void {
+  whenConfigStable(from: Index, resolve: () => void): () => void {
     const waiter = { from, resolve };
     this.#waiters.push(waiter);
     return () => {
-      this.#waiters = this.#waiters.filter((one) => one !== waiter);
+      this.#waiters = this.#waiters.filter((other) => other !== waiter);
     };
   }
 

@@ -11,24 +11,24 @@
 import { isMember, isVoter, membersOf } from "../core/group/config.ts";
 import type { ClusterConfig, Index, NodeId } from "../core/entry.ts";
 import type { KnownStorage } from "../log_store.ts";
-import { addressFault } from "../member_address.ts";
+import { addressProblem } from "../member_address.ts";
 
-const GIVEN_UP = "given up";
+const FENCED = "given up";
 /** The storage ID of a member with a user-supplied address and no handshake yet. */
-const UNMET = "";
+const UNKNOWN = "";
 
 /**
  * Returns a record that fences a member permanently, regardless of storage or membership changes.
  */
-export function givenUp(id: NodeId): KnownStorage {
-  return { id, storageId: GIVEN_UP, since: Number.MAX_SAFE_INTEGER };
+export function fencedRecord(id: NodeId): KnownStorage {
+  return { id, storageId: FENCED, since: Number.MAX_SAFE_INTEGER };
 }
 
 /** Returns a member's record with a user-supplied address. */
-export function locatedAt(
+export function recordWithAddress(
   id: NodeId,
   address: string,
-  known: KnownStorage = { id, storageId: UNMET, since: 0 },
+  known: KnownStorage = { id, storageId: UNKNOWN, since: 0 },
 ): KnownStorage {
   return { ...known, address };
 }
@@ -37,19 +37,19 @@ export function locatedAt(
 export interface MemberStoragesOptions {
   /** The persisted records. */
   readonly known: readonly KnownStorage[];
-  /** Makes it durable. Called one at a time. */
+  /** Persists the records. Calls never overlap. */
   readonly remember: (storages: readonly KnownStorage[]) => Promise<void>;
   /** Reports a failed background write. */
   readonly failed: (error: unknown) => void;
 }
 
-/** The storages of the other members. */
+/** The storage IDs of the other members. */
 export class MemberStorages {
   readonly #options: MemberStoragesOptions;
   readonly #known: Map<NodeId, KnownStorage>;
   #config: ClusterConfig;
   #configIndex: Index;
-  /** Whether the disk holds less than `#known`. */
+  /** Whether `#known` has unpersisted changes. */
   #unsaved = false;
   #saving: Promise<void> | undefined;
 
@@ -58,7 +58,7 @@ export class MemberStorages {
     initial: { readonly config: ClusterConfig; readonly configIndex: Index },
   ) {
     this.#options = options;
-    this.#known = new Map(options.known.map((one) => [one.id, one]));
+    this.#known = new Map(options.known.map((record) => [record.id, record]));
     this.#config = initial.config;
     this.#configIndex = initial.configIndex;
   }
@@ -73,8 +73,8 @@ export class MemberStorages {
   async admit(id: NodeId, storageId: string, address?: string): Promise<string | undefined> {
     const refused = this.refuses(id, storageId);
     if (refused !== undefined) return refused;
-    this.#learn(id, storageId);
-    if (address !== undefined) this.#locate(id, address);
+    this.#recordStorageId(id, storageId);
+    if (address !== undefined) this.#recordAddress(id, address);
     await this.#save();
     return undefined;
   }
@@ -83,21 +83,21 @@ export class MemberStorages {
   refuses(id: NodeId, storageId: string): string | undefined {
     const known = this.#known.get(id);
     if (known === undefined || known.storageId === storageId) return undefined;
-    if (known.storageId === UNMET) return undefined;
+    if (known.storageId === UNKNOWN) return undefined;
     return refusal(id, known.storageId, storageId);
   }
 
   /** Returns members whose storage ID is unknown. A learner tracks only voters. */
-  unmet(self: NodeId): readonly NodeId[] {
+  unidentified(self: NodeId): readonly NodeId[] {
     const hasVote = isVoter(this.#config, self);
     return membersOf(this.#config).filter((id) =>
       id !== self && (hasVote || isVoter(this.#config, id)) &&
-      (this.#known.get(id)?.storageId ?? UNMET) === UNMET
+      (this.#known.get(id)?.storageId ?? UNKNOWN) === UNKNOWN
     );
   }
 
   /**
-   * Another configuration is in force.
+   * Records a new active configuration.
    *
    * @param open Connected peers, which may not have been members at their handshake.
    */
@@ -108,19 +108,19 @@ export class MemberStorages {
   ): void {
     this.#config = config;
     this.#configIndex = configIndex;
-    for (const [id, one] of this.#known) {
+    for (const [id, record] of this.#known) {
       // Later configurations were truncated.
-      if (one.since > configIndex && one.storageId !== GIVEN_UP) {
-        this.#known.set(id, { ...one, since: configIndex });
+      if (record.since > configIndex && record.storageId !== FENCED) {
+        this.#known.set(id, { ...record, since: configIndex });
         this.#unsaved = true;
       }
     }
-    this.met(open);
+    this.recordConnected(open);
   }
 
   /** Records connected peers, which may have been removed and re-added since their handshake. */
-  met(open: Iterable<readonly [NodeId, string]>): void {
-    for (const [id, storageId] of open) this.#learn(id, storageId);
+  recordConnected(open: Iterable<readonly [NodeId, string]>): void {
+    for (const [id, storageId] of open) this.#recordStorageId(id, storageId);
     this.#saveSoon();
   }
 
@@ -139,13 +139,13 @@ export class MemberStorages {
    * Records a storage ID and the latest configuration it was seen in. A member re-added before its
    * removal is applied must keep its record, or it could return with an empty disk.
    */
-  #learn(id: NodeId, storageId: string): void {
+  #recordStorageId(id: NodeId, storageId: string): void {
     if (storageId === "") return; // the store has no ID
     if (!isMember(this.#config, id)) return; // non-members can invent IDs
     const known = this.#known.get(id);
     if (known !== undefined) {
       const isKnown = known.storageId === storageId && known.since >= this.#configIndex;
-      if (isKnown || ![storageId, UNMET].includes(known.storageId)) return;
+      if (isKnown || ![storageId, UNKNOWN].includes(known.storageId)) return;
     }
     this.#known.set(id, { ...known, id, storageId, since: this.#configIndex });
     this.#unsaved = true;
@@ -154,14 +154,14 @@ export class MemberStorages {
   /**
    * Persists an address that differs from the configuration, to find the member after a restart.
    */
-  #locate(id: NodeId, address: string): void {
+  #recordAddress(id: NodeId, address: string): void {
     const known = this.#known.get(id);
     if (known === undefined) return;
     const configured = this.#config.addresses.find(([member]) => member === id)?.[1];
-    const isNews = address !== configured && addressFault(address) === undefined;
-    if ((isNews ? address : undefined) === known.address) return;
+    const hasMoved = address !== configured && addressProblem(address) === undefined;
+    if ((hasMoved ? address : undefined) === known.address) return;
     const { address: _, ...rest } = known;
-    this.#known.set(id, isNews ? { ...rest, address } : rest);
+    this.#known.set(id, hasMoved ? { ...rest, address } : rest);
     this.#unsaved = true;
   }
 
@@ -169,7 +169,7 @@ export class MemberStorages {
     if (this.#unsaved) this.#save().catch((error) => this.#options.failed(error));
   }
 
-  /** Resolves once the disk holds all that is known by then, also what was learned while it was written to. */
+  /** Resolves once all records are durable, including those added during the write. */
   async #save(): Promise<void> {
     while (this.#unsaved || this.#saving !== undefined) {
       this.#saving ??= this.#write().finally(() => {
@@ -184,22 +184,22 @@ export class MemberStorages {
     try {
       await this.#options.remember([...this.#known.values()]);
     } catch (error) {
-      this.#unsaved = true; // the next hello tries again
+      this.#unsaved = true; // the next handshake retries
       throw error;
     }
   }
 }
 
-function refusal(id: NodeId, known: string, found: string): string {
+function refusal(id: NodeId, known: string, actual: string): string {
   const short = (storageId: string) => storageId === "" ? "none" : `${storageId.slice(0, 8)}…`;
-  const reason = known === GIVEN_UP
-    ? `Member '${id}' was given up when the group was recovered by hand: its log is another one now.`
-    : `Member '${id}' comes with storage ${short(found)}, but had ${
+  const reason = known === FENCED
+    ? `Member '${id}' was fenced when the group was manually recovered: their logs have diverged.`
+    : `Member '${id}' has storage ${short(actual)}, but had ${
       short(known)
-    }: its disk was wiped or exchanged, so it has forgotten its votes.`;
+    }: its disk was wiped or replaced, so it has lost its votes.`;
   return [
     reason,
     `Remedy: stop it, remove '${id}' from the group,`,
-    "start it with an empty directory, a new id and without 'bootstrap', and add that",
+    "start it with an empty directory, a new id and without 'bootstrap', and add it as a new member",
   ].join(" ");
 }

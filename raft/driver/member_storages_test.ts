@@ -40,7 +40,7 @@ describe("MemberStorages", () => {
       admitted++;
     });
     const refusal = await storages.admit("b", "xx");
-    assert(refusal?.includes("forgotten its votes. Remedy: stop it, remove 'b'"), refusal);
+    assert(refusal?.includes("lost its votes. Remedy: stop it, remove 'b'"), refusal);
     assertEquals([admitted, disk.holds.length], [0, 0]);
     saving.resolve();
     await Promise.all(both);

@@ -1,5 +1,5 @@
 /**
- * A call that waits for the group.
+ * Pending proposals and their deadlines.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export interface Committed<Result> {
 
 /** Receives a proposal's outcome. Exactly one method is called, once. */
 export interface ProposalSink<Result> {
-  /** It was committed and applied here. */
+  /** The proposal was committed and applied locally. */
   committed(index: Index, result: Result): void;
   /** The proposal failed or its outcome is unknown. */
   failed(outcome: ProposalOutcome, reason: ProposalFailure, detail: string): void;
@@ -33,24 +33,24 @@ export interface Pending<Result> {
   readonly doneBy: number;
   /** Whether `sink` was called. */
   settled: boolean;
-  /** Whether it may be in a log. */
+  /** Whether the proposal may be in some member's log. */
   appended: boolean;
 }
 
-/** One timer for many deadlines: they are looked through when the earliest has passed. */
+/** Shares one timer among many deadlines, which are scanned when the earliest expires. */
 export class Deadlines {
   readonly #clock: Clock;
   readonly #expire: (now: number) => number;
   #at = Infinity;
   #cancel: () => void = () => {};
 
-  /** @param expire Ends what is due and returns the next deadline. */
+  /** @param expire Expires overdue calls and returns the next deadline. */
   constructor(clock: Clock, expire: (now: number) => number) {
     this.#clock = clock;
     this.#expire = expire;
   }
 
-  /** Takes one more deadline into account. */
+  /** Re-arms the timer if `at` is the earliest deadline. */
   add(at: number): void {
     if (at >= this.#at) return;
     this.#cancel();
@@ -62,7 +62,6 @@ export class Deadlines {
     });
   }
 
-  /** Ends the timer. */
   stop(): void {
     this.#cancel();
     this.#at = Infinity;

@@ -1,10 +1,10 @@
 /**
- * Proposals on their way through the log.
+ * Tracks proposals from the queue until they are applied.
  *
  * ```txt
- * queued ──► handed to the core ──► appended at an index ──► applied there in the same term: committed
- *    │             └► rejected: not-proposed       ├► another's entry applied there: dropped
- *    └► not-proposed                               └► covered by a snapshot, or too late: unknown
+ * queued ──► submitted to core ──► appended at an index ──► applied with the same term: committed
+ *    │             └► rejected: not-proposed       ├► another entry applied there: dropped
+ *    └► not-proposed                               └► covered by a snapshot, or timed out: unknown
  * ```
  *
  * Proposals stay pending after leadership is lost, since the outcome is usually known soon and
@@ -23,14 +23,14 @@ import { Deadlines, type Pending } from "./pending.ts";
 /** Options of {@link Proposals}. */
 export interface ProposalsOptions {
   readonly clock: Clock;
-  /** Calls back in a later turn of the event loop. */
+  /** Schedules a callback in a later event loop turn. */
   readonly defer: (callback: () => void) => void;
   readonly feed: (input: RaftInput) => void;
   /** Returns a new request ID. */
   readonly token: () => number;
-  /** Bytes that may wait to be handed to the core; above it proposals fail as overloaded. */
+  /** Maximum queued bytes; further proposals fail as overloaded. */
   readonly maxQueuedBytes: number;
-  /** Bytes appended and not applied, above which proposals wait in the queue. */
+  /** Maximum bytes appended but not yet applied; further proposals stay queued. */
   readonly maxUnappliedBytes: number;
   readonly maxBatchBytes: number;
   readonly maxBatchCommands: number;
@@ -41,7 +41,7 @@ export interface ProposalsOptions {
 interface Batch<Result> {
   readonly items: readonly Pending<Result>[];
   readonly bytes: number;
-  readonly handedAt: number;
+  readonly submittedAt: number;
   firstIndex: Index;
   term: Term;
   /** The number of `items` already processed. */
@@ -60,7 +60,7 @@ const FAILURES: Readonly<Record<RejectReason, ProposalFailure>> = {
   halted: "halted",
 };
 
-const nothing = () => {};
+const noop = () => {};
 
 /** The proposals of one node. */
 export class Proposals<Result> {
@@ -69,20 +69,20 @@ export class Proposals<Result> {
   readonly #options: ProposalsOptions;
   readonly #deadlines: Deadlines;
   #queue: Pending<Result>[] = [];
-  /** Where the queue begins. */
+  /** The index of the first queued proposal. */
   #head = 0;
   #queuedBytes = 0;
-  #joining = false;
+  #isScheduled = false;
   /** Ends the linger early for a full batch. */
-  #endLinger: () => void = nothing;
-  readonly #handed = new Map<number, Batch<Result>>();
-  /** By rising `firstIndex`. */
+  #endLinger: () => void = noop;
+  readonly #submitted = new Map<number, Batch<Result>>();
+  /** Sorted by `firstIndex`. */
   #appended: Batch<Result>[] = [];
   /** Batches truncated from the local log, unordered. */
-  #cut: Batch<Result>[] = [];
+  #truncated: Batch<Result>[] = [];
   #unappliedBytes = 0;
   /** Backpressure: submission pauses until an entry is applied. */
-  #held = false;
+  #isPaused = false;
   #closed: { readonly reason: ProposalFailure } | undefined;
 
   constructor(options: ProposalsOptions) {
@@ -90,41 +90,44 @@ export class Proposals<Result> {
     this.#deadlines = new Deadlines(options.clock, (now) => this.#expire(now));
   }
 
-  /** Proposals that wait to be handed to the core. */
+  /** The number of proposals not yet submitted to the core. */
   get queued(): number {
     return this.#queue.length - this.#head;
   }
 
-  /** Their bytes. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
 
-  /** Bytes handed to the core and not applied yet. */
+  /** Bytes submitted to the core but not yet applied. */
   get unappliedBytes(): number {
     return this.#unappliedBytes;
   }
 
-  /** Takes a proposal. It joins what else comes in this turn of the event loop. */
+  /** Queues a proposal, batching it with others from this event loop turn. */
   add(pending: Pending<Result>): void {
-    if (this.#closed !== undefined) return settle(pending, "not-proposed", this.#closed.reason);
+    if (this.#closed !== undefined) {
+      return failProposal(pending, "not-proposed", this.#closed.reason);
+    }
     const bytes = pending.data.length;
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > this.#options.maxQueuedBytes) {
-      return settle(pending, "not-proposed", "overloaded");
+      return failProposal(pending, "not-proposed", "overloaded");
     }
     this.#queue.push(pending);
     this.#queuedBytes += bytes;
     this.#deadlines.add(Math.min(pending.enqueueBy, pending.doneBy));
-    this.#join();
+    this.#scheduleSubmit();
     const { maxBatchBytes, maxBatchCommands } = this.#options;
     if (this.queued >= maxBatchCommands || this.#queuedBytes >= maxBatchBytes) this.#endLinger();
   }
 
-  /** Hands one proposal to the core by itself, in an input of its own: a change of the configuration. */
-  handOver(pending: Pending<Result>, input: (proposal: number) => RaftInput): void {
-    if (this.#closed !== undefined) return settle(pending, "not-proposed", this.#closed.reason);
+  /** Submits a configuration change directly to the core, without batching. */
+  submitAlone(pending: Pending<Result>, input: (proposal: number) => RaftInput): void {
+    if (this.#closed !== undefined) {
+      return failProposal(pending, "not-proposed", this.#closed.reason);
+    }
     const token = this.#options.token();
-    this.#note(token, [pending], 0);
+    this.#track(token, [pending], 0);
     this.#deadlines.add(pending.doneBy);
     pending.appended = true; // assumed, since the input may be queued behind a step
     this.#options.feed(input(token));
@@ -146,16 +149,18 @@ export class Proposals<Result> {
     if (batch === undefined) return;
     this.#unappliedBytes -= batch.bytes;
     if (reason === "overloaded" && batch.bytes > 0) {
-      // Back to the front of the queue, until something was applied or their time is over.
+      // Requeue at the front until an entry is applied or the proposals time out.
       const waiting = batch.items.filter(({ settled }) => !settled);
       this.#queue = [...waiting, ...this.#queue.slice(this.#head)];
       this.#head = 0;
       for (const { data } of waiting) this.#queuedBytes += data.length;
-      this.#held = this.#appended.length > 0 || this.#handed.size > 0;
-      if (this.#held) return;
+      this.#isPaused = this.#appended.length > 0 || this.#submitted.size > 0;
+      if (this.#isPaused) return;
     }
-    for (const pending of batch.items) settle(pending, "not-proposed", FAILURES[reason], detail);
-    this.#release();
+    for (const pending of batch.items) {
+      failProposal(pending, "not-proposed", FAILURES[reason], detail);
+    }
+    this.#resume();
   }
 
   /** Sets truncated proposals aside until their indexes are applied. */
@@ -164,7 +169,7 @@ export class Proposals<Result> {
       const batch = this.#appended[this.#appended.length - 1]!;
       const kept = Math.max(0, from - batch.firstIndex);
       if (kept >= batch.items.length) break;
-      this.#cut.push({ ...batch, bytes: 0, next: Math.max(kept, batch.next) });
+      this.#truncated.push({ ...batch, bytes: 0, next: Math.max(kept, batch.next) });
       this.#appended.pop();
       // Keep the prefix of a partly truncated batch.
       if (kept > batch.next) {
@@ -173,40 +178,42 @@ export class Proposals<Result> {
       }
       this.#unappliedBytes -= batch.bytes;
     }
-    this.#release();
+    this.#resume();
   }
 
-  /** Entries were applied; `results` are theirs, one for each. */
+  /** Completes the proposals at the applied indexes. `results` has one element per entry. */
   applied(entries: readonly Entry[], results: readonly (Result | undefined)[]): void {
     let done = 0;
     while (done < this.#appended.length) {
       const batch = this.#appended[done]!;
-      if (!isAnswered(batch, entries, results)) break;
-      this.durations.add(this.#options.clock.now() - batch.handedAt);
+      if (!completeApplied(batch, entries, results)) break;
+      this.durations.add(this.#options.clock.now() - batch.submittedAt);
       this.#unappliedBytes -= batch.bytes;
       done++;
     }
     if (done > 0) this.#appended.splice(0, done);
-    if (this.#cut.length > 0) {
-      this.#cut = this.#cut.filter((batch) => !isAnswered(batch, entries, results));
+    if (this.#truncated.length > 0) {
+      this.#truncated = this.#truncated.filter((batch) =>
+        !completeApplied(batch, entries, results)
+      );
     }
-    this.#release();
+    this.#resume();
   }
 
-  /** A snapshot took the place of the whole log, and replaced everything up to `index`. */
+  /** Handles a snapshot through `index` that replaced the whole log. */
   restored(index: Index): void {
     this.truncated(index + 1); // this node may lead again, and append there
-    const isLeft = (batch: Batch<Result>) => {
+    const remainsPending = (batch: Batch<Result>) => {
       while (batch.next < batch.items.length && batch.firstIndex + batch.next <= index) {
-        settle(batch.items[batch.next++]!, "unknown", "snapshot");
+        failProposal(batch.items[batch.next++]!, "unknown", "snapshot");
       }
       if (batch.next < batch.items.length) return true;
       this.#unappliedBytes -= batch.bytes;
       return false;
     };
-    this.#appended = this.#appended.filter(isLeft);
-    this.#cut = this.#cut.filter(isLeft);
-    this.#release();
+    this.#appended = this.#appended.filter(remainsPending);
+    this.#truncated = this.#truncated.filter(remainsPending);
+    this.#resume();
   }
 
   /** Fails all proposals, with outcome `unknown` if they may be in a log. */
@@ -215,54 +222,54 @@ export class Proposals<Result> {
     this.#deadlines.stop();
     this.#endLinger();
     for (const pending of this.#all()) {
-      settle(pending, pending.appended ? "unknown" : "not-proposed", reason);
+      failProposal(pending, pending.appended ? "unknown" : "not-proposed", reason);
     }
     this.#queue = [];
     this.#head = 0;
     this.#queuedBytes = 0;
-    this.#handed.clear();
+    this.#submitted.clear();
     this.#appended = [];
-    this.#cut = [];
+    this.#truncated = [];
   }
 
-  #release(): void {
-    this.#held = false;
-    if (this.queued > 0) this.#join();
+  #resume(): void {
+    this.#isPaused = false;
+    if (this.queued > 0) this.#scheduleSubmit();
   }
 
-  #note(token: number, items: readonly Pending<Result>[], bytes: number): void {
-    const handedAt = this.#options.clock.now();
-    this.#handed.set(token, { items, bytes, handedAt, firstIndex: 0, term: 0, next: 0 });
+  #track(token: number, items: readonly Pending<Result>[], bytes: number): void {
+    const submittedAt = this.#options.clock.now();
+    this.#submitted.set(token, { items, bytes, submittedAt, firstIndex: 0, term: 0, next: 0 });
   }
 
   #take(token: number): Batch<Result> | undefined {
-    const batch = this.#handed.get(token);
-    this.#handed.delete(token);
+    const batch = this.#submitted.get(token);
+    this.#submitted.delete(token);
     return batch;
   }
 
-  #join(): void {
-    if (this.#joining || this.#held) return;
-    this.#joining = true;
+  #scheduleSubmit(): void {
+    if (this.#isScheduled || this.#isPaused) return;
+    this.#isScheduled = true;
     const { clock, defer, lingerMs } = this.#options;
-    const hand = () => {
-      this.#joining = false;
-      this.#endLinger = nothing;
-      this.#hand();
+    const submit = () => {
+      this.#isScheduled = false;
+      this.#endLinger = noop;
+      this.#submit();
     };
-    if (lingerMs === 0) return defer(hand);
-    const cancel = clock.setTimer(lingerMs, hand);
+    if (lingerMs === 0) return defer(submit);
+    const cancel = clock.setTimer(lingerMs, submit);
     this.#endLinger = () => {
       cancel();
-      this.#endLinger = nothing;
-      defer(hand);
+      this.#endLinger = noop;
+      defer(submit);
     };
   }
 
   /** Submits queued proposals up to `maxUnappliedBytes`. */
-  #hand(): void {
+  #submit(): void {
     const { maxUnappliedBytes, maxBatchBytes, maxBatchCommands, token, feed } = this.#options;
-    while (this.queued > 0 && !this.#held && this.#closed === undefined) {
+    while (this.queued > 0 && !this.#isPaused && this.#closed === undefined) {
       const items: Pending<Result>[] = [];
       const commands: Uint8Array[] = [];
       let bytes = 0;
@@ -273,7 +280,7 @@ export class Proposals<Result> {
           if (bytes > 0 && bytes + length > maxBatchBytes) break;
           const unapplied = this.#unappliedBytes + bytes;
           if (unapplied > 0 && unapplied + length > maxUnappliedBytes) {
-            this.#held = true; // released when an in-flight batch is applied
+            this.#isPaused = true; // released when an in-flight batch is applied
             break;
           }
           items.push(pending);
@@ -293,43 +300,43 @@ export class Proposals<Result> {
       if (items.length === 0) return;
       const proposal = token();
       this.#unappliedBytes += bytes;
-      this.#note(proposal, items, bytes);
+      this.#track(proposal, items, bytes);
       feed({ type: "propose", proposal, commands });
     }
   }
 
   #expire(now: number): number {
     let next = Infinity;
-    const look = (pending: Pending<Result>, by: number, reason: ProposalFailure) => {
+    const check = (pending: Pending<Result>, deadline: number, reason: ProposalFailure) => {
       if (pending.settled) return;
-      if (by > now) next = Math.min(next, by);
-      else settle(pending, pending.appended ? "unknown" : "not-proposed", reason);
+      if (deadline > now) next = Math.min(next, deadline);
+      else failProposal(pending, pending.appended ? "unknown" : "not-proposed", reason);
     };
     for (let i = this.#head; i < this.#queue.length; i++) {
       const pending = this.#queue[i]!;
-      if (pending.doneBy <= pending.enqueueBy) look(pending, pending.doneBy, "timeout");
-      else look(pending, pending.enqueueBy, "enqueueTimeout");
+      if (pending.doneBy <= pending.enqueueBy) check(pending, pending.doneBy, "timeout");
+      else check(pending, pending.enqueueBy, "enqueueTimeout");
     }
-    for (const { items } of this.#handed.values()) {
-      for (const pending of items) look(pending, pending.doneBy, "timeout");
+    for (const { items } of this.#submitted.values()) {
+      for (const pending of items) check(pending, pending.doneBy, "timeout");
     }
-    for (const { items, next: from } of [...this.#appended, ...this.#cut]) {
-      for (let i = from; i < items.length; i++) look(items[i]!, items[i]!.doneBy, "timeout");
+    for (const { items, next: from } of [...this.#appended, ...this.#truncated]) {
+      for (let i = from; i < items.length; i++) check(items[i]!, items[i]!.doneBy, "timeout");
     }
     // A removed node may never apply these indexes.
-    this.#cut = this.#cut.filter(({ items }) => items.some(({ settled }) => !settled));
+    this.#truncated = this.#truncated.filter(({ items }) => items.some(({ settled }) => !settled));
     return next;
   }
 
   *#all(): Generator<Pending<Result>> {
     yield* this.#queue.slice(this.#head);
-    for (const { items } of this.#handed.values()) yield* items;
-    for (const { items, next } of [...this.#appended, ...this.#cut]) yield* items.slice(next);
+    for (const { items } of this.#submitted.values()) yield* items;
+    for (const { items, next } of [...this.#appended, ...this.#truncated]) yield* items.slice(next);
   }
 }
 
-/** Settles a batch against applied entries. @returns Whether the whole batch is settled. */
-function isAnswered<Result>(
+/** Completes a batch's applied proposals. @returns Whether the whole batch is complete. */
+function completeApplied<Result>(
   batch: Batch<Result>,
   entries: readonly Entry[],
   results: readonly (Result | undefined)[],
@@ -342,7 +349,7 @@ function isAnswered<Result>(
     if (at >= entries.length) return false;
     const pending = items[batch.next++]!;
     if (pending.settled) continue;
-    if (entries[at]?.term !== term) settle(pending, "dropped", "superseded");
+    if (entries[at]?.term !== term) failProposal(pending, "dropped", "superseded");
     else {
       pending.settled = true;
       pending.sink.committed(index, results[at] as Result);
@@ -351,8 +358,8 @@ function isAnswered<Result>(
   return true;
 }
 
-/** Ends a proposal without success, once. */
-export function settle<Result>(
+/** Fails a proposal unless it has already completed. */
+export function failProposal<Result>(
   pending: Pending<Result>,
   outcome: ProposalOutcome,
   reason: ProposalFailure,

@@ -11,11 +11,11 @@ import type { ReadError } from "../errors.ts";
 import { Deadlines } from "./pending.ts";
 
 export interface PendingRead {
-  /** Whether it waits until the state machine holds the index. */
+  /** Whether the read waits until its index is applied. */
   readonly untilApplied: boolean;
-  /** Whether a round of the group has to confirm it, whatever lease the leader holds. */
+  /** Whether a heartbeat round is required even if the leader holds a lease. */
   readonly byRound: boolean;
-  /** Whether it may be asked for again when leadership moves. */
+  /** Whether the read is retried after a leader change. */
   readonly retries: boolean;
   readonly doneBy: number;
   readonly done: (index: Index) => void;
@@ -44,14 +44,14 @@ export class Reads {
   readonly #options: ReadsOptions;
   readonly #deadlines: Deadlines;
   /** Reads to submit in this turn. */
-  #joining: PendingRead[] = [];
+  #batch: PendingRead[] = [];
   #deferred = false;
   readonly #rounds = new Map<number, Round>();
   /** Reads to retry later. */
-  #again: PendingRead[] = [];
-  #againAt = Infinity;
-  /** Confirmed, and waiting for the state machine. */
-  #confirmed: { readonly index: Index; readonly reads: readonly PendingRead[] }[] = [];
+  #retries: PendingRead[] = [];
+  #retryAt = Infinity;
+  /** Reads waiting for their index to be applied. */
+  #awaitingApply: { readonly index: Index; readonly reads: readonly PendingRead[] }[] = [];
   #appliedIndex: Index = 0;
   #pending = 0;
   #closed: ReadError["reason"] | undefined;
@@ -70,7 +70,7 @@ export class Reads {
     if (this.#pending >= this.#options.maxPending) return read.failed("overloaded");
     this.#pending++;
     this.#deadlines.add(read.doneBy);
-    this.#join([read]);
+    this.#enqueue([read]);
   }
 
   /** Cancels an aborted read. */
@@ -80,7 +80,7 @@ export class Reads {
     this.#pending--;
   }
 
-  /** The group confirmed a round. */
+  /** Handles the read index returned for a request. */
   ready(token: number, index: Index): void {
     const round = this.#rounds.get(token);
     if (round === undefined) return;
@@ -90,7 +90,7 @@ export class Reads {
       if (index <= this.#appliedIndex || !read.untilApplied) this.#done(read, index);
       else waiting.push(read);
     }
-    if (waiting.length > 0) this.#confirmed.push({ index, reads: waiting });
+    if (waiting.length > 0) this.#awaitingApply.push({ index, reads: waiting });
   }
 
   /** Retries or fails the reads of a rejected request. */
@@ -98,32 +98,32 @@ export class Reads {
     const round = this.#rounds.get(token);
     if (round === undefined) return;
     this.#rounds.delete(token);
-    const again: PendingRead[] = [];
+    const toRetry: PendingRead[] = [];
     for (const read of round.reads) {
-      if (read.retries) again.push(read);
+      if (read.retries) toRetry.push(read);
       else this.#fail(read, reason === "lostLeadership" ? "notLeader" : reason);
     }
-    if (again.length === 0) return;
-    this.#again.push(...again);
-    this.#againAt = Math.min(this.#againAt, this.#options.clock.now() + this.#options.retryMs / 4);
-    this.#deadlines.add(this.#againAt);
+    if (toRetry.length === 0) return;
+    this.#retries.push(...toRetry);
+    this.#retryAt = Math.min(this.#retryAt, this.#options.clock.now() + this.#options.retryMs / 4);
+    this.#deadlines.add(this.#retryAt);
   }
 
   /** Retries immediately once a leader is known. */
   leaderKnown(): void {
-    this.#askAgain();
+    this.#retry();
   }
 
-  /** The state machine holds everything up to `index`. */
+  /** Completes the reads that wait for `index` or less. */
   applied(index: Index): void {
     this.#appliedIndex = index;
-    if (this.#confirmed.length === 0) return;
-    const left = [];
-    for (const one of this.#confirmed) {
-      if (one.index > index) left.push(one);
-      else for (const read of one.reads) this.#done(read, one.index);
+    if (this.#awaitingApply.length === 0) return;
+    const remaining = [];
+    for (const group of this.#awaitingApply) {
+      if (group.index > index) remaining.push(group);
+      else for (const read of group.reads) this.#done(read, group.index);
     }
-    this.#confirmed = left;
+    this.#awaitingApply = remaining;
   }
 
   /** Fails all pending reads. */
@@ -131,27 +131,27 @@ export class Reads {
     this.#closed ??= reason;
     this.#deadlines.stop();
     for (const read of this.#all()) this.#fail(read, reason);
-    this.#joining = [];
+    this.#batch = [];
     this.#rounds.clear();
-    this.#again = [];
-    this.#confirmed = [];
+    this.#retries = [];
+    this.#awaitingApply = [];
   }
 
-  #join(reads: readonly PendingRead[]): void {
-    for (const read of reads) this.#joining.push(read);
+  #enqueue(reads: readonly PendingRead[]): void {
+    for (const read of reads) this.#batch.push(read);
     if (this.#deferred) return;
     this.#deferred = true;
     this.#options.defer(() => {
       this.#deferred = false;
-      const asked = this.#joining.filter(({ settled }) => !settled);
-      this.#joining = [];
+      const batch = this.#batch.filter(({ settled }) => !settled);
+      this.#batch = [];
       if (this.#closed !== undefined) return;
-      this.#ask(asked.filter((read) => read.byRound), true);
-      this.#ask(asked.filter((read) => !read.byRound), false);
+      this.#request(batch.filter((read) => read.byRound), true);
+      this.#request(batch.filter((read) => !read.byRound), false);
     });
   }
 
-  #ask(reads: readonly PendingRead[], byRound: boolean): void {
+  #request(reads: readonly PendingRead[], byRound: boolean): void {
     if (reads.length === 0) return;
     const { clock, retryMs, token, feed } = this.#options;
     const read = token();
@@ -161,12 +161,12 @@ export class Reads {
     feed({ type: "readIndex", read, byRound });
   }
 
-  #askAgain(): void {
-    this.#againAt = Infinity;
-    if (this.#again.length === 0) return;
-    const again = this.#again;
-    this.#again = [];
-    this.#join(again);
+  #retry(): void {
+    this.#retryAt = Infinity;
+    if (this.#retries.length === 0) return;
+    const toRetry = this.#retries;
+    this.#retries = [];
+    this.#enqueue(toRetry);
   }
 
   #done(read: PendingRead, index: Index): void {
@@ -188,22 +188,24 @@ export class Reads {
     for (const [token, { reads, retryAt }] of this.#rounds) {
       if (retryAt > now) continue;
       this.#rounds.delete(token);
-      this.#again.push(...reads.filter(({ settled }) => !settled));
-      if (this.#again.length > 0) this.#againAt = now;
+      this.#retries.push(...reads.filter(({ settled }) => !settled));
+      if (this.#retries.length > 0) this.#retryAt = now;
     }
-    if (this.#againAt <= now) this.#askAgain();
+    if (this.#retryAt <= now) this.#retry();
     // Drop settled reads, or they would accumulate behind a stuck state machine.
-    this.#confirmed = this.#confirmed.filter(({ reads }) => reads.some(({ settled }) => !settled));
-    let next = this.#againAt;
+    this.#awaitingApply = this.#awaitingApply.filter(({ reads }) =>
+      reads.some(({ settled }) => !settled)
+    );
+    let next = this.#retryAt;
     for (const { retryAt } of this.#rounds.values()) next = Math.min(next, retryAt);
     for (const { settled, doneBy } of this.#all()) if (!settled) next = Math.min(next, doneBy);
     return next;
   }
 
   *#all(): Generator<PendingRead> {
-    yield* this.#joining;
+    yield* this.#batch;
     for (const { reads } of this.#rounds.values()) yield* reads;
-    yield* this.#again;
-    for (const { reads } of this.#confirmed) yield* reads;
+    yield* this.#retries;
+    for (const { reads } of this.#awaitingApply) yield* reads;
   }
 }

@@ -20,7 +20,7 @@ export interface KnownConfig {
 
 /** The configurations known to a node. */
 export interface KnownConfigs {
-  /** In force, committed or not. */
+  /** The active configuration, which may be uncommitted. */
   readonly latest: KnownConfig;
   /** The configuration at the applied index, which is committed. */
   readonly applied: KnownConfig;

@@ -15,44 +15,44 @@ import type { LoggedSession } from "./command.ts";
 export interface SessionLimits {
   /** Maximum clients. The least recently used is evicted first. */
   readonly maxClients: number;
-  /** Results of one client; the oldest is forgotten first. */
+  /** Maximum results per client. The oldest is evicted first. */
   readonly maxResults: number;
 }
 
 const LIMITS: SessionLimits = { maxClients: 4_096, maxResults: 1_024 };
 
-/** Where the result of a command goes. */
+/** Holds a command's result. */
 export interface SessionSlot {
-  /** Encoded; `undefined` until its batch is applied. */
+  /** The encoded result, or `undefined` until the batch is applied. */
   result: Uint8Array | undefined;
 }
 
 interface Session {
-  /** Results below it are forgotten. */
+  /** Results with lower sequence numbers were discarded. */
   lowest: number;
   /** The index of the client's last command. */
   usedAt: Index;
   /** An earlier, evicted session of this client may have had commands up to this index. */
-  readonly forgottenAt: Index;
+  readonly evictedThrough: Index;
   /** By sequence number, oldest first. */
   readonly results: Map<number, SessionSlot>;
 }
 
 /** The result of a deduplication lookup. */
-export type SessionVerdict<Result> =
-  /** Apply it, and fill the slot. */
+export type SessionLookup<Result> =
+  /** A new command: apply it and store its result in the slot. */
   | { readonly type: "new"; readonly slot: SessionSlot }
-  /** A duplicate within the batch, whose slot is not filled yet. */
+  /** A duplicate within the batch, whose slot has no result yet. */
   | { readonly type: "pending"; readonly slot: SessionSlot }
-  /** It was applied, with this result. */
+  /** A duplicate of an applied command. */
   | { readonly type: "repeated"; readonly result: Result }
-  /** It was perhaps applied, and is not to be applied now. */
+  /** The command may have been applied before an eviction, so it must be skipped. */
   | { readonly type: "expired" };
 
 const EXPIRED = Object.freeze({ type: "expired" });
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-/** JSON in UTF-8; `undefined` is nothing. */
+/** Encodes results as UTF-8 JSON, and `undefined` as zero bytes. */
 export function jsonResults<Result>(): ResultCodec<Result> {
   const encoder = new TextEncoder();
   const decoder = new TextDecoder();
@@ -67,17 +67,16 @@ export function jsonResults<Result>(): ResultCodec<Result> {
 export class Sessions<Result> {
   readonly #codec: ResultCodec<Result>;
   readonly #limits: SessionLimits;
-  /** By the last use, oldest first. */
+  /** Ordered from least to most recently used. */
   #clients = new Map<string, Session>();
   /** The highest `usedAt` of any evicted client. */
-  #forgottenAt: Index = 0;
+  #evictedThrough: Index = 0;
 
   constructor(codec: ResultCodec<Result>, limits: SessionLimits = LIMITS) {
     this.#codec = codec;
     this.#limits = limits;
   }
 
-  /** Clients remembered. */
   get size(): number {
     return this.#clients.size;
   }
@@ -88,24 +87,24 @@ export class Sessions<Result> {
    *
    * @param index The command's log index.
    */
-  look(
+  lookUp(
     { client, sequence, lowestPending, after }: LoggedSession,
     index: Index,
-  ): SessionVerdict<Result> {
+  ): SessionLookup<Result> {
     let session = this.#clients.get(client);
     if (session === undefined) {
-      // A client that is forgotten must not have an old command applied again.
-      const forgotten = after === undefined ? lowestPending > 1 : after < this.#forgottenAt;
-      if (forgotten) return EXPIRED;
-      const forgottenAt = this.#forgottenAt;
-      session = { lowest: 1, usedAt: index, forgottenAt, results: new Map() };
+      // An evicted client's old command must not be applied again.
+      const wasEvicted = after === undefined ? lowestPending > 1 : after < this.#evictedThrough;
+      if (wasEvicted) return EXPIRED;
+      const evictedThrough = this.#evictedThrough;
+      session = { lowest: 1, usedAt: index, evictedThrough, results: new Map() };
     } else this.#clients.delete(client);
     session.usedAt = index;
     this.#clients.set(client, session);
     if (this.#clients.size > this.#limits.maxClients) {
       const [name, oldest] = this.#clients.entries().next().value!;
       this.#clients.delete(name);
-      this.#forgottenAt = Math.max(this.#forgottenAt, oldest.usedAt);
+      this.#evictedThrough = Math.max(this.#evictedThrough, oldest.usedAt);
     }
     if (lowestPending > session.lowest) {
       session.lowest = lowestPending;
@@ -119,7 +118,7 @@ export class Sessions<Result> {
     }
     if (known !== undefined) return { type: "pending", slot: known };
     if (sequence < session.lowest) return EXPIRED;
-    if (after !== undefined && after < session.forgottenAt) return EXPIRED;
+    if (after !== undefined && after < session.evictedThrough) return EXPIRED;
     const slot: SessionSlot = { result: undefined };
     session.results.set(sequence, slot);
     if (session.results.size > this.#limits.maxResults) {
@@ -130,23 +129,23 @@ export class Sessions<Result> {
     return { type: "new", slot };
   }
 
-  /** Remembers the result of a command that was new, if its slot is not forgotten already. */
-  fill(slot: SessionSlot, result: Result): void {
+  /** Stores a new command's result. Harmless if the slot was evicted. */
+  storeResult(slot: SessionSlot, result: Result): void {
     slot.result = this.#codec.encode(result);
   }
 
-  /** All of them as bytes. Between batches only. */
+  /** Serializes the table. Call it only between batches. */
   encode(): Uint8Array {
     const writer = new ByteWriter(1_024);
-    writer.u64(this.#forgottenAt);
+    writer.u64(this.#evictedThrough);
     writer.u32(this.#clients.size);
-    for (const [client, { lowest, usedAt, forgottenAt, results }] of this.#clients) {
+    for (const [client, { lowest, usedAt, evictedThrough, results }] of this.#clients) {
       writer.string(client);
       writer.u64(lowest);
       writer.u64(usedAt);
-      writer.u64(forgottenAt);
+      writer.u64(evictedThrough);
       writer.u32(results.size);
-      for (const [sequence, { result = NOTHING }] of results) {
+      for (const [sequence, { result = EMPTY }] of results) {
         writer.u64(sequence);
         writer.u32(result.length);
         writer.raw(result);
@@ -155,17 +154,20 @@ export class Sessions<Result> {
     return writer.finish();
   }
 
-  /** Replaces all by what {@link encode} made. @throws {DecodeError} When the bytes are no sessions. */
+  /**
+   * Replaces the table with the output of {@link encode}.
+   * @throws {DecodeError} When it is malformed.
+   */
   restore(bytes: Uint8Array): void {
     const reader = new ByteReader(bytes);
     const clients = new Map<string, Session>();
-    const forgottenAt = reader.u64();
+    const evictedThrough = reader.u64();
     for (let left = reader.u32(); left > 0; left--) {
       const client = reader.string(255);
       const session: Session = {
         lowest: reader.u64(),
         usedAt: reader.u64(),
-        forgottenAt: reader.u64(),
+        evictedThrough: reader.u64(),
         results: new Map(),
       };
       for (let results = reader.u32(); results > 0; results--) {
@@ -176,6 +178,6 @@ export class Sessions<Result> {
     }
     reader.done();
     this.#clients = clients;
-    this.#forgottenAt = forgottenAt;
+    this.#evictedThrough = evictedThrough;
   }
 }

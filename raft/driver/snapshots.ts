@@ -8,7 +8,7 @@ import type { RaftEffect, RaftInput } from "../core/contract.ts";
 import type { ClusterConfig, Index, NodeId, SnapshotMeta } from "../core/entry.ts";
 import type { LogStore, SnapshotSource, SnapshotStore } from "../log_store.ts";
 import type { SnapshotMessage } from "../core/message.ts";
-import type { SnapshotIntake } from "../transport/raft_transport.ts";
+import type { SnapshotDestination } from "../transport/raft_transport.ts";
 import type { Applier, Captured } from "./applier.ts";
 import { Durations } from "../../kit/pure/durations.ts";
 
@@ -26,11 +26,11 @@ export interface SnapshotsOptions {
   ) => Promise<void>;
   /** The configuration at the applied index. */
   readonly config: () => { readonly config: ClusterConfig; readonly configIndex: Index };
-  /** Entries applied since the last one, at which one is taken. */
+  /** The number of applied entries that triggers a snapshot. */
   readonly everyEntries: number;
-  /** Bytes applied since the last one, at which one is taken. */
+  /** The number of applied bytes that triggers a snapshot. */
   readonly everyBytes: number;
-  /** Entries that the log keeps behind a snapshot, unless they have more than {@link trailingBytes}. */
+  /** Entries retained before a snapshot, up to {@link trailingBytes}. */
   readonly trailingEntries: number;
   readonly trailingBytes: number;
   /** Whether an active follower's log ends before `index`. */
@@ -38,8 +38,8 @@ export interface SnapshotsOptions {
   /** The number of snapshots to retain. */
   readonly retained: number;
   /** Reports a non-fatal failure. */
-  readonly failed: (what: string, error: unknown) => void;
-  /** One was taken or received. */
+  readonly failed: (summary: string, error: unknown) => void;
+  /** Called when a local or received snapshot is durable. */
   readonly stored: (meta: SnapshotMeta, from: NodeId | undefined) => void;
 }
 
@@ -53,8 +53,8 @@ const MAX_POSTPONED = 8;
 /**
  * The backoff after a failed transfer, doubled on each failure. The receiver's disk may be full.
  */
-const MIN_PAUSE_MS = 100;
-const MAX_PAUSE_MS = 30_000;
+const MIN_BACKOFF_MS = 100;
+const MAX_BACKOFF_MS = 30_000;
 
 /** The snapshots of one node. */
 export class Snapshots {
@@ -65,17 +65,17 @@ export class Snapshots {
   readonly #options: SnapshotsOptions;
   #entries = 0;
   #bytes = 0;
-  /** When the oldest entry was applied that the newest snapshot lacks. */
+  /** The apply time of the oldest entry after the latest snapshot. */
   #oldestAt: number | undefined;
-  /** The same for the snapshot that is being taken, until it is stored. */
+  /** The apply time of the oldest entry after the snapshot in progress. */
   #newerAt: number | undefined;
   #taking: Promise<SnapshotMeta> | undefined;
   /** Rejects the snapshot in progress without waiting for the state machine or store. */
-  #giveUp: (error: Error) => void = () => {};
+  #abortSnapshot: (error: Error) => void = () => {};
   #latest: SnapshotMeta | undefined;
   readonly #sending = new Set<NodeId>();
   /** The backoff of each member whose last transfer failed. */
-  readonly #pauses = new Map<NodeId, { readonly ms: number; readonly until: number }>();
+  readonly #backoffs = new Map<NodeId, { readonly ms: number; readonly until: number }>();
   /** Members that were sent a snapshot and may still be catching up. */
   readonly #catchingUp = new Set<NodeId>();
   #closed = false;
@@ -109,14 +109,17 @@ export class Snapshots {
     const { everyEntries, everyBytes } = this.#options;
     if (this.#taking !== undefined || this.#closed) return;
     const due = Math.max(this.#entries / everyEntries, this.#bytes / everyBytes);
-    if (due < 1 || (due < MAX_POSTPONED && this.#isAwaited())) return;
-    this.take().catch(() => {}); // reported
+    if (due < 1 || (due < MAX_POSTPONED && this.#followerNeedsLog())) return;
+    this.take().catch(() => {}); // already reported through `failed`
   }
 
-  /** Takes one now, or waits for the one that is being taken. @throws {Error} When it cannot be stored; the node goes on. */
+  /**
+   * Takes a snapshot, or joins the one in progress.
+   * @throws {Error} When storing fails, which is not fatal.
+   */
   take(): Promise<SnapshotMeta> {
     this.#taking ??= new Promise<SnapshotMeta>((resolve, reject) => {
-      this.#giveUp = reject;
+      this.#abortSnapshot = reject;
       this.#take().then(resolve, reject);
     }).finally(() => {
       this.#taking = undefined;
@@ -124,13 +127,13 @@ export class Snapshots {
     return this.#taking;
   }
 
-  /** Performs the effect. */
+  /** Performs a `sendSnapshot` effect. */
   async send({ to, term, atLeast }: Extract<RaftEffect, { type: "sendSnapshot" }>): Promise<void> {
     if (this.#sending.has(to)) return; // the current transfer will report its outcome
     const { id, clock, store, send, feed, failed } = this.#options;
-    const pause = this.#pauses.get(to);
-    if (pause !== undefined && clock.now() < pause.until) {
-      return feed({ type: "snapshotSent", node: to, ok: false }); // the core asks again with a heartbeat
+    const backoff = this.#backoffs.get(to);
+    if (backoff !== undefined && clock.now() < backoff.until) {
+      return feed({ type: "snapshotSent", node: to, ok: false }); // retried on a later heartbeat
     }
     this.#sending.add(to);
     this.#catchingUp.add(to);
@@ -139,16 +142,16 @@ export class Snapshots {
       const meta = store.latest(atLeast) ?? await this.take();
       if (meta.index < atLeast) throw new Error(`There is no snapshot at or after ${atLeast}`);
       const message: SnapshotMessage = { type: "snapshot", from: id, to, term, meta };
-      const begunAt = clock.now();
+      const startedAt = clock.now();
       await send(message, (offset) => store.read(meta.id, { offset }));
-      this.sendDurations.add(clock.now() - begunAt);
+      this.sendDurations.add(clock.now() - startedAt);
       this.#counts.sent++;
-      this.#pauses.delete(to);
+      this.#backoffs.delete(to);
       ok = true;
     } catch (error) {
       this.#counts.failed++;
-      const ms = Math.min(MAX_PAUSE_MS, pause === undefined ? MIN_PAUSE_MS : 2 * pause.ms);
-      this.#pauses.set(to, { ms, until: clock.now() + ms });
+      const ms = Math.min(MAX_BACKOFF_MS, backoff === undefined ? MIN_BACKOFF_MS : 2 * backoff.ms);
+      this.#backoffs.set(to, { ms, until: clock.now() + ms });
       if (!this.#closed) failed(`could not send a snapshot to ${to}`, error);
     }
     this.#sending.delete(to);
@@ -156,7 +159,7 @@ export class Snapshots {
   }
 
   /** Chooses the destination of an incoming snapshot. */
-  async begin({ from, term, meta }: SnapshotMessage): Promise<SnapshotIntake> {
+  async begin({ from, term, meta }: SnapshotMessage): Promise<SnapshotDestination> {
     const { store, applier } = this.#options;
     if (this.#closed) return { type: "refused", detail: "The node is closed" };
     if (meta.index <= applier.position.index || store.latest(meta.index)?.id === meta.id) {
@@ -189,24 +192,24 @@ export class Snapshots {
     if (meta.index <= this.#options.applier.position.index) this.#retain(meta);
   }
 
-  /** Performs the effect: what no snapshot and no follower needs is dropped. */
+  /** Performs a `compact` effect. */
   async compact(through: Index): Promise<void> {
-    await this.#tidy("could not compact the log", () => this.#options.log.compact(through));
+    await this.#cleanUp("could not compact the log", () => this.#options.log.compact(through));
   }
 
   /** Stops taking and sending snapshots. */
   close(): void {
     this.#closed = true;
-    this.#giveUp(new Error("Cannot take a snapshot as the node has stopped"));
+    this.#abortSnapshot(new Error("Cannot take a snapshot as the node has stopped"));
   }
 
   /** Prunes snapshots older than a marked and applied one, subject to `retained`. */
   #retain({ index }: SnapshotMeta): void {
     const { store, retained } = this.#options;
-    void this.#tidy("could not drop old snapshots", () => store.retain(retained, index));
+    void this.#cleanUp("could not drop old snapshots", () => store.retain(retained, index));
   }
 
-  async #tidy(failure: string, work: () => Promise<void>): Promise<void> {
+  async #cleanUp(failure: string, work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
@@ -214,24 +217,24 @@ export class Snapshots {
     }
   }
 
-  /** Whether the log that a snapshot would cut is still needed. */
-  #isAwaited(): boolean {
+  /** Whether a follower that is catching up needs entries that a snapshot would compact. */
+  #followerNeedsLog(): boolean {
     const { applier, trailingEntries, trailingBytes, lacks } = this.#options;
     const kept = Math.min(trailingEntries, trailingBytes * this.#entries / this.#bytes);
-    const cut = applier.position.index - kept;
-    for (const id of this.#catchingUp) if (!lacks(id, cut)) this.#catchingUp.delete(id);
+    const compactThrough = applier.position.index - kept;
+    for (const id of this.#catchingUp) if (!lacks(id, compactThrough)) this.#catchingUp.delete(id);
     return this.#catchingUp.size > 0;
   }
 
   async #take(): Promise<SnapshotMeta> {
-    const { applier, clock, config: known, store, feed, failed, stored } = this.#options;
+    const { applier, clock, config: appliedConfig, store, feed, failed, stored } = this.#options;
     const { captured, meta } = await new Promise<{ captured: Captured; meta: SnapshotMeta }>(
       (resolve) => {
         applier.capture((captured) => {
           this.#newerAt = undefined;
           const { index, term } = captured;
           const id = `${index.toString(16).padStart(14, "0")}-${term.toString(16)}`;
-          const { config, configIndex } = known();
+          const { config, configIndex } = appliedConfig();
           resolve({ captured, meta: Object.freeze({ index, term, id, config, configIndex }) });
         });
       },
@@ -239,7 +242,7 @@ export class Snapshots {
     this.#entries = 0;
     this.#bytes = 0;
     if (this.#latest?.index === meta.index) return this.#latest;
-    const begunAt = clock.now();
+    const startedAt = clock.now();
     try {
       const sink = await store.create(meta);
       try {
@@ -256,8 +259,8 @@ export class Snapshots {
       throw error;
     }
     this.#counts.taken++;
-    this.durations.add(clock.now() - begunAt);
-    // One from a leader may have come in the meantime.
+    this.durations.add(clock.now() - startedAt);
+    // A newer snapshot may have arrived from the leader meanwhile.
     if ((this.#latest?.index ?? 0) < meta.index) {
       this.#latest = meta;
       this.#oldestAt = this.#newerAt;

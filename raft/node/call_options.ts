@@ -6,7 +6,7 @@
 import type { CommandSession } from "../driver/command.ts";
 import type { Index } from "../core/entry.ts";
 
-/** Options of every call that waits. */
+/** Options of every asynchronous call. */
 export interface CallOptions {
   /** Aborts the wait. The operation may still take effect. */
   readonly signal?: AbortSignal;
@@ -21,8 +21,8 @@ export interface ProposeOptions extends CallOptions {
    */
   readonly enqueueTimeoutMs?: number;
   /**
-   * The command's identity across retries: the group applies it once, whichever member it is proposed on and however often. Needed by
-   * whoever tries again after the outcome `unknown`.
+   * Identifies the command across retries, so the group applies it once however often and on
+   * whichever member it is proposed. Required to retry safely after an `unknown` outcome.
    */
   readonly session?: CommandSession;
 }

@@ -10,13 +10,13 @@ import type { Role } from "../core/contract.ts";
 export interface RoleChange {
   /** The current role. */
   readonly role: Role;
-  /** The latest term that it knows of. */
+  /** The current term. */
   readonly term: Term;
   /** The leader of that term, if known. */
   readonly leader: NodeId | undefined;
 }
 
-/** Another configuration is in force, or the one in force was committed. */
+/** The active configuration changed or was committed. */
 export interface ConfigChanged {
   /** The configuration. */
   readonly config: ClusterConfig;
@@ -42,11 +42,11 @@ export interface RaftRefusal {
   readonly detail: string;
 }
 
-/** The events of a node: type of the event → its `detail`. */
+/** Maps each event type of a node to its `detail`. */
 export interface RaftNodeEventMap {
   /** The node's role, term or known leader changed. */
   readonly role: RoleChange;
-  /** Another configuration is in force, or the one in force was committed. */
+  /** The active configuration changed or was committed. */
   readonly config: ConfigChanged;
   /** A snapshot was stored. */
   readonly snapshot: SnapshotStored;

@@ -15,7 +15,7 @@ import type { NodeId } from "../core/entry.ts";
 import type { LogStore, SnapshotStore } from "../log_store.ts";
 import type { StateMachine } from "../state_machine.ts";
 import { defaultRaftSettings, hardMaxEntryBytes, leaseMs, type Prng } from "../core/options.ts";
-import { SNAPSHOT_PIECE_BYTES } from "../transport/snapshot_stream.ts";
+import { SNAPSHOT_CHUNK_BYTES } from "../transport/snapshot_stream.ts";
 import { defaultTransportLimits, type RaftTransportLimits } from "../transport/raft_transport.ts";
 
 /** An initial voter. */
@@ -32,9 +32,9 @@ export interface RaftNodeOptions<Result = unknown> {
    * The unique node ID, 1 to 255 bytes. A member that loses its storage must rejoin under a new ID.
    */
   readonly id: NodeId;
-  /** Name of the group. Members of other groups are refused before anything else. */
+  /** The group's name. Members of other groups are rejected in the handshake. */
   readonly clusterName: string;
-  /** Where the other members reach this one: `host:port`. */
+  /** The advertised `host:port`, which other members dial. */
   readonly address: string;
   /**
    * The transport, such as `http2({ tls })`, one half of `shareTransport(http2())`, or a memory network's. Closed with the node.
@@ -42,9 +42,9 @@ export interface RaftNodeOptions<Result = unknown> {
    * @default {http2()}
    */
   readonly transport?: Transport;
-  /** Keeps the log. Opened and closed by the node. */
+  /** The log store. Opened and closed by the node. */
   readonly log: LogStore;
-  /** Keeps snapshots. Opened and closed by the node. */
+  /** The snapshot store. Opened and closed by the node. */
   readonly snapshots: SnapshotStore;
   /** The replicated state machine: new, or as {@link StateMachine.restore} leaves it. */
   readonly stateMachine: StateMachine<Result>;
@@ -112,13 +112,21 @@ export interface RaftNodeOptions<Result = unknown> {
    * @default {1048576}
    */
   readonly maxCommandBytes?: number;
-  /** Bytes of proposals that wait to be appended; more fail as overloaded. @default {67108864} */
+  /** Maximum bytes of queued proposals; more fail as overloaded. @default {67108864} */
   readonly maxQueuedBytes?: number;
-  /** Bytes appended and not applied, above which proposals wait. @default {67108864} */
+  /**
+   * Maximum bytes appended but not yet applied; further proposals are queued.
+   *
+   * @default {67108864}
+   */
   readonly maxUnappliedBytes?: number;
-  /** Bytes appended at a time, at most; a longer command goes alone. Up to 32 MiB. @default {1048576} */
+  /**
+   * Maximum bytes per batch, up to 32 MiB. A larger command gets its own batch.
+   *
+   * @default {1048576}
+   */
   readonly maxBatchBytes?: number;
-  /** Commands appended at a time, at most. Up to 32,768. @default {4096} */
+  /** Maximum commands per batch, up to 32,768. @default {4096} */
   readonly maxBatchCommands?: number;
   /**
    * The maximum wait for a batch to fill. Zero batches one event loop turn. Proposals that arrive
@@ -139,19 +147,36 @@ export interface RaftNodeOptions<Result = unknown> {
   readonly snapshotEntries?: number;
   /** Applied bytes that trigger a snapshot and compaction. @default {67108864} */
   readonly snapshotBytes?: number;
-  /** Entries kept behind a snapshot, so that members slightly behind need none. @default {8192} */
+  /**
+   * Entries retained before a snapshot, so that slightly lagging followers can catch up from the
+   * log.
+   *
+   * @default {8192}
+   */
   readonly trailingEntries?: number;
-  /** Snapshots kept. At least 1; 2 leaves one to fall back on, if the log still reaches back to it. @default {2} */
+  /**
+   * The number of snapshots to retain, at least 1. A second one is a fallback as long as the log
+   * still has the entries after it.
+   *
+   * @default {2}
+   */
   readonly retainedSnapshots?: number;
-  /** The `clusterName` that `log` was made for, if the group has another one now: after a recovery that keeps lost members out. */
+  /**
+   * The `clusterName` that `log` was created with, if a recovery has since renamed the group to
+   * fence its lost members.
+   */
   readonly formerClusterName?: string | undefined;
-  /** Tunes the streams between members. */
+  /** Buffer sizes and timeouts of the streams between members. */
   readonly transportLimits?: RaftTransportLimits;
   /** Monotonic time. @default {systemClock()} */
   readonly clock?: Clock;
-  /** Draws election timeouts. @default {cryptoRandom()} */
+  /** Randomizes election timeouts. @default {cryptoRandom()} */
   readonly random?: Prng;
-  /** Calls back in a later turn of the event loop; what is proposed until then becomes one batch. @default {setImmediate} */
+  /**
+   * Schedules a callback in a later event loop turn. Proposals made until then form one batch.
+   *
+   * @default {setImmediate}
+   */
   readonly defer?: (callback: () => void) => void;
   /** The destination of log lines; `false` disables logging. @default {logtape()} */
   readonly logger?: Logger | false;
@@ -181,7 +206,7 @@ export type RaftNodeNumbers = Required<
   >
 >;
 
-/** {@link RaftNodeOptions} with every default in place. */
+/** {@link RaftNodeOptions} with defaults applied. */
 export type ResolvedRaftNodeOptions<Result> =
   & Omit<RaftNodeOptions<Result>, "logger">
   & RaftNodeNumbers
@@ -361,7 +386,7 @@ function checkLimits(limits: RaftTransportLimits): void {
       throw new TypeError(`Cannot open a node as there is no option 'transportLimits.${name}'`);
     }
     // The receiver aborts a transfer if a chunk takes longer than `snapshotSilenceTimeoutMs`.
-    const least = name === "maxSnapshotBytesPerSecond" ? SNAPSHOT_PIECE_BYTES : 1;
+    const least = name === "maxSnapshotBytesPerSecond" ? SNAPSHOT_CHUNK_BYTES : 1;
     if (!(value >= least)) {
       throw new RangeError(
         `Cannot open a node as 'transportLimits.${name}' must be at least ${least}: current value is ${value}`,
@@ -379,7 +404,7 @@ function checkBootstrap(founders: readonly Founder[], self: NodeId): void {
   }
   if (ids.size < founders.length || founders.some(({ address }) => !address)) {
     throw new RangeError(
-      `Cannot open a node as 'bootstrap' must name each founder once, with its address: current value is ${
+      `Cannot open a node as 'bootstrap' must name each initial voter once, with its address: current value is ${
         founders.map(({ id, address }) => `${id} at '${address}'`).join(", ")
       }`,
     );

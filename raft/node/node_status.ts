@@ -1,5 +1,5 @@
 /**
- * A node at one instant.
+ * A node's status and statistics.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { DurationStats } from "../../kit/pure/durations.ts";
 import type { MemberProgress } from "../core/status.ts";
 import type { RaftTransportStats } from "../transport/raft_transport.ts";
 
-/** A node at one instant. Frozen. */
+/** A node's status at a point in time. Frozen. */
 export interface RaftNodeStatus {
   /** The local node ID. */
   readonly id: NodeId;
@@ -23,11 +23,11 @@ export interface RaftNodeStatus {
   readonly term: Term;
   /** The leader, if known. It may be this node. */
   readonly leader: LeaderHint | undefined;
-  /** The configuration in force. */
+  /** The active configuration. */
   readonly config: ClusterConfig;
   /** The log index of `config`. */
   readonly configIndex: Index;
-  /** Whether it is committed. */
+  /** Whether `config` is committed. */
   readonly configCommitted: boolean;
   /** The last index of the log. */
   readonly lastIndex: Index;
@@ -37,31 +37,31 @@ export interface RaftNodeStatus {
   readonly durableIndex: Index;
   /** The last index known to be committed. */
   readonly commitIndex: Index;
-  /** The last index that the state machine holds. */
+  /** The last index applied to the state machine. */
   readonly appliedIndex: Index;
   /** The newest snapshot. */
   readonly snapshot: SnapshotMeta | undefined;
-  /** The other members; only a leader knows them, elsewhere empty. */
+  /** The replication progress of the other members. Empty unless this node is the leader. */
   readonly peers: readonly MemberProgress[];
   /** The members that this node last failed to connect to, each with the cause, such as an HTTP status and its remedy. */
   readonly unreachable: Readonly<Record<NodeId, string>>;
 }
 
-/** All numbers of a node, at one instant. Frozen. */
+/** A node's counters and gauges at a point in time. Frozen. */
 export interface RaftNodeStats {
-  /** The loop's counts. */
+  /** Driver statistics. */
   readonly driver: RaftDriverStats;
-  /** The streams' counts. */
+  /** Transport statistics. */
   readonly transport: RaftTransportStats;
-  /** The log's counts. */
+  /** Log store statistics. */
   readonly log: LogStoreStats;
-  /** Proposals committed and answered here. */
+  /** Local proposals that were committed and applied. */
   readonly proposalsCommitted: number;
   /** Proposals that failed, by reason. */
   readonly proposalsFailed: Readonly<Record<string, number>>;
-  /** Proposals that wait to be appended, now. */
+  /** Proposals waiting to be appended. */
   readonly proposalsQueued: number;
-  /** Bytes appended and not applied, now. */
+  /** Bytes appended but not yet applied. */
   readonly unappliedBytes: number;
   /** Forwarded commands awaiting an outcome. */
   readonly forwarded: number;
@@ -69,11 +69,11 @@ export interface RaftNodeStats {
   readonly readsPending: number;
   /** Entries applied. */
   readonly entriesApplied: number;
-  /** Entries committed that wait for the state machine, now. */
+  /** Committed entries waiting to be applied. */
   readonly entriesWaiting: number;
-  /** Clients with sessions, now. */
+  /** Active client sessions. */
   readonly sessions: number;
-  /** Changes of the role, by role. */
+  /** Role transitions, by new role. */
   readonly roles: Readonly<Record<string, number>>;
   /** Step-downs after an election timeout without quorum contact. */
   readonly quorumsLost: number;

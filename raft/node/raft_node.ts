@@ -12,7 +12,7 @@ import type { CallOptions, ChangeOptions, ProposeOptions } from "./call_options.
 import type { MemberChange } from "../core/contract.ts";
 import { Calls } from "../driver/calls.ts";
 import { Engine } from "../driver/engine.ts";
-import { letGo } from "../driver/let_go.ts";
+import { closeResources } from "../driver/close_resources.ts";
 import type { Committed } from "../driver/pending.ts";
 import type { Index, NodeId, SnapshotMeta } from "../core/entry.ts";
 import { ProposalError } from "../errors.ts";
@@ -52,7 +52,7 @@ import type { RaftNodeStats, RaftNodeStatus } from "./node_status.ts";
  *   clusterName: "example",
  *   address: "10.0.0.1:8080",
  *   transport: memoryNetwork().transport("10.0.0.1:8080"), // between processes: omit it, and mount routes()
- *   log: new MemoryLogStore(), // that survives: FileLogStore
+ *   log: new MemoryLogStore(), // for persistence: FileLogStore
  *   snapshots: new MemorySnapshotStore(),
  *   stateMachine: new Counter(),
  *   bootstrap: [{ id: "a", address: "10.0.0.1:8080" }],
@@ -78,8 +78,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Opens the stores, restores the state machine and starts to take part. When it fails, for whatever reason, the stores and the
-   * transport are closed.
+   * Opens the stores, restores the state machine and starts the node. Any failure closes the stores
+   * and the transport.
    *
    * @throws {TypeError} When an option is unknown or has the wrong type.
    * @throws {RangeError} When an option is out of range.
@@ -93,7 +93,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     try {
       resolved = resolveRaftNodeOptions(options, nextTurn);
     } catch (error) {
-      await letGo(options);
+      await closeResources(options);
       throw error;
     }
     return new RaftNode(await Engine.open(resolved));
@@ -117,7 +117,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       id: options.id,
       role: view.role,
       term: view.term,
-      leader: view.leading,
+      leader: view.knownLeader,
       config: view.config,
       configIndex: view.configIndex,
       configCommitted: view.configCommitted,
@@ -132,7 +132,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     });
   }
 
-  /** Counts and gauges. */
+  /** Counters and gauges. */
   get stats(): RaftNodeStats {
     const engine = this.#engine;
     const { quorumsLost, preVotesRefused } = engine.core.counts;
@@ -197,8 +197,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    *
    * @returns The command's log position and the state machine's result.
    * @throws {ProposalError} On failure. Its `outcome` says whether the command may take effect.
-   * @throws {RangeError} When the session is malformed. Nothing happened.
-   * @throws {TypeError} When the command is not a `Uint8Array`. Nothing happened.
+   * @throws {RangeError} When the session is malformed. Nothing was proposed.
+   * @throws {TypeError} When the command is not a `Uint8Array`. Nothing was proposed.
    */
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Committed<Result>> {
     return this.#calls.propose(command, options);
@@ -209,32 +209,35 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * returns the read index. Works on any member. The leader confirms the index with a heartbeat
    * round or its lease; see {@link RaftNodeOptions.leaseReads}.
    *
-   * @throws {ReadError} When no leader could be asked in time.
+   * @throws {ReadError} When no leader responds in time.
    */
   readIndex(options: CallOptions = {}): Promise<Index> {
     return this.#calls.readIndex(options);
   }
 
   /**
-   * Checks that this node leads, by a round of heartbeats that begins after the call, whatever lease it has.
+   * Verifies leadership with a heartbeat round that starts after the call, even if this node holds
+   * a lease.
    *
-   * @throws {ReadError} When it does not, or a majority does not answer in time.
+   * @throws {ReadError} When this node is not the leader, or no quorum responds in time.
    */
   verifyLeader(options: CallOptions = {}): Promise<void> {
     return this.#calls.verifyLeader(options);
   }
 
   /**
-   * Waits until everything that was proposed here before, or committed anywhere, is applied here: commits an empty entry. Only the leader can.
+   * Commits an empty entry and waits until it is applied locally, along with all earlier local
+   * proposals and committed entries. Leader only.
    *
-   * @throws {ProposalError} When it was not committed.
+   * @throws {ProposalError} When the entry was not committed.
    */
   barrier(options: ProposeOptions = {}): Promise<Index> {
     return this.#calls.barrier(options);
   }
 
   /**
-   * Hands leadership to another voter, or to the most caught-up one. Proposals are refused meanwhile. Resolves once another leads.
+   * Transfers leadership to the given voter, or to the most up-to-date one. Proposals are rejected
+   * during the transfer. Resolves once another node is the leader.
    *
    * @throws {TransferError} When the transfer fails. A leader then resumes accepting proposals.
    */
@@ -243,10 +246,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Adds a member without a vote: it gets the log, and may be promoted later.
+   * Adds a non-voting member, which replicates the log and may be promoted later.
    *
-   * @param address Where the others reach it: `host:port`, and no other member's.
-   * @throws {ProposalError} When it was not committed.
+   * @param address The learner's advertised `host:port`, unique within the group.
+   * @throws {ProposalError} When the entry was not committed.
    */
   addLearner(id: NodeId, address: string, options: ChangeOptions = {}): Promise<Index> {
     return this.changeMembership([{ type: "addLearner", id, address }], options);
@@ -256,7 +259,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Promotes a learner to voter. Check first that it has caught up, or use the autopilot: a lagging
    * voter can delay commits.
    *
-   * @throws {ProposalError} When it was not committed, also when there is no such member.
+   * @throws {ProposalError} When the change was not committed, or there is no such member.
    */
   promote(id: NodeId, options: ChangeOptions = {}): Promise<Index> {
     const address = this.#engine.view.addresses.get(id);
@@ -284,7 +287,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * see {@link ChangeOptions.force}.
    *
    * @returns The new configuration's index, once it is committed and no longer joint.
-   * @throws {ProposalError} When it was not committed; its `outcome` says whether it may be.
+   * @throws {ProposalError} On failure. Its `outcome` says whether the change may still commit.
    */
   changeMembership(
     changes: readonly MemberChange[],
@@ -305,8 +308,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Takes a snapshot and compacts the log. This also happens automatically; see `snapshotEntries`
    * and `snapshotBytes`.
    *
-   * @param options.signal Ends the waiting; the snapshot is taken all the same.
-   * @throws {Error} When it cannot be stored. The node goes on with the one before.
+   * @param options.signal Aborts the wait. The snapshot is still taken.
+   * @throws {Error} When the snapshot cannot be stored. The node keeps the previous one.
    */
   snapshot(options: { readonly signal?: AbortSignal } = {}): Promise<SnapshotMeta> {
     return this.#calls.snapshot(options);

@@ -60,7 +60,7 @@ describe("addresses of members", () => {
     const other = group.others(leader)[0]!.id;
     for (const address of [`${leader.id}:1`, `${other}:1`, `${other.toUpperCase()}.:1`]) {
       const { message } = await refused(group, leader.addLearner("d", address));
-      assert(message.includes("where d is to be"), message);
+      assert(message.includes("so d cannot use that address"), message);
     }
     const twice = ["d", "e"].map((id) => ({ type: "addLearner", id, address: "[::1]:1" } as const));
     const spelled = [twice[0]!, { ...twice[1]!, address: "[0:0::1]:1" }];
@@ -133,7 +133,7 @@ describe("a change that would stop the group", () => {
     ) {
       const { outcome, reason, message } = await refused(group, ask());
       assertEquals([outcome, reason], ["not-proposed", "configIllegal"]);
-      assert(message.includes(`as ${down} did not answer`), message);
+      assert(message.includes(`as ${down} did not respond`), message);
     }
     await group.time.value(leader.remove(down));
     await group.time.value(leader.propose(line("y")));
@@ -157,7 +157,7 @@ describe("a change that would stop the group", () => {
     const { group, leader } = await founded(["a"]);
     const vote = [{ type: "addVoter", id: "b", address: "b:1" }] as const;
     const { message } = await refused(group, leader.changeMembership(vote));
-    assert(message.includes("as b did not answer"), message);
+    assert(message.includes("as b did not respond"), message);
     await group.time.value(leader.addLearner("b", "b:1"));
     assertEquals((await refused(group, leader.promote("b"))).reason, "configPending");
     await group.time.pass(200);

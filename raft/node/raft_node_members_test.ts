@@ -153,7 +153,10 @@ describe("RaftNode membership", () => {
     const { group, replace } = await endlessJoint();
     const error = await refused(group, replace({ timeoutMs: 300 }));
     assertEquals([error.outcome, error.reason], ["unknown", "timeout"]);
-    assert(error.message.includes("the joint phase is committed, its end is not"), error.message);
+    assert(
+      error.message.includes("the joint configuration is committed, but the final one is not"),
+      error.message,
+    );
     await group.close();
   });
 
@@ -161,7 +164,10 @@ describe("RaftNode membership", () => {
     const { group, replace } = await endlessJoint({ begunAfterMs: 200 });
     const begunAt = group.time.now();
     const error = await refused(group, replace({ timeoutMs: 300 }));
-    assert(error.message.includes("the joint phase is committed, its end is not"), error.message);
+    assert(
+      error.message.includes("the joint configuration is committed, but the final one is not"),
+      error.message,
+    );
     assertEquals(group.time.now() - begunAt, 300);
     await group.close();
   });
@@ -172,7 +178,10 @@ describe("RaftNode membership", () => {
     const error = await refused(group, replace({ signal, timeoutMs: 300 }));
     assert(signal.aborted);
     assertEquals([error.outcome, error.reason], ["unknown", "aborted"]);
-    assert(error.message.includes("the joint phase is committed, its end is not"), error.message);
+    assert(
+      error.message.includes("the joint configuration is committed, but the final one is not"),
+      error.message,
+    );
     await group.close();
   });
 

@@ -47,7 +47,7 @@ describe("a member whose disk was wiped, under its old id", () => {
       assert((node.stats.refused["storage"] ?? 0) > 0);
     }
     for (const lines of heard) {
-      assert(lines.some((one) => one.includes(`Member '${near}' comes with storage`)));
+      assert(lines.some((one) => one.includes(`Member '${near}' has storage`)));
       assert(lines.every((one) => one.includes("Remedy: stop it, remove")));
     }
     await group.start(leader.id);
@@ -97,7 +97,7 @@ describe("a member whose disk was wiped, under its old id", () => {
     const heard = refusals(node);
     await group.start(twice, { bootstrap: founders(ids) });
     await group.time.pass(1_000);
-    assert(heard.some((one) => one.includes(`Member '${twice}' comes with storage`)));
+    assert(heard.some((one) => one.includes(`Member '${twice}' has storage`)));
     await group.close();
   });
 

@@ -9,7 +9,11 @@ import type { Transport } from "../../transport/transport.ts";
 import type { SnapshotMeta } from "../core/entry.ts";
 import type { Message, SnapshotMessage } from "../core/message.ts";
 import { MemorySnapshotStore } from "../snapshot/memory_snapshot_store.ts";
-import { RaftTransport, type RaftTransportLimits, type SnapshotIntake } from "./raft_transport.ts";
+import {
+  RaftTransport,
+  type RaftTransportLimits,
+  type SnapshotDestination,
+} from "./raft_transport.ts";
 
 /** A heartbeat from `a` to `b`. */
 export const heartbeat = (term: number): Message => ({
@@ -32,7 +36,7 @@ export interface End {
   /** Resolves once something heard satisfies `wanted`. */
   until(wanted: (line: string) => boolean): Promise<string>;
   /** The response to an incoming snapshot, which by default goes to `snapshots`. */
-  intake: ((message: SnapshotMessage) => Promise<SnapshotIntake>) | undefined;
+  intake: ((message: SnapshotMessage) => Promise<SnapshotDestination>) | undefined;
   /** Whether its disk has enough to write. */
   full: boolean;
 }
@@ -91,7 +95,7 @@ export function end(options: EndOptions): End {
           messages.push(forwarded);
           hear(`${forwarded.type} ${forwarded.request} from ${from}`);
         },
-        snapshot: async (message): Promise<SnapshotIntake> =>
+        snapshot: async (message): Promise<SnapshotDestination> =>
           self.intake?.(message) ?? {
             type: "sink",
             sink: await snapshots.receive(message.meta, {
@@ -99,7 +103,7 @@ export function end(options: EndOptions): End {
               term: message.term,
             }),
           },
-        snapshotTaken: ({ meta }) => hear(`taken ${meta.id}`),
+        snapshotReceived: ({ meta }) => hear(`taken ${meta.id}`),
         unreachable: (node) => hear(`unreachable ${node}`),
         refused: (reason, detail) => hear(`refused ${reason} ${detail}`),
         full: () => self.full,

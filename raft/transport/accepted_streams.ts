@@ -1,5 +1,5 @@
 /**
- * The streams that members open.
+ * Inbound streams from peers.
  *
  * @module
  */
@@ -8,17 +8,21 @@ import type { Conn } from "../../transport/transport.ts";
 import type { Index, NodeId } from "../core/entry.ts";
 import type { Message, SnapshotMessage } from "../core/message.ts";
 import {
-  answerHello,
   decodeHello,
   encodeHelloReply,
   type Hello,
   type HelloReply,
+  replyToHello,
 } from "../wire/hello.ts";
 import { decodeMessage } from "../wire/messages_codec.ts";
 import { decodeForwarded, type Forwarded, isForwarded } from "../wire/proposal_codec.ts";
 import { FrameReader } from "./frames.ts";
 import type { OpenStream } from "./open_stream.ts";
-import { receiveSnapshot, type SnapshotIntake, type SnapshotTimes } from "./snapshot_stream.ts";
+import {
+  receiveSnapshot,
+  type SnapshotDestination,
+  type SnapshotTimeouts,
+} from "./snapshot_stream.ts";
 
 /** Handlers for inbound traffic. They must not throw. */
 export interface RaftTransportHandlers {
@@ -26,13 +30,13 @@ export interface RaftTransportHandlers {
   message(message: Message): void;
   /** Receives a forwarded proposal or its rejection. */
   forwarded(from: NodeId, forwarded: Forwarded): void;
-  /** A member begins to send a snapshot. */
-  snapshot(message: SnapshotMessage): Promise<SnapshotIntake>;
+  /** Chooses the destination of an incoming snapshot. */
+  snapshot(message: SnapshotMessage): Promise<SnapshotDestination>;
   /** Called when a received snapshot is durable. */
-  snapshotTaken(message: SnapshotMessage): void;
-  /** A member cannot be reached. */
+  snapshotReceived(message: SnapshotMessage): void;
+  /** Reports an unreachable peer. */
   unreachable(node: NodeId, error: unknown): void;
-  /** Something was refused: `hello`, `storage`, `decode`, `stream`, `busy`, or the reason of a peer's refusal. */
+  /** Reports a rejection: `hello`, `storage`, `decode`, `stream`, `busy`, or a peer's reason. */
   refused(reason: string, detail: string): void;
   /**
    * Verifies a peer's storage ID before any of its messages is accepted. Resolves to a rejection
@@ -55,18 +59,18 @@ export interface RaftTransportHandlers {
 }
 
 /** Options of {@link AcceptedStreams}. */
-export interface AcceptedStreamsOptions extends SnapshotTimes {
+export interface AcceptedStreamsOptions extends SnapshotTimeouts {
   readonly cluster: string;
   readonly id: NodeId;
   readonly storage: string;
-  readonly founding: number;
+  readonly bootstrapChecksum: number;
   readonly handlers: RaftTransportHandlers;
   readonly helloTimeoutMs: number;
   readonly maxEntryBytes: number;
   /** The current stream limit. */
   readonly maxStreams: () => number;
   /** Receives a peer's advertised address. */
-  readonly heard: (from: NodeId, address: string) => void;
+  readonly onAdvertised: (from: NodeId, address: string) => void;
   readonly counts: {
     framesReceived: number;
     appendsDropped: number;
@@ -75,20 +79,19 @@ export interface AcceptedStreamsOptions extends SnapshotTimes {
   readonly clock: Clock;
 }
 
-/** Checks hellos and reads what follows. */
+/** Validates the handshake of each inbound stream and dispatches its frames. */
 export class AcceptedStreams {
   readonly #options: AcceptedStreamsOptions;
   readonly #open = new Set<Conn>();
-  /** By sender and lane: a member that opens a lane again has given up the one before. */
+  /** Keyed by lane and sender. A peer's new stream replaces its previous one on that lane. */
   readonly #lanes = new Map<string, { readonly conn: Conn; readonly hello: Hello }>();
   #closed = false;
 
-  /** Creates an empty set. */
   constructor(options: AcceptedStreamsOptions) {
     this.#options = options;
   }
 
-  /** Streams open now. */
+  /** The number of open streams. */
   get size(): number {
     return this.#open.size;
   }
@@ -108,15 +111,15 @@ export class AcceptedStreams {
     }
   }
 
-  /** Takes a connection over. */
+  /** Takes ownership of a connection and reads it to the end. */
   async accept(conn: Conn): Promise<void> {
     if (this.#closed) return conn.abort();
     const { handlers } = this.#options;
     this.#open.add(conn);
     try {
-      const begun = await this.#hello(conn);
-      if (begun === undefined) return;
-      await this.#read(begun.hello, begun.stream);
+      const accepted = await this.#handshake(conn);
+      if (accepted === undefined) return;
+      await this.#read(accepted.hello, accepted.stream);
     } catch (error) {
       conn.abort(error);
       if (!this.#closed && (error as Error)?.name !== "ConnResetError") {
@@ -127,27 +130,29 @@ export class AcceptedStreams {
       }
     } finally {
       this.#open.delete(conn);
-      for (const [lane, one] of this.#lanes) if (one.conn === conn) this.#lanes.delete(lane);
+      for (const [lane, current] of this.#lanes) {
+        if (current.conn === conn) this.#lanes.delete(lane);
+      }
     }
   }
 
-  /** Resets all. */
+  /** Resets all streams. */
   close(): void {
     this.#closed = true;
     for (const conn of [...this.#open]) conn.abort(new Error("The transport is closed"));
   }
 
-  async #hello(conn: Conn): Promise<{ hello: Hello; stream: OpenStream } | undefined> {
+  async #handshake(conn: Conn): Promise<{ hello: Hello; stream: OpenStream } | undefined> {
     const { handlers, maxEntryBytes, maxStreams } = this.#options;
     conn.setReadDeadline(this.#options.helloTimeoutMs);
     const reader = new FrameReader(conn, { maxBodyBytes: maxEntryBytes + 16 * 1024 * 1024 });
     const frame = await reader.next();
-    if (frame === undefined) throw new Error("The peer hung up before it said hello");
+    if (frame === undefined) throw new Error("The peer closed the stream before the handshake");
     const hello = decodeHello(frame);
-    let reply: HelloReply = answerHello(hello, this.#options);
-    const most = maxStreams();
-    if (reply.ok && this.#open.size > most) {
-      reply = { ok: false, reason: "busy", detail: `More than ${most} streams are open` };
+    let reply: HelloReply = replyToHello(hello, this.#options);
+    const limit = maxStreams();
+    if (reply.ok && this.#open.size > limit) {
+      reply = { ok: false, reason: "busy", detail: `More than ${limit} streams are open` };
     }
     if (reply.ok) {
       const detail = await handlers.admit?.(hello.from, hello.storage, hello.address);
@@ -167,7 +172,7 @@ export class AcceptedStreams {
       await conn.close();
       return undefined;
     }
-    this.#options.heard(hello.from, hello.address);
+    this.#options.onAdvertised(hello.from, hello.address);
     const { version } = reply;
     return { hello, stream: { conn, reader, version, storage: hello.storage } };
   }
@@ -185,7 +190,7 @@ export class AcceptedStreams {
         from,
         to: id,
         begin: (message) => handlers.snapshot(message),
-        taken: (message) => handlers.snapshotTaken(message),
+        onDurable: (message) => handlers.snapshotReceived(message),
         onReceived: (bytes) => counts.snapshotBytesReceived += bytes,
       });
       if (failure !== undefined && !this.#closed) handlers.refused("snapshot", failure.message);
@@ -201,7 +206,9 @@ export class AcceptedStreams {
         if (isForwarded(frame)) handlers.forwarded(from, decodeForwarded(frame, version));
         else {
           const message = decodeMessage(frame, options);
-          if (message.type === "snapshot") throw new Error("A snapshot has a stream of its own");
+          if (message.type === "snapshot") {
+            throw new Error("A snapshot message arrived outside a snapshot stream");
+          }
           if (message.type === "append" && message.entries.length > 0 && handlers.full?.()) {
             counts.appendsDropped++;
           } else handlers.message(message);

@@ -1,31 +1,31 @@
 import type { NodeId } from "../core/entry.ts";
-import { addressFault } from "../member_address.ts";
+import { addressProblem } from "../member_address.ts";
 
 /** Bounds the addresses of non-members, since any peer can invent IDs. */
-const MAX_HEARD = 1_024;
+const MAX_ADVERTISED = 1_024;
 
 /**
  * Rotates through a member's addresses on failure: configured, last advertised, then user-supplied.
  */
 export class AddressBook {
   #configured: ReadonlyMap<NodeId, string> = new Map();
-  readonly #heard: Map<NodeId, string>;
-  readonly #given: ReadonlyMap<NodeId, string>;
+  readonly #advertised: Map<NodeId, string>;
+  readonly #fallbacks: ReadonlyMap<NodeId, string>;
   /** Failed dials per member, which select the next address. */
-  readonly #misses = new Map<NodeId, number>();
+  readonly #failedDials = new Map<NodeId, number>();
 
   /**
-   * Begins without a configuration.
+   * Creates an address book with no configured members.
    *
-   * @param heard Addresses advertised to a previous incarnation of this node.
-   * @param given User-supplied addresses.
+   * @param advertised Addresses advertised to a previous incarnation of this node.
+   * @param fallbacks User-supplied addresses.
    */
   constructor(
-    heard: Iterable<readonly [NodeId, string]>,
-    given: Iterable<readonly [NodeId, string]>,
+    advertised: Iterable<readonly [NodeId, string]>,
+    fallbacks: Iterable<readonly [NodeId, string]>,
   ) {
-    this.#heard = new Map(heard);
-    this.#given = new Map(given);
+    this.#advertised = new Map(advertised);
+    this.#fallbacks = new Map(fallbacks);
   }
 
   /** The configured addresses. */
@@ -33,36 +33,36 @@ export class AddressBook {
     return this.#configured;
   }
 
-  /** Where to dial a node now. */
+  /** Returns the address to dial next for a node. */
   of(id: NodeId): string | undefined {
     const all = new Set(
-      [this.#configured.get(id), this.#heard.get(id), this.#given.get(id)].filter(Boolean),
+      [this.#configured.get(id), this.#advertised.get(id), this.#fallbacks.get(id)].filter(Boolean),
     );
-    return [...all][(this.#misses.get(id) ?? 0) % all.size];
+    return [...all][(this.#failedDials.get(id) ?? 0) % all.size];
   }
 
   /** Applies a configuration. A changed address is tried first. */
   configure(addresses: ReadonlyMap<NodeId, string>): void {
     for (const [id, address] of addresses) {
-      if (this.#configured.get(id) !== address) this.#misses.delete(id);
+      if (this.#configured.get(id) !== address) this.#failedDials.delete(id);
     }
-    for (const id of this.#misses.keys()) if (!addresses.has(id)) this.#misses.delete(id);
+    for (const id of this.#failedDials.keys()) if (!addresses.has(id)) this.#failedDials.delete(id);
     this.#configured = addresses;
   }
 
   /** Records an advertised address. */
   announced(id: NodeId, address: string): void {
-    if (addressFault(address) !== undefined) return;
-    this.#heard.delete(id);
-    if (this.#heard.size >= MAX_HEARD) {
-      const stranger = this.#heard.keys().find((known) => !this.#configured.has(known));
-      if (stranger !== undefined) this.#heard.delete(stranger);
+    if (addressProblem(address) !== undefined) return;
+    this.#advertised.delete(id);
+    if (this.#advertised.size >= MAX_ADVERTISED) {
+      const nonMember = this.#advertised.keys().find((known) => !this.#configured.has(known));
+      if (nonMember !== undefined) this.#advertised.delete(nonMember);
     }
-    this.#heard.set(id, address);
+    this.#advertised.set(id, address);
   }
 
-  /** A node was not found at an address: the next one is tried, unless another stream has moved on already. */
-  missed(id: NodeId, address: string): void {
-    if (this.of(id) === address) this.#misses.set(id, (this.#misses.get(id) ?? 0) + 1);
+  /** Rotates to the next address after a failed dial, unless another stream already has. */
+  dialFailed(id: NodeId, address: string): void {
+    if (this.of(id) === address) this.#failedDials.set(id, (this.#failedDials.get(id) ?? 0) + 1);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Frames over a connection.
+ * Reads and writes frames on a connection.
  *
  * @module
  */
@@ -9,23 +9,22 @@ import { type Conn, ConnResetError } from "../../transport/transport.ts";
 import { type Frame, FrameAssembler, type FrameAssemblerOptions } from "../wire/frame.ts";
 import type { OutgoingFrame } from "../wire/messages_codec.ts";
 
-/** Reads frames. */
+/** Reassembles frames from a connection's chunks. */
 export class FrameReader {
   readonly #conn: Conn;
   readonly #assembler: FrameAssembler;
   #waiting: readonly Frame[] = [];
   #next = 0;
 
-  /** Begins to read a connection. */
   constructor(conn: Conn, options: FrameAssemblerOptions = {}) {
     this.#conn = conn;
     this.#assembler = new FrameAssembler(options);
   }
 
   /**
-   * The frames that have arrived, at least one; `undefined` at the end.
+   * Returns all available frames, waiting for at least one, or `undefined` at end of stream.
    *
-   * @throws {DecodeError} When they are no frames.
+   * @throws {DecodeError} When a frame is malformed.
    * @throws {ConnResetError} When the stream was reset, or ended inside a frame.
    */
   async batch(): Promise<readonly Frame[] | undefined> {
@@ -46,7 +45,7 @@ export class FrameReader {
     }
   }
 
-  /** The next frame; `undefined` at the end. Throws as {@link batch}. */
+  /** Returns the next frame, or `undefined` at end of stream. Throws like {@link batch}. */
   async next(): Promise<Frame | undefined> {
     if (this.#next === this.#waiting.length) {
       this.#waiting = await this.batch() ?? [];
@@ -56,12 +55,12 @@ export class FrameReader {
   }
 }
 
-/** Longest piece of a frame that is copied to travel with its neighbours, and longest single write. */
-const COALESCED_BYTES = 32 * 1024;
-const WRITE_BYTES = 256 * 1024;
+/** Buffers up to this size are copied so that adjacent ones share a write. */
+const MAX_COALESCED_BYTES = 32 * 1024;
+const MAX_WRITE_BYTES = 256 * 1024;
 
 /**
- * Cuts frames into writes: small ones join, large bodies are neither copied nor written in one piece.
+ * Converts frames to writes. Small frames are coalesced; large bodies are split without copying.
  *
  * @param frames Whole frames, in order.
  */
@@ -69,40 +68,39 @@ export function* writesOf(frames: Iterable<OutgoingFrame>): Generator<Uint8Array
   let small: Uint8Array[] = [];
   let smallBytes = 0;
   for (const { head, body } of frames) {
-    for (const piece of [head, body.bytes]) {
-      if (piece.length === 0) continue;
-      const large = piece.length > COALESCED_BYTES;
-      if (smallBytes > 0 && (large || smallBytes + piece.length > WRITE_BYTES)) {
+    for (const buffer of [head, body.bytes]) {
+      if (buffer.length === 0) continue;
+      const large = buffer.length > MAX_COALESCED_BYTES;
+      if (smallBytes > 0 && (large || smallBytes + buffer.length > MAX_WRITE_BYTES)) {
         yield joined(small);
         small = [];
         smallBytes = 0;
       }
       if (large) {
-        for (let at = 0; at < piece.length; at += WRITE_BYTES) {
-          yield piece.subarray(at, at + WRITE_BYTES);
+        for (let at = 0; at < buffer.length; at += MAX_WRITE_BYTES) {
+          yield buffer.subarray(at, at + MAX_WRITE_BYTES);
         }
       } else {
-        small.push(piece);
-        smallBytes += piece.length;
+        small.push(buffer);
+        smallBytes += buffer.length;
       }
     }
   }
   if (smallBytes > 0) yield joined(small);
 }
 
-/** Calls `late` when nothing happened for `afterMs`. */
+/** Calls `onTimeout` after `afterMs` without activity. */
 export class Watchdog {
   readonly #clock: Clock;
   readonly #afterMs: number;
-  readonly #late: () => void;
+  readonly #onTimeout: () => void;
   #fedAt: number;
   #cancel: () => void = () => {};
 
-  /** Begins to watch. */
-  constructor(clock: Clock, afterMs: number, late: () => void) {
+  constructor(clock: Clock, afterMs: number, onTimeout: () => void) {
     this.#clock = clock;
     this.#afterMs = afterMs;
-    this.#late = late;
+    this.#onTimeout = onTimeout;
     this.#fedAt = clock.now();
     this.#arm(afterMs);
   }
@@ -112,16 +110,15 @@ export class Watchdog {
     this.#fedAt = this.#clock.now();
   }
 
-  /** Ends the watch. */
   stop(): void {
     this.#cancel();
   }
 
   #arm(afterMs: number): void {
     this.#cancel = this.#clock.setTimer(afterMs, () => {
-      const left = this.#fedAt + this.#afterMs - this.#clock.now();
-      if (left > 0) this.#arm(left);
-      else this.#late();
+      const remainingMs = this.#fedAt + this.#afterMs - this.#clock.now();
+      if (remainingMs > 0) this.#arm(remainingMs);
+      else this.#onTimeout();
     });
   }
 }

@@ -14,19 +14,19 @@ import type { AppendMessage } from "../core/message.ts";
 
 /**
  * An internal option of `RaftNode` that sends empty appends at once. Deno's `fetch` writes a frame
- * of 1 KiB or more in two pieces, and Nagle's algorithm delays the second for up to 40 ms unless
+ * of 1 KiB or more in two writes, and Nagle's algorithm delays the second for up to 40 ms unless
  * small frames keep acknowledgements coming.
  */
 export const USES_DENO_FETCH: unique symbol = Symbol("usesDenoFetch");
 
 /** Options of {@link HeldAppends}. */
 export interface HeldAppendsOptions {
-  /** Calls back in a later turn of the event loop. */
+  /** Schedules a callback in a later event loop turn. */
   readonly defer: (callback: () => void) => void;
   readonly send: (message: AppendMessage) => void;
 }
 
-/** Sends appends in order, empty ones a little later or not at all. */
+/** Sends appends in order, delaying empty ones and dropping those that are superseded. */
 export class HeldAppends {
   readonly #options: HeldAppendsOptions;
   readonly #held = new Map<NodeId, AppendMessage>();
@@ -36,13 +36,13 @@ export class HeldAppends {
     this.#options = options;
   }
 
-  /** Sends an append, now or soon. */
+  /** Sends an append, or delays it if it is empty. */
   push(message: AppendMessage): void {
     const { send } = this.#options;
     const held = this.#held.get(message.to);
     if (held !== undefined) {
       this.#held.delete(message.to);
-      if (!saysAsMuch(message, held)) send(held);
+      if (!supersedes(message, held)) send(held);
     }
     if (message.entries.length > 0) return send(message);
     this.#held.set(message.to, message);
@@ -65,8 +65,8 @@ export class HeldAppends {
   }
 }
 
-/** Whether a later message makes an earlier one without entries needless: it reaches as far in the log, and commits as much. */
-function saysAsMuch(later: AppendMessage, earlier: AppendMessage): boolean {
+/** Whether `later` makes the empty append `earlier` redundant. */
+function supersedes(later: AppendMessage, earlier: AppendMessage): boolean {
   return later.term >= earlier.term && later.prevIndex >= earlier.prevIndex &&
     later.commit >= earlier.commit;
 }

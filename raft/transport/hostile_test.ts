@@ -35,7 +35,7 @@ const HELLO: Hello = {
   to: "b",
   address: "127.0.0.1:1",
   storage: "",
-  founding: 0,
+  bootstrapChecksum: 0,
   memberAsOf: 0,
 };
 
@@ -260,7 +260,7 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
       for (let frame; (frame = await replies.next()) !== undefined;) {
         said.push(decodeSnapshotReply(frame, 1));
       }
-      assertEquals(said.map(({ type }) => type), ["goOn", "refused"]);
+      assertEquals(said.map(({ type }) => type), ["continue", "refused"]);
       if (bytes !== undefined) {
         assert(said[1]!.type === "refused" && said[1]!.detail.includes("more than it announced"));
       }

@@ -11,11 +11,11 @@ import type { OutgoingFrame } from "../wire/messages_codec.ts";
 import { writesOf } from "./frames.ts";
 import type { OpenStream } from "./open_stream.ts";
 
-/** Counts of all lanes of a transport. */
+/** Counters shared by all lanes of a transport. */
 export interface LaneCounts {
   framesSent: number;
   bytesSent: number;
-  /** Frames that were dropped: queue full, no stream, or lost with one. */
+  /** Frames dropped because the queue was full or the stream was unavailable or failed. */
   framesDropped: number;
   streamsOpened: number;
   streamsFailed: number;
@@ -28,7 +28,7 @@ export interface LaneOptions {
   readonly counts: LaneCounts;
   /** Opens the stream. */
   readonly open: (signal: AbortSignal) => Promise<OpenStream>;
-  /** The stream could not be opened, broke, or its queue is full. */
+  /** Called when the stream fails to open, breaks, or overflows its queue. */
   readonly failed: (error: unknown) => void;
   readonly maxQueuedBytes: number;
   /** The maximum time a write may block before the stream is aborted. */
@@ -38,8 +38,9 @@ export interface LaneOptions {
 }
 
 /**
- * A queue with a stream behind it. Bounded by bytes: what does not fit, or finds the member unreachable, is dropped, as Raft tolerates
- * loss but not exhausted memory. The newest is dropped, not the oldest: appends that follow a hole would be refused.
+ * A byte-bounded send queue and its stream. Frames are dropped when the queue is full or the peer
+ * is unreachable, since Raft tolerates message loss. Overflow drops the newest frame, because the
+ * follower would reject appends that follow a gap.
  */
 export class Lane {
   readonly #options: LaneOptions;
@@ -51,8 +52,8 @@ export class Lane {
   #writingSince = 0;
   #retryAt = -Infinity;
   #failures = 0;
-  #life = new AbortController();
-  /** When something was last handed to this lane. */
+  #controller = new AbortController();
+  /** The time of the last {@link send}. */
   usedAt: number;
 
   /** Creates a lane without a stream: the first frame, or {@link warm}, opens it. */
@@ -66,7 +67,6 @@ export class Lane {
     return this.#stream?.version ?? MAX_VERSION;
   }
 
-  /** Bytes that wait. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
@@ -76,12 +76,12 @@ export class Lane {
     return this.#state === "open" || this.#state === "writing";
   }
 
-  /** Which storage the member has; `undefined` while no stream is open. */
+  /** The peer's storage ID, or `undefined` while no stream is open. */
   get storage(): string | undefined {
     return this.#stream?.storage;
   }
 
-  /** Opens the stream if there is none and it is not too early to try again. */
+  /** Opens the stream if the lane is idle and its backoff has elapsed. */
   warm(): void {
     if (this.#state === "idle" && this.#options.clock.now() >= this.#retryAt) void this.#open();
   }
@@ -99,7 +99,7 @@ export class Lane {
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > maxQueuedBytes) {
       counts.framesDropped++;
       if (this.#state === "writing" && now - this.#writingSince > writeTimeoutMs) {
-        this.#lost(new Error(`The stream was blocked for ${writeTimeoutMs} ms`));
+        this.#fail(new Error(`The stream was blocked for ${writeTimeoutMs} ms`));
       } else this.#options.failed(new Error("The queue of the stream is full"));
       return;
     }
@@ -107,7 +107,7 @@ export class Lane {
     this.#queuedBytes += bytes;
     if (this.#state === "writing") {
       if (now - this.#writingSince > writeTimeoutMs) {
-        this.#lost(new Error(`The stream was blocked for ${writeTimeoutMs} ms`));
+        this.#fail(new Error(`The stream was blocked for ${writeTimeoutMs} ms`));
       }
     } else if (this.#state === "idle") void this.#open();
     else if (this.#state === "open" && !this.#flushing) {
@@ -120,32 +120,32 @@ export class Lane {
     }
   }
 
-  /** Drops what waits and resets the stream. */
+  /** Drops queued frames and resets the stream. */
   close(): void {
     if (this.#state === "closed") return;
     this.#drop();
     this.#state = "closed";
-    this.#life.abort(new Error("The transport is closed"));
+    this.#controller.abort(new Error("The transport is closed"));
     this.#stream?.conn.abort(new Error("The transport is closed"));
-    this.#stream = undefined; // a write that ends now must not open the lane again
+    this.#stream = undefined; // a write that completes later must not reopen the lane
   }
 
   async #open(): Promise<void> {
     this.#state = "opening";
-    const life = this.#life;
+    const controller = this.#controller;
     let stream: OpenStream;
     try {
-      stream = await this.#options.open(life.signal);
+      stream = await this.#options.open(controller.signal);
     } catch (error) {
-      if (this.#life === life) this.#lost(error);
+      if (this.#controller === controller) this.#fail(error);
       return;
     }
-    if (life.signal.aborted) {
-      stream.conn.abort(life.signal.reason);
+    if (controller.signal.aborted) {
+      stream.conn.abort(controller.signal.reason);
       return;
     }
     this.#options.counts.streamsOpened++;
-    if (stream.version !== MAX_VERSION) this.#drop(); // encoded in a version that the member does not speak
+    if (stream.version !== MAX_VERSION) this.#drop(); // the peer cannot decode the queued frames
     this.#stream = stream;
     this.#state = "open";
     void this.#listen(stream);
@@ -162,7 +162,7 @@ export class Lane {
     } catch (error) {
       cause = error;
     }
-    if (this.#stream === stream) this.#lost(cause);
+    if (this.#stream === stream) this.#fail(cause);
   }
 
   async #write(): Promise<void> {
@@ -186,21 +186,21 @@ export class Lane {
       }
       this.#state = "open";
     } catch (error) {
-      if (this.#stream === stream) this.#lost(error);
+      if (this.#stream === stream) this.#fail(error);
     }
   }
 
-  #lost(error: unknown): void {
+  #fail(error: unknown): void {
     if (this.#state === "closed") return;
     const { clock, random, counts, minBackoffMs, maxBackoffMs } = this.#options;
     this.#stream?.conn.abort(error);
     this.#stream = undefined;
-    this.#life.abort(error); // ends an attempt to dial, too
-    this.#life = new AbortController();
+    this.#controller.abort(error); // also cancels a pending dial
+    this.#controller = new AbortController();
     this.#drop();
     this.#state = "idle";
-    const pauseMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failures);
-    this.#retryAt = clock.now() + pauseMs * (0.5 + random() / 2);
+    const backoffMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failures);
+    this.#retryAt = clock.now() + backoffMs * (0.5 + random() / 2);
     this.#failures = Math.min(this.#failures + 1, 16);
     counts.streamsFailed++;
     this.#options.failed(error);

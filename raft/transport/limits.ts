@@ -2,15 +2,15 @@
 export interface RaftTransportLimits {
   /** The timeout for opening a stream, including the handshake. @default {2000} */
   readonly openTimeoutMs?: number;
-  /** Bytes that wait for the control stream of one member. @default {4194304} */
+  /** Maximum bytes queued for one member's control stream. @default {4194304} */
   readonly maxControlBytes?: number;
-  /** Bytes that wait for the append stream of one member. @default {67108864} */
+  /** Maximum bytes queued for one member's append stream. @default {67108864} */
   readonly maxAppendBytes?: number;
   /** The maximum time a write may block before its stream is aborted. @default {5000} */
   readonly writeTimeoutMs?: number;
-  /** Pause after a failure to reach a member; it doubles up to {@link maxBackoffMs}. @default {50} */
+  /** The initial reconnect backoff, which doubles up to {@link maxBackoffMs}. @default {50} */
   readonly minBackoffMs?: number;
-  /** Longest such pause. @default {1000} */
+  /** The maximum reconnect backoff. @default {1000} */
   readonly maxBackoffMs?: number;
   /** The rate limit of each snapshot transfer; at least 65536, one chunk. @default {67108864} */
   readonly maxSnapshotBytesPerSecond?: number;
@@ -18,9 +18,9 @@ export interface RaftTransportLimits {
   readonly snapshotSilenceTimeoutMs?: number;
   /** The timeout for the receiver to make a snapshot durable. @default {120000} */
   readonly snapshotInstallTimeoutMs?: number;
-  /** Accepted streams open at a time, beside three for each other member of the group. @default {192} */
+  /** Maximum inbound streams, in addition to three for each other member. @default {192} */
   readonly maxStreams?: number;
-  /** Longest data of an entry accepted. @default {67108864} */
+  /** The maximum payload size of a received entry. @default {67108864} */
   readonly maxEntryBytes?: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Opening a stream to a member.
+ * Opens outbound streams.
  *
  * @module
  */
@@ -15,18 +15,18 @@ import { FrameReader } from "./frames.ts";
  * was removed.
  */
 export class HelloRefusedError extends Error {
-  /** For `switch` across realms. */
+  /** The class name, which unlike `instanceof` works across realms. */
   override readonly name = "HelloRefusedError";
   /** The reason for the rejection. */
   readonly reason: HelloRefusal;
-  /** Creates the error from the peer's answer. */
+  /** Creates the error from the peer's response. */
   constructor(reason: HelloRefusal, detail: string) {
     super(detail);
     this.reason = reason;
   }
 }
 
-/** A stream that both ends agreed on. */
+/** A stream whose handshake has completed. */
 export interface OpenStream {
   readonly conn: Conn;
   readonly reader: FrameReader;
@@ -42,26 +42,26 @@ export interface OpenOptions {
   readonly cluster: string;
   readonly from: NodeId;
   /** The local advertised address. */
-  readonly ownAddress: string;
+  readonly localAddress: string;
   readonly to: NodeId;
   readonly address: string;
   readonly lane: Lane;
   /** The local storage ID. */
   readonly storage: string;
   /** The checksum of the first log entry. */
-  readonly founding: number;
+  readonly bootstrapChecksum: number;
   /** This node's latest configuration index if it considers itself a member, otherwise 0. */
   readonly memberAsOf: Index;
   /** Returns the reason a peer's storage ID is rejected, if any. */
   readonly admit: (id: NodeId, storage: string) => Promise<string | undefined>;
   /** The timeout for dialing and the handshake. */
   readonly timeoutMs: number;
-  /** Ends the dialling and, later, the stream. */
+  /** Aborts the dial or the open stream. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Dials a member and exchanges hellos.
+ * Dials a member and performs the handshake.
  *
  * @throws {UnreachableError} When the peer does not respond in time.
  * @throws {HelloRefusedError} When the peer is the wrong node or has lost its storage.
@@ -70,39 +70,44 @@ export interface OpenOptions {
 export async function openStream(options: OpenOptions): Promise<OpenStream> {
   const { transport, clock, address, to, timeoutMs, signal } = options;
   signal.throwIfAborted();
-  const life = new AbortController();
-  const abort = () => life.abort(signal.reason);
+  const controller = new AbortController();
+  const abort = () => controller.abort(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
   const cancel = clock.setTimer(
     timeoutMs,
-    () => life.abort(new UnreachableError(address, `${to} did not answer within ${timeoutMs} ms`)),
+    () =>
+      controller.abort(
+        new UnreachableError(address, `${to} did not respond within ${timeoutMs} ms`),
+      ),
   );
   let conn: Conn | undefined;
   try {
-    conn = await transport.dial(address, { signal: life.signal, longLived: true });
+    conn = await transport.dial(address, { signal: controller.signal, longLived: true });
     await conn.write(encodeHello({
       versions: [MIN_VERSION, MAX_VERSION],
       lane: options.lane,
       cluster: options.cluster,
       from: options.from,
       to,
-      address: options.ownAddress,
+      address: options.localAddress,
       storage: options.storage,
-      founding: options.founding,
+      bootstrapChecksum: options.bootstrapChecksum,
       memberAsOf: options.memberAsOf,
     }));
     const reader = new FrameReader(conn, { maxBodyBytes: 64 * 1024 });
     const frame = await reader.next();
-    if (frame === undefined) throw new UnreachableError(address, `${to} hung up`);
+    if (frame === undefined) {
+      throw new UnreachableError(address, `${to} closed the stream during the handshake`);
+    }
     const reply = decodeHelloReply(frame);
     if (!reply.ok) throw new HelloRefusedError(reply.reason, reply.detail);
-    const fault = await options.admit(to, reply.storage);
-    if (fault !== undefined) throw new HelloRefusedError("storage", fault);
+    const rejection = await options.admit(to, reply.storage);
+    if (rejection !== undefined) throw new HelloRefusedError("storage", rejection);
     return { conn, reader, version: reply.version, storage: reply.storage };
   } catch (error) {
     conn?.abort(error);
     signal.removeEventListener("abort", abort);
-    if (life.signal.aborted && !signal.aborted) throw life.signal.reason;
+    if (controller.signal.aborted && !signal.aborted) throw controller.signal.reason;
     throw error;
   } finally {
     cancel();

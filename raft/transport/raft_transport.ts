@@ -2,13 +2,14 @@
  * Raft's peer transport: three kinds of streams over one {@link Transport}.
  *
  * ```txt
- * control   heartbeats, votes, all replies       never waits behind anything large
- * append    entries, commands handed on          bounded by bytes
- * snapshot  one snapshot a stream                 rate limited, resumed where it broke off
+ * control   heartbeats, votes, all replies   never queued behind bulk data
+ * append    entries, forwarded proposals     bounded in bytes
+ * snapshot  one snapshot per stream          rate limited and resumable
  * ```
  *
- * Every stream goes one way, is opened by its sender and begins with a hello: cluster, sender, receiver, versions, storage. One that does
- * not match is refused before anything else is looked at.
+ * Each stream is one-way and opened by its sender. It starts with a handshake (`Hello`) carrying the
+ * cluster, sender, receiver, versions and storage ID. A mismatch rejects the stream before any
+ * message is decoded.
  *
  * @module
  */
@@ -31,43 +32,43 @@ import { encodeMessage } from "../wire/messages_codec.ts";
 import { encodeForwarded, type Forwarded } from "../wire/proposal_codec.ts";
 
 export type { RaftTransportHandlers } from "./accepted_streams.ts";
-export type { SnapshotIntake } from "./snapshot_stream.ts";
+export type { SnapshotDestination } from "./snapshot_stream.ts";
 export { defaultTransportLimits, HelloRefusedError, type RaftTransportLimits };
 
 /** Options of {@link RaftTransport}. */
 export interface RaftTransportOptions {
-  /** Moves the bytes. Closed with this. */
+  /** The underlying transport, which is closed with this one. */
   readonly transport: Transport;
   readonly clock: Clock;
-  /** Spreads reconnections. */
+  /** Adds jitter to the reconnect backoff. */
   readonly random: Prng;
-  /** Name of the group; streams of others are refused. */
+  /** The group's name. Streams from other groups are rejected. */
   readonly cluster: string;
   /** The local node ID. */
   readonly id: NodeId;
   /** The local advertised address. */
   readonly address: string;
-  /** Which storage it has; see {@link RaftTransportHandlers.admit}. @default {""} */
+  /** The local storage ID; see {@link RaftTransportHandlers.admit}. @default {""} */
   readonly storage?: string;
   /** Addresses advertised to a previous incarnation of this node. */
   readonly announced?: Iterable<readonly [NodeId, string]>;
   /** User-supplied fallback addresses. */
-  readonly given?: Iterable<readonly [NodeId, string]>;
+  readonly fallbacks?: Iterable<readonly [NodeId, string]>;
   /** The first log entry's checksum. Peers with another are rejected. @default {0: unknown} */
-  readonly founding?: number;
+  readonly bootstrapChecksum?: number;
   readonly handlers: RaftTransportHandlers;
   /** Schedules a later event loop turn. If absent, commit notifications are never delayed. */
   readonly defer?: (callback: () => void) => void;
   readonly limits?: RaftTransportLimits;
 }
 
-/** Counts since creation, and gauges. */
+/** Transport counters since startup, and gauges. */
 export interface RaftTransportStats {
   /** Frames written to streams. */
   readonly framesSent: number;
-  /** Their bytes. */
+  /** Frame bytes written to streams. */
   readonly bytesSent: number;
-  /** Frames that were dropped: queue full, no stream, or lost with one. */
+  /** Frames dropped because the queue was full or the stream was unavailable or failed. */
   readonly framesDropped: number;
   /** Streams opened to members. */
   readonly streamsOpened: number;
@@ -81,20 +82,20 @@ export interface RaftTransportStats {
   readonly snapshotBytesSent: number;
   /** Bytes of snapshots received. */
   readonly snapshotBytesReceived: number;
-  /** Bytes that wait for all members, now. */
+  /** Bytes queued across all peers. */
   readonly queuedBytes: number;
-  /** Accepted streams open now. */
+  /** Open inbound streams. */
   readonly streamsAccepted: number;
 }
 
 /** The idle timeout of lanes to former members. */
-const FORGET_AFTER_MS = 30_000;
+const FORMER_MEMBER_IDLE_MS = 30_000;
 
 /** Control, append and snapshot. */
-const STREAMS_A_MEMBER = 3;
+const STREAMS_PER_MEMBER = 3;
 
 /** Bounds tracked non-members, since any peer can invent IDs. */
-const MAX_STRANGERS = 1_024;
+const MAX_NON_MEMBERS = 1_024;
 
 interface Peer {
   readonly control: Lane;
@@ -103,7 +104,7 @@ interface Peer {
   failure?: string | undefined;
 }
 
-/** Sends and receives for one node. */
+/** Sends and receives one node's Raft traffic. */
 export class RaftTransport {
   readonly #options: RaftTransportOptions;
   readonly #limits: Required<RaftTransportLimits>;
@@ -112,7 +113,7 @@ export class RaftTransport {
   readonly #entries = new EntriesEncoder();
   readonly #held: HeldAppends | undefined;
   readonly #accepted: AcceptedStreams;
-  readonly #life = new AbortController();
+  readonly #controller = new AbortController();
   readonly #counts = {
     framesSent: 0,
     bytesSent: 0,
@@ -125,10 +126,10 @@ export class RaftTransport {
     snapshotBytesReceived: 0,
   };
 
-  /** Creates a transport that does not take anything yet. */
+  /** Inbound streams are accepted only after {@link serve}. */
   constructor(options: RaftTransportOptions) {
     this.#options = options;
-    this.#addresses = new AddressBook(options.announced ?? [], options.given ?? []);
+    this.#addresses = new AddressBook(options.announced ?? [], options.fallbacks ?? []);
     this.#limits = { ...defaultTransportLimits, ...options.limits };
     const limits = this.#limits;
     if (options.defer !== undefined) {
@@ -141,7 +142,7 @@ export class RaftTransport {
       cluster: options.cluster,
       id: options.id,
       storage: options.storage ?? "",
-      founding: options.founding ?? 0,
+      bootstrapChecksum: options.bootstrapChecksum ?? 0,
       handlers: options.handlers,
       clock: options.clock,
       counts: this.#counts,
@@ -150,15 +151,14 @@ export class RaftTransport {
       maxStreams: () => {
         const { members } = this.#addresses;
         const others = members.size - (members.has(options.id) ? 1 : 0);
-        return limits.maxStreams + STREAMS_A_MEMBER * others;
+        return limits.maxStreams + STREAMS_PER_MEMBER * others;
       },
       silenceTimeoutMs: limits.snapshotSilenceTimeoutMs,
       installTimeoutMs: limits.snapshotInstallTimeoutMs,
-      heard: (from, address) => this.#addresses.announced(from, address),
+      onAdvertised: (from, address) => this.#addresses.announced(from, address),
     });
   }
 
-  /** Counts and gauges. */
   get stats(): RaftTransportStats {
     let queuedBytes = 0;
     for (const { control, append } of this.#peers.values()) {
@@ -167,7 +167,7 @@ export class RaftTransport {
     return Object.freeze({ ...this.#counts, queuedBytes, streamsAccepted: this.#accepted.size });
   }
 
-  /** Begins to take what arrives. @throws {Error} When the transport below cannot serve. */
+  /** Starts accepting streams. @throws {Error} When the underlying transport cannot serve. */
   serve(): void {
     this.#options.transport.serve({
       packet: () => {},
@@ -178,11 +178,11 @@ export class RaftTransport {
   /**
    * Sets the members' addresses. Non-members are dropped once idle.
    *
-   * @param near The members to connect to eagerly. Defaults to all.
+   * @param eager The members to connect to eagerly. Defaults to all.
    */
   members(
     addresses: ReadonlyMap<NodeId, string>,
-    near: Iterable<NodeId> = addresses.keys(),
+    eager: Iterable<NodeId> = addresses.keys(),
   ): void {
     const now = this.#options.clock.now();
     const before = new Map([...this.#peers.keys()].map((id) => [id, this.#addresses.of(id)]));
@@ -190,11 +190,11 @@ export class RaftTransport {
     for (const [id, { control, append }] of this.#peers) {
       const moved = addresses.has(id) && this.#addresses.of(id) !== before.get(id);
       const usedAt = Math.max(control.usedAt, append.usedAt);
-      const left = !addresses.has(id) && now - usedAt >= FORGET_AFTER_MS;
+      const left = !addresses.has(id) && now - usedAt >= FORMER_MEMBER_IDLE_MS;
       if (left) this.#accepted.forget(id);
       if (moved || left) this.#forget(id);
     }
-    for (const id of near) {
+    for (const id of eager) {
       if (id === this.#options.id) continue;
       const { control, append } = this.#peer(id);
       control.warm();
@@ -202,7 +202,7 @@ export class RaftTransport {
     }
   }
 
-  /** Members and others that streams are open from or to, each with its storage. */
+  /** Yields each peer with an inbound or outbound stream, and its storage ID. */
   *storages(): Generator<readonly [NodeId, string]> {
     yield* this.#accepted.storages();
     for (const [id, { control, append }] of this.#peers) {
@@ -213,7 +213,7 @@ export class RaftTransport {
 
   /** Sends a message with best-effort delivery. */
   send(message: Message): void {
-    if (this.#life.signal.aborted) return;
+    if (this.#controller.signal.aborted) return;
     if (message.type === "append" && this.#held !== undefined) this.#held.push(message);
     else this.#send(message);
   }
@@ -226,28 +226,28 @@ export class RaftTransport {
 
   /** Sends a forwarded proposal or its rejection with best-effort delivery. */
   forward(to: NodeId, forwarded: Forwarded): void {
-    if (this.#life.signal.aborted) return;
+    if (this.#controller.signal.aborted) return;
     const peer = this.#peer(to);
     const lane = forwarded.type === "propose" ? peer.append : peer.control;
     lane.send(encodeForwarded(forwarded, lane.version));
   }
 
   /**
-   * Sends a snapshot on a stream of its own. Resolves once the receiver holds it durably.
+   * Sends a snapshot on a dedicated stream. Resolves once it is durable on the receiver.
    *
-   * @throws {Error} When it does not.
+   * @throws {Error} When the transfer fails.
    */
   async sendSnapshot(
     message: SnapshotMessage,
     read: (offset: number) => Promise<SnapshotSource>,
   ): Promise<void> {
-    const { signal } = this.#life;
+    const { signal } = this.#controller;
     signal.throwIfAborted();
-    const life = new AbortController(); // the transport's signal would retain every stream
-    const stop = () => life.abort(signal.reason);
+    const controller = new AbortController(); // the transport's signal would retain every stream
+    const stop = () => controller.abort(signal.reason);
     signal.addEventListener("abort", stop, { once: true });
     try {
-      const stream = await this.#open(message.to, "snapshot", life.signal);
+      const stream = await this.#open(message.to, "snapshot", controller.signal);
       await sendSnapshot(stream, {
         clock: this.#options.clock,
         message,
@@ -262,10 +262,10 @@ export class RaftTransport {
     }
   }
 
-  /** Stops: resets every stream and closes the transport below. Idempotent. */
+  /** Resets every stream and closes the underlying transport. Idempotent. */
   async close(): Promise<void> {
-    if (!this.#life.signal.aborted) {
-      this.#life.abort(new Error("The transport is closed"));
+    if (!this.#controller.signal.aborted) {
+      this.#controller.abort(new Error("The transport is closed"));
       for (const { control, append } of this.#peers.values()) {
         control.close();
         append.close();
@@ -281,7 +281,7 @@ export class RaftTransport {
     let peer = this.#peers.get(id);
     if (peer === undefined) {
       const { members } = this.#addresses;
-      if (this.#peers.size >= members.size + MAX_STRANGERS) {
+      if (this.#peers.size >= members.size + MAX_NON_MEMBERS) {
         for (const known of this.#peers.keys()) {
           if (members.has(known)) continue;
           this.#forget(known);
@@ -316,7 +316,7 @@ export class RaftTransport {
       maxBackoffMs: this.#limits.maxBackoffMs,
       open: (signal) => this.#open(id, lane, signal),
       failed: (error) => {
-        if (this.#life.signal.aborted) return;
+        if (this.#controller.signal.aborted) return;
         if (error instanceof HelloRefusedError) handlers.refused(error.reason, error.message);
         handlers.unreachable(id, error);
       },
@@ -332,7 +332,7 @@ export class RaftTransport {
       return stream;
     } catch (error) {
       if (!signal.aborted && error instanceof Error) this.#setFailure(to, error.message);
-      if (isElsewhere(error) && !signal.aborted) this.#addresses.missed(to, known);
+      if (mayHaveMoved(error) && !signal.aborted) this.#addresses.dialFailed(to, known);
       throw error;
     }
   }
@@ -354,13 +354,13 @@ export class RaftTransport {
     this.#addresses.announced(id, address);
   }
 
-  /** Whether a node answers at an address. */
-  async finds(to: NodeId, address: string, signal?: AbortSignal): Promise<boolean> {
+  /** Returns whether a node completes a handshake at `address`. */
+  async probe(to: NodeId, address: string, signal?: AbortSignal): Promise<boolean> {
     try {
       const { conn } = await this.#openAt(address, {
         to,
         lane: "control",
-        signal: signal ?? this.#life.signal,
+        signal: signal ?? this.#controller.signal,
       });
       await conn.close();
       return true;
@@ -378,28 +378,28 @@ export class RaftTransport {
     },
   ): Promise<OpenStream> {
     const { transport, clock, cluster, id, address, handlers } = this.#options;
-    const { storage = "", founding = 0 } = this.#options;
+    const { storage = "", bootstrapChecksum = 0 } = this.#options;
     return openStream({
       transport,
       clock,
       cluster,
       from: id,
-      ownAddress: address,
+      localAddress: address,
       to,
       address: at,
       lane,
       storage,
-      founding,
+      bootstrapChecksum,
       memberAsOf: handlers.memberAsOf?.() ?? 0,
-      admit: (peer, found) => handlers.admit?.(peer, found) ?? Promise.resolve(undefined),
+      admit: (peer, storageId) => handlers.admit?.(peer, storageId) ?? Promise.resolve(undefined),
       timeoutMs: this.#limits.openTimeoutMs,
       signal,
     });
   }
 }
 
-/** Whether a member may be at another address than where it was looked for. */
-function isElsewhere(error: unknown): boolean {
+/** Whether a dial error suggests trying the member's next address. */
+function mayHaveMoved(error: unknown): boolean {
   return !(error instanceof HelloRefusedError) ||
     ["wrongNode", "cluster", "storage"].includes(error.reason);
 }

@@ -22,8 +22,8 @@ import {
 import { Watchdog, writesOf } from "./frames.ts";
 import type { OpenStream } from "./open_stream.ts";
 
-/** Longest chunk on the wire. */
-export const SNAPSHOT_PIECE_BYTES: number = 64 * 1024;
+/** The maximum chunk size on the wire. */
+export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024;
 
 /**
  * Maximum unacknowledged bytes. All streams of an HTTP/2 session share a window as small as 1 MiB.
@@ -32,10 +32,10 @@ export const SNAPSHOT_PIECE_BYTES: number = 64 * 1024;
 const WINDOW_BYTES = 512 * 1024;
 
 /** Bytes between acknowledgements. */
-const ACKNOWLEDGED_BYTES = 128 * 1024;
+const ACK_INTERVAL_BYTES = 128 * 1024;
 
 /** Timeouts shared by both sides. */
-export interface SnapshotTimes {
+export interface SnapshotTimeouts {
   readonly clock: Clock;
   /** The idle timeout. */
   readonly silenceTimeoutMs: number;
@@ -44,20 +44,20 @@ export interface SnapshotTimes {
 }
 
 /** Options of {@link sendSnapshot}. */
-export interface SendSnapshotOptions extends SnapshotTimes {
+export interface SendSnapshotOptions extends SnapshotTimeouts {
   readonly message: SnapshotMessage;
   /** Reads the state from an offset. */
   readonly read: (offset: number) => Promise<SnapshotSource>;
   /** The rate limit, or `Infinity`. */
   readonly maxBytesPerSecond: number;
-  /** Told of bytes of state written. */
+  /** Called with the size of each chunk sent. */
   readonly onSent?: (bytes: number) => void;
 }
 
 /**
- * Sends a snapshot on an open stream and ends the stream. Resolves once the receiver holds all of it durably.
+ * Sends a snapshot and ends the stream. Resolves once the snapshot is durable on the receiver.
  *
- * @throws {Error} When it does not. What was sent may serve another try.
+ * @throws {Error} When the transfer fails. A retry may resume it.
  */
 export async function sendSnapshot(
   stream: OpenStream,
@@ -68,7 +68,7 @@ export async function sendSnapshot(
   const watchdog = new Watchdog(
     clock,
     silenceTimeoutMs,
-    () => conn.abort(new Error(`The receiver was silent for ${silenceTimeoutMs} ms`)),
+    () => conn.abort(new Error(`The receiver did not respond for ${silenceTimeoutMs} ms`)),
   );
   const receiver = new Receiver(stream, () => watchdog.feed());
   let source: SnapshotSource | undefined;
@@ -77,36 +77,39 @@ export async function sendSnapshot(
     const { digest } = source;
     await conn.write(encodeSnapshotBegin({ message, ...digest }, version));
     let sent = await receiver.offset();
-    if (sent === undefined) return; // it holds it already
+    if (sent === undefined) return; // the receiver already has it
     if (sent > 0) {
       await source.close();
       source = await options.read(Math.min(sent, digest.sizeBytes));
     }
-    const pace = new Pace(clock, options.maxBytesPerSecond);
-    for await (const whole of source) {
-      for (let at = 0; at < whole.length; at += SNAPSHOT_PIECE_BYTES) {
-        const bytes = whole.subarray(at, at + SNAPSHOT_PIECE_BYTES);
-        await receiver.room(sent + bytes.length);
+    const limiter = new RateLimiter(clock, options.maxBytesPerSecond);
+    for await (const block of source) {
+      for (let at = 0; at < block.length; at += SNAPSHOT_CHUNK_BYTES) {
+        const bytes = block.subarray(at, at + SNAPSHOT_CHUNK_BYTES);
+        await receiver.waitForWindow(sent + bytes.length);
         for (const write of writesOf([encodeSnapshotChunk(bytes, version)])) {
           await conn.write(write);
         }
         watchdog.feed();
         sent += bytes.length;
         onSent?.(bytes.length);
-        await pace.spend(bytes.length);
+        await limiter.spend(bytes.length);
         watchdog.feed();
       }
     }
     watchdog.stop();
     await conn.write(encodeSnapshotEnd(version));
-    const patience = new Watchdog(
+    const installWatchdog = new Watchdog(
       clock,
       installTimeoutMs,
-      () => conn.abort(new Error(`The receiver was not done within ${installTimeoutMs} ms`)),
+      () =>
+        conn.abort(
+          new Error(`The receiver did not store the snapshot within ${installTimeoutMs} ms`),
+        ),
     );
-    await receiver.installed.finally(() => patience.stop());
+    await receiver.installed.finally(() => installWatchdog.stop());
   } catch (error) {
-    // A receiver that refuses stops reading: its answer says more than the write that failed.
+    // A receiver stops reading when it rejects, so its reason explains the failed write.
     throw receiver.refusal ?? error;
   } finally {
     watchdog.stop();
@@ -117,31 +120,31 @@ export async function sendSnapshot(
 
 /** Tracks the receiver's responses during a transfer. */
 class Receiver {
-  /** Resolves once it holds all of it durably; rejects when it will not. */
+  /** Resolves once the snapshot is durable on the receiver, and rejects if the transfer fails. */
   readonly installed: Promise<void>;
   /** The reason the transfer failed. */
   refusal: Error | undefined;
-  readonly #begun = Promise.withResolvers<number | undefined>();
+  readonly #startOffset = Promise.withResolvers<number | undefined>();
   #acknowledged = 0;
   #wake: PromiseWithResolvers<void> | undefined;
 
-  constructor(stream: OpenStream, heard: () => void) {
-    this.installed = this.#listen(stream, heard);
-    this.installed.then(() => this.#begun.resolve(undefined), (error) => {
+  constructor(stream: OpenStream, onResponse: () => void) {
+    this.installed = this.#listen(stream, onResponse);
+    this.installed.then(() => this.#startOffset.resolve(undefined), (error) => {
       this.refusal = error;
-      this.#begun.reject(error);
+      this.#startOffset.reject(error);
       this.#wake?.resolve();
     });
-    this.#begun.promise.catch(() => {}); // a failure to write may come first
+    this.#startOffset.promise.catch(() => {}); // a write may fail before this is awaited
   }
 
-  /** Where to begin; `undefined` when it holds all of it already. */
+  /** Returns the offset to resume from, or `undefined` if the receiver has the snapshot. */
   offset(): Promise<number | undefined> {
-    return this.#begun.promise;
+    return this.#startOffset.promise;
   }
 
   /** Waits until the window reaches `offset`. @throws {Error} When the receiver rejects. */
-  async room(offset: number): Promise<void> {
+  async waitForWindow(offset: number): Promise<void> {
     while (this.refusal === undefined && offset - this.#acknowledged > WINDOW_BYTES) {
       this.#wake = Promise.withResolvers();
       await this.#wake.promise;
@@ -149,82 +152,82 @@ class Receiver {
     if (this.refusal !== undefined) throw this.refusal;
   }
 
-  async #listen({ reader, version }: OpenStream, heard: () => void): Promise<void> {
+  async #listen({ reader, version }: OpenStream, onResponse: () => void): Promise<void> {
     for (;;) {
       const frame = await reader.next();
-      if (frame === undefined) throw new Error("The receiver hung up");
+      if (frame === undefined) throw new Error("The receiver closed the stream");
       const reply = decodeSnapshotReply(frame, version);
-      heard();
+      onResponse();
       if (reply.type === "installed") return;
       if (reply.type === "refused") throw new Error(`The receiver refused: ${reply.detail}`);
       this.#acknowledged = reply.offset;
-      this.#begun.resolve(reply.offset);
+      this.#startOffset.resolve(reply.offset);
       this.#wake?.resolve();
     }
   }
 }
 
-/** Where a received snapshot goes. */
-export type SnapshotIntake =
-  /** Write it here; `taken` once it is durable. */
+/** The destination of an incoming snapshot. */
+export type SnapshotDestination =
+  /** Write the snapshot to `sink`. */
   | { readonly type: "sink"; readonly sink: SnapshotSink }
-  /** It is not needed: what it holds is here already. */
+  /** This node already has the snapshot's state. */
   | { readonly type: "held" }
-  /** Not now. */
+  /** This node cannot accept a snapshot now. */
   | { readonly type: "refused"; readonly detail: string };
 
 /** Options of {@link receiveSnapshot}. */
-export interface ReceiveSnapshotOptions extends SnapshotTimes {
+export interface ReceiveSnapshotOptions extends SnapshotTimeouts {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** Decides where it goes. */
-  readonly begin: (message: SnapshotMessage) => Promise<SnapshotIntake>;
-  /** It is durable. */
-  readonly taken: (message: SnapshotMessage) => void;
-  /** Told of bytes of state received. */
+  /** Chooses the snapshot's destination. */
+  readonly begin: (message: SnapshotMessage) => Promise<SnapshotDestination>;
+  /** Called once the snapshot is durable. */
+  readonly onDurable: (message: SnapshotMessage) => void;
+  /** Called with the size of each chunk received. */
   readonly onReceived?: (bytes: number) => void;
 }
 
 /**
- * Takes a snapshot from an accepted stream, and ends the stream.
+ * Receives a snapshot from an inbound stream, and ends the stream.
  *
- * @returns Why it did not arrive as a whole, when it did not; what arrived is kept for another try.
- * @throws {Error} When the sender did not even say what it sends.
+ * @returns The error if the transfer failed. Partial data is kept so that a retry can resume.
+ * @throws {Error} When the stream has no valid begin frame.
  */
 export async function receiveSnapshot(
   { conn, reader, version }: OpenStream,
   options: ReceiveSnapshotOptions,
 ): Promise<Error | undefined> {
   const { from, to, silenceTimeoutMs } = options;
-  const reply = async (one: SnapshotReply) => {
-    const head = encodeSnapshotReply(one, version);
+  const reply = async (response: SnapshotReply) => {
+    const head = encodeSnapshotReply(response, version);
     for (const write of writesOf([{ head, body: EMPTY_BODY }])) await conn.write(write);
   };
   conn.setReadDeadline(silenceTimeoutMs);
   const frame = await reader.next();
-  if (frame === undefined) throw new Error("The sender hung up");
+  if (frame === undefined) throw new Error("The sender closed the stream");
   const { message, sizeBytes, sha256 } = decodeSnapshotBegin(frame, { from, to, version });
   const intake = await options.begin(message);
   if (intake.type !== "sink") {
-    if (intake.type === "held") options.taken(message);
+    if (intake.type === "held") options.onDurable(message);
     await reply(intake.type === "held" ? { type: "installed" } : intake);
     await conn.close();
     return undefined;
   }
   const { sink } = intake;
-  let whole = false;
+  let isComplete = false;
   let acknowledged = sink.offset;
   try {
-    await reply({ type: "goOn", offset: acknowledged });
-    while (!whole) {
+    await reply({ type: "continue", offset: acknowledged });
+    while (!isComplete) {
       conn.setReadDeadline(silenceTimeoutMs);
       const frames = await reader.batch();
-      if (frames === undefined) throw new Error("The sender hung up");
-      for (const one of frames) {
-        const part = decodeSnapshotPart(one, version);
-        if (whole) throw new Error("The sender went on after the end");
+      if (frames === undefined) throw new Error("The sender closed the stream");
+      for (const partFrame of frames) {
+        const part = decodeSnapshotPart(partFrame, version);
+        if (isComplete) throw new Error("The sender sent data after the end of the snapshot");
         if (part.type === "end") {
-          whole = true;
+          isComplete = true;
           continue;
         }
         if (sink.offset + part.bytes.length > sizeBytes) {
@@ -232,30 +235,30 @@ export async function receiveSnapshot(
         }
         await sink.write(part.bytes);
         options.onReceived?.(part.bytes.length);
-        if (sink.offset - acknowledged >= ACKNOWLEDGED_BYTES) {
+        if (sink.offset - acknowledged >= ACK_INTERVAL_BYTES) {
           acknowledged = sink.offset;
-          await reply({ type: "goOn", offset: acknowledged });
+          await reply({ type: "continue", offset: acknowledged });
         }
       }
     }
     conn.setReadDeadline(undefined);
     await sink.commit({ sizeBytes, sha256 });
   } catch (error) {
-    if (whole) await sink.abort();
+    if (isComplete) await sink.abort();
     else await sink.suspend();
     const detail = error instanceof Error ? error.message : String(error);
     await reply({ type: "refused", detail }).catch(() => {});
     await conn.close();
     return error instanceof Error ? error : new Error(detail);
   }
-  options.taken(message);
+  options.onDurable(message);
   await reply({ type: "installed" });
   await conn.close();
   return undefined;
 }
 
-/** Keeps to a rate, in strides long enough for timers. */
-class Pace {
+/** Limits throughput, sleeping only for delays that a timer can resolve. */
+class RateLimiter {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
   #from: number;
@@ -267,12 +270,12 @@ class Pace {
     this.#from = clock.now();
   }
 
-  /** Waits until so many bytes were allowed. */
+  /** Charges `bytes` and waits until the rate is within the limit. */
   async spend(bytes: number): Promise<void> {
     this.#spent += bytes;
     const aheadMs = this.#from + this.#spent / this.#bytesPerMs - this.#clock.now();
     if (aheadMs < 10) {
-      // Time that was not used is not saved up for a burst.
+      // Idle time earns no burst credit.
       if (aheadMs < -100) {
         this.#from = this.#clock.now();
         this.#spent = 0;

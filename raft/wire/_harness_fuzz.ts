@@ -172,7 +172,7 @@ const hello = target("raft hello", [
     ...route,
     address: "10.0.0.1:8080",
     storage: "00112233445566778899aabbccddeeff",
-    founding: 0xfedc_ba98,
+    bootstrapChecksum: 0xfedc_ba98,
     memberAsOf: 2 ** 40 + 7,
   }),
 ], (frame) => encodeHello(decodeHello(frame)));
@@ -217,7 +217,7 @@ const part = target("raft snapshot part", [
 const snapshotReply: FuzzTarget = {
   name: "raft snapshot reply",
   seeds: [
-    encodeSnapshotReply({ type: "goOn", offset: 99 }, 1),
+    encodeSnapshotReply({ type: "continue", offset: 99 }, 1),
     encodeSnapshotReply({ type: "installed" }, 1),
     encodeSnapshotReply({ type: "refused", detail: "full" }, 1),
   ],

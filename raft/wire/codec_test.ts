@@ -10,12 +10,12 @@ import { DecodeError } from "./decode_error.ts";
 import { EntriesEncoder } from "./entries_codec.ts";
 import { FrameAssembler } from "./frame.ts";
 import {
-  answerHello,
   decodeHello,
   decodeHelloReply,
   encodeHello,
   encodeHelloReply,
   type Hello,
+  replyToHello,
 } from "./hello.ts";
 import { decodeMessage, encodeMessage } from "./messages_codec.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
@@ -149,10 +149,10 @@ describe("raft hello", () => {
     ...route,
     address: "h:1",
     storage: "5a",
-    founding: 7,
+    bootstrapChecksum: 7,
     memberAsOf: 300,
   };
-  const self = { cluster: "prod", id: "b", storage: "5b", founding: 7 };
+  const self = { cluster: "prod", id: "b", storage: "5b", bootstrapChecksum: 7 };
   const accepted = { ok: true, version: 1, storage: "5b" } as const;
 
   it("survives the wire", () => {
@@ -161,20 +161,20 @@ describe("raft hello", () => {
   });
 
   it("is answered with the newest common version", () => {
-    assertEquals(answerHello(hello, self), accepted);
-    assertEquals(answerHello({ ...hello, versions: [1, 9] }, self), accepted);
+    assertEquals(replyToHello(hello, self), accepted);
+    assertEquals(replyToHello({ ...hello, versions: [1, 9] }, self), accepted);
   });
 
   it("is refused from a log that is known to begin otherwise", () => {
-    assertEquals(answerHello({ ...hello, founding: 0 }, self), accepted);
-    assertEquals(answerHello(hello, { ...self, founding: 0 }), accepted);
-    const reply = answerHello({ ...hello, founding: 8 }, self);
+    assertEquals(replyToHello({ ...hello, bootstrapChecksum: 0 }, self), accepted);
+    assertEquals(replyToHello(hello, { ...self, bootstrapChecksum: 0 }), accepted);
+    const reply = replyToHello({ ...hello, bootstrapChecksum: 8 }, self);
     assert(!reply.ok && reply.reason === "cluster");
   });
 
   it("is refused for another cluster first, then another node, then another version", () => {
     const reason = (over: Partial<Hello>) => {
-      const reply = answerHello({ ...hello, ...over }, self);
+      const reply = replyToHello({ ...hello, ...over }, self);
       return reply.ok ? "" : reply.reason;
     };
     assertEquals(reason({ cluster: "test", to: "x", versions: [7, 9] }), "cluster");

@@ -13,7 +13,7 @@ export type DecodeReason =
 
 /** Bytes from a peer that are no message. Nothing changed; the stream that they came on cannot be read any further. */
 export class DecodeError extends SyntaxError {
-  /** For `switch` across realms. */
+  /** The class name, which unlike `instanceof` works across realms. */
   override readonly name = "DecodeError";
   /** Where in the frame the fault was seen, 0-based. */
   readonly offset: number;

@@ -45,7 +45,7 @@ export interface Hello {
   /** The sender's storage ID, or empty if it has none. */
   readonly storage: string;
   /** The checksum of the sender's bootstrap configuration, or 0 if unknown. */
-  readonly founding: number;
+  readonly bootstrapChecksum: number;
   /** The sender's latest configuration index if it considers itself a member, otherwise 0. */
   readonly memberAsOf: Index;
 }
@@ -83,7 +83,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   writer.string(hello.to);
   writer.string(hello.address);
   writer.string(hello.storage);
-  writer.u32(hello.founding);
+  writer.u32(hello.bootstrapChecksum);
   writer.u64(hello.memberAsOf);
   return sealed(writer, FrameType.hello);
 }
@@ -101,10 +101,20 @@ export function decodeHello(frame: Frame): Hello {
   const to = reader.nodeId();
   const address = reader.string(1024);
   const storage = reader.string(MAX_STORAGE_BYTES);
-  const founding = reader.u32();
+  const bootstrapChecksum = reader.u32();
   const memberAsOf = reader.u64();
   reader.done();
-  return { versions: [min, max], lane, cluster, from, to, address, storage, founding, memberAsOf };
+  return {
+    versions: [min, max],
+    lane,
+    cluster,
+    from,
+    to,
+    address,
+    storage,
+    bootstrapChecksum,
+    memberAsOf,
+  };
 }
 
 /** Encodes the answer to a hello. */
@@ -137,11 +147,11 @@ export interface HelloReceiver {
   readonly cluster: string;
   readonly id: NodeId;
   readonly storage: string;
-  readonly founding: number;
+  readonly bootstrapChecksum: number;
 }
 
 /** Checks a hello, in this order: cluster, receiver, versions, founders. */
-export function answerHello(hello: Hello, self: HelloReceiver): HelloReply {
+export function replyToHello(hello: Hello, self: HelloReceiver): HelloReply {
   const refuse = (reason: HelloRefusal, detail: string): HelloReply => ({
     ok: false,
     reason,
@@ -165,7 +175,10 @@ export function answerHello(hello: Hello, self: HelloReceiver): HelloReply {
     );
   }
   // Logs that begin differently may agree in every index and term after it.
-  if (hello.founding !== self.founding && hello.founding !== 0 && self.founding !== 0) {
+  if (
+    hello.bootstrapChecksum !== self.bootstrapChecksum && hello.bootstrapChecksum !== 0 &&
+    self.bootstrapChecksum !== 0
+  ) {
     return refuse(
       "cluster",
       `'${hello.from}' and '${self.id}' were bootstrapped with other members, as two groups: one of them had another 'bootstrap' list. Remedy: wipe that one and add it under a new id`,

@@ -39,7 +39,7 @@ export interface SnapshotBegin {
 
 /** A response from the receiver. */
 export type SnapshotReply =
-  | { readonly type: "goOn"; readonly offset: number }
+  | { readonly type: "continue"; readonly offset: number }
   | { readonly type: "installed" }
   | { readonly type: "refused"; readonly detail: string };
 
@@ -103,13 +103,13 @@ export function decodeSnapshotPart(frame: Frame, version: number): SnapshotPart 
   return { type: "chunk", bytes: frame.body };
 }
 
-const REPLIES = ["goOn", "installed", "refused"] as const;
+const REPLIES = ["continue", "installed", "refused"] as const;
 
 /** Encodes an answer. */
 export function encodeSnapshotReply(reply: SnapshotReply, version: number): Uint8Array {
   const writer = new ByteWriter(64, FRAME_HEADER_BYTES);
   writer.u8(REPLIES.indexOf(reply.type));
-  writer.u64(reply.type === "goOn" ? reply.offset : 0);
+  writer.u64(reply.type === "continue" ? reply.offset : 0);
   writer.string(reply.type === "refused" ? reply.detail.slice(0, 500) : "");
   return sealed(writer, FrameType.snapshotReply, version);
 }
@@ -122,7 +122,7 @@ export function decodeSnapshotReply(frame: Frame, version: number): SnapshotRepl
   const detail = reader.string(2048);
   reader.done();
   switch (type) {
-    case "goOn":
+    case "continue":
       return { type, offset };
     case "installed":
       return { type };

@@ -70,7 +70,7 @@ export function idFault(id: unknown): string | undefined {
 }
 
 /** Returns the reason an address is invalid, or `undefined`. */
-export function addressFault(address: unknown): string | undefined {
+export function addressProblem(address: unknown): string | undefined {
   if (typeof address !== "string") return "an address must be a string";
   return textFault(address, maxAddressBytes, "an address");
 }
@@ -111,7 +111,7 @@ export function configFault(config: ClusterConfig): string | undefined {
     if (!Array.isArray(pair) || pair.length !== 2 || pair[0] !== members[i]) {
       return "'addresses' must list the members, ascending";
     }
-    const fault = addressFault(pair[1]);
+    const fault = addressProblem(pair[1]);
     if (fault !== undefined) return fault;
   }
   return undefined;

@@ -1,4 +1,4 @@
-import { addressFault, frozenConfig, idFault, isJoint } from "./config.ts";
+import { addressProblem, frozenConfig, idFault, isJoint } from "./config.ts";
 import type { ConfigChange, MemberChange } from "../contract.ts";
 import type { ClusterConfig, Index, NodeId } from "../entry.ts";
 
@@ -25,7 +25,7 @@ export function changedConfig(config: ClusterConfig, change: ConfigChange): Conf
   if (change.changes.length === 0) return illegal("nothing is to change");
   for (const { id, ...rest } of change.changes) {
     const fault = idFault(id) ??
-      (rest.type === "remove" ? undefined : addressFault(rest.address));
+      (rest.type === "remove" ? undefined : addressProblem(rest.address));
     if (fault !== undefined) return illegal(fault);
     if (rest.type !== "remove" && rest.address === "") return illegal(`${id} has no address`);
   }

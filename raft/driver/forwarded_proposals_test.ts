@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { emptyConfig } from "../core/group/config.ts";
 import { Bench } from "./_harness.ts";
 import { encodeCommand } from "./command.ts";
-import { HandedOn } from "./handed_on.ts";
+import { ForwardedProposals } from "./forwarded_proposals.ts";
 import type { Pending } from "./pending.ts";
-import { settle } from "./proposals.ts";
+import { failProposal } from "./proposals.ts";
 
 function world() {
   const said: string[] = [];
@@ -16,7 +16,7 @@ function world() {
     leader: "a",
     config: { ...emptyConfig, voters: ["a", "b"] },
   };
-  const handedOn = new HandedOn<string>({
+  const forwardedProposals = new ForwardedProposals<string>({
     clock: new Bench().clock,
     view,
     add: (pending) => added.push(pending),
@@ -27,15 +27,15 @@ function world() {
     timeoutMs: 100,
   });
   const take = (request: number, { from = "b", bytes = 5 } = {}) =>
-    handedOn.take(from, {
+    forwardedProposals.take(from, {
       type: "propose",
       request,
       data: encodeCommand(new Uint8Array(bytes), { client: from, sequence: request }),
     });
-  return { said, added, view, handedOn, take };
+  return { said, added, view, forwardedProposals, take };
 }
 
-describe("HandedOn", () => {
+describe("ForwardedProposals", () => {
   it("proposes a command once, however often it comes", () => {
     const { said, added, take } = world();
     take(7);
@@ -52,10 +52,10 @@ describe("HandedOn", () => {
     const { said, added, take } = world();
     take(7);
     take(7);
-    settle(added[0]!, "not-proposed", "transferring");
+    failProposal(added[0]!, "not-proposed", "transferring");
     assertEquals(said, ["b 7 transferring", "b 7 transferring"]);
     take(7);
-    settle(added[1]!, "unknown", "timeout");
+    failProposal(added[1]!, "unknown", "timeout");
     assertEquals(said.length, 2, "it may be in the log");
   });
 
@@ -66,18 +66,22 @@ describe("HandedOn", () => {
     take(7);
     take(7);
     assertEquals(added.length, 2);
-    settle(added[0]!, "dropped", "superseded");
+    failProposal(added[0]!, "dropped", "superseded");
     take(7);
     assertEquals(added.length, 2, "the second copy is on its way");
   });
 
   it("refuses what it cannot take", () => {
-    const { said, added, view, handedOn, take } = world();
+    const { said, added, view, forwardedProposals, take } = world();
     take(1, { bytes: 1_000 });
     take(2, { from: "c" });
     view.role = "follower";
     take(3);
-    handedOn.take("b", { type: "propose", request: 4, data: encodeCommand(new Uint8Array(1)) });
+    forwardedProposals.take("b", {
+      type: "propose",
+      request: 4,
+      data: encodeCommand(new Uint8Array(1)),
+    });
     assertEquals(said, [
       "b 1 tooLarge",
       "forwarded: c forwarded a command but is not a member",

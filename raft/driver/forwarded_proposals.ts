@@ -14,8 +14,8 @@ import { COMMAND_OVERHEAD_BYTES } from "./core_adapter.ts";
 import type { GroupView } from "./group_view.ts";
 import type { Pending } from "./pending.ts";
 
-/** Options of {@link HandedOn}. */
-export interface HandedOnOptions<Result> {
+/** Options of {@link ForwardedProposals}. */
+export interface ForwardedProposalsOptions<Result> {
   readonly clock: Clock;
   readonly view: Pick<GroupView, "role" | "term" | "leader" | "config">;
   readonly add: (pending: Pending<Result>) => void;
@@ -28,21 +28,21 @@ export interface HandedOnOptions<Result> {
 }
 
 /** A pending command and the number of times it was received. */
-interface Taken {
-  copies: number;
+interface InFlight {
+  attempts: number;
 }
 
 /** Deduplicates forwarded commands within a term, so retries add no load to a slow group. */
-export class HandedOn<Result> {
-  readonly #options: HandedOnOptions<Result>;
+export class ForwardedProposals<Result> {
+  readonly #options: ForwardedProposalsOptions<Result>;
   #term = 0;
-  readonly #taken = new Map<string, Taken>();
+  readonly #inFlight = new Map<string, InFlight>();
 
-  constructor(options: HandedOnOptions<Result>) {
+  constructor(options: ForwardedProposalsOptions<Result>) {
     this.#options = options;
   }
 
-  /** A member asks for a command to be appended. */
+  /** Queues or rejects a proposal forwarded by a follower. */
   take(from: NodeId, { request, data }: Extract<Forwarded, { type: "propose" }>): void {
     const { view, clock, refuse, maxCommandBytes } = this.#options;
     if (!hasSession(data)) {
@@ -58,18 +58,18 @@ export class HandedOn<Result> {
     }
     if (view.term !== this.#term) { // entries of earlier terms may have been truncated
       this.#term = view.term;
-      this.#taken.clear();
+      this.#inFlight.clear();
     }
     const key = `${request} ${from}`;
-    const known = this.#taken.get(key);
+    const known = this.#inFlight.get(key);
     if (known !== undefined) {
-      known.copies++;
+      known.attempts++;
       return;
     }
-    const taken: Taken = { copies: 1 };
-    this.#taken.set(key, taken);
-    const over = () => {
-      if (this.#taken.get(key) === taken) this.#taken.delete(key);
+    const inFlight: InFlight = { attempts: 1 };
+    this.#inFlight.set(key, inFlight);
+    const untrack = () => {
+      if (this.#inFlight.get(key) === inFlight) this.#inFlight.delete(key);
     };
     const now = clock.now();
     this.#options.add({
@@ -79,11 +79,11 @@ export class HandedOn<Result> {
       settled: false,
       appended: false,
       sink: {
-        committed: over, // the sender sees it applied
+        committed: untrack, // the sender learns the result by applying the entry
         failed: (outcome, reason) => {
-          over();
+          untrack();
           if (outcome !== "not-proposed") return;
-          for (; taken.copies > 0; taken.copies--) this.#reply(from, request, reason);
+          for (; inFlight.attempts > 0; inFlight.attempts--) this.#reply(from, request, reason);
         },
       },
     });

@@ -14,7 +14,7 @@ interface Closable {
  *
  * @returns The outcome of each close.
  */
-export async function letGo(
+export async function closeResources(
   { transport, snapshots, log }: Partial<Record<"transport" | "snapshots" | "log", Closable>>,
 ): Promise<readonly PromiseSettledResult<void>[]> {
   const close = async (part?: Closable) => await part?.close();
