@@ -11,3 +11,8 @@ const LONGEST_MS = 2 ** 31 - 1;
 export function timeout(limitMs: number, act: () => void): ReturnType<typeof setTimeout> {
   return setTimeout(act, Math.min(limitMs, LONGEST_MS));
 }
+
+/** Lets the process exit while a timer is pending. Early versions of Deno 2 return a number, which cannot. */
+export function unref(timer: ReturnType<typeof setTimeout> | undefined): void {
+  (timer as { unref?: () => void } | undefined)?.unref?.();
+}

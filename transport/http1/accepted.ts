@@ -1,4 +1,5 @@
 import type { Context } from "hono";
+import { unref } from "../../kit/timeout.ts";
 import type { Counters } from "../_counters.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
@@ -32,7 +33,7 @@ export class Accepted {
   constructor(c: Context, counters: Counters, onRelease: () => void) {
     const beat = () => this.#send(Uint8Array.of(PADDING));
     const heartbeat = setInterval(beat, HEARTBEAT_MS);
-    (heartbeat as { unref?: () => void }).unref?.();
+    unref(heartbeat);
     this.conn = new RecordConn(remoteAddrOf(c.req.raw, c.env), {
       send: (record) => this.#send(record),
       flushed: () => Promise.resolve(),

@@ -1,4 +1,4 @@
-import { timeout } from "../../kit/timeout.ts";
+import { timeout, unref } from "../../kit/timeout.ts";
 import { connectorFor } from "../conn/connector.ts";
 import type { Counters } from "../_counters.ts";
 import type { Life } from "../conn/dialled.ts";
@@ -53,7 +53,7 @@ export class Http1Client {
         if (!hasReceived) return conn!.disconnect(silent(to, silenceMs));
         hasReceived = false;
         timer = timeout(silenceMs, checkSilence);
-        (timer as { unref?: () => void }).unref?.();
+        unref(timer);
       };
       const stop = () => {
         signal.removeEventListener("abort", abort);

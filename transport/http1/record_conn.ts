@@ -1,3 +1,4 @@
+import { unref } from "../../kit/timeout.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Counters } from "../_counters.ts";
 import { Inbox } from "../conn/inbox.ts";
@@ -164,7 +165,7 @@ export class RecordConn implements Conn {
   #restartLinger(): void {
     clearTimeout(this.#linger);
     this.#linger = setTimeout(() => this.disconnect(), LINGER_MS);
-    (this.#linger as { unref?: () => void }).unref?.();
+    unref(this.#linger);
   }
 
   #failWriters(): void {

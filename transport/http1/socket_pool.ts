@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import { timeout } from "../../kit/timeout.ts";
+import { timeout, unref } from "../../kit/timeout.ts";
 import type { Connector } from "../conn/connector.ts";
 import { connectFailure, silent } from "../http2/connect_failure.ts";
 import { sameCredentials } from "../tls/credentials.ts";
@@ -79,7 +79,7 @@ export class SocketPool {
       if (outcome !== undefined) request.end(outcome);
     };
     const timer = timeout(timeoutMs, () => finish(silent(to, timeoutMs)));
-    (timer as { unref?: () => void }).unref?.();
+    unref(timer);
     socket.ref();
     const untrack = this.#options.keepAlive?.add(socket);
     const parser = new ResponseParser({
@@ -168,7 +168,7 @@ export class SocketPool {
       if (idle.length === 0) this.#idle.delete(to);
     }
     this.#sweeper = this.#idle.size > 0 ? setTimeout(() => this.#sweep(), 1_000) : undefined;
-    (this.#sweeper as { unref?: () => void } | undefined)?.unref?.();
+    unref(this.#sweeper);
   }
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unref } from "../../kit/timeout.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 
@@ -203,7 +204,7 @@ export class FetchConn implements Conn {
         // A body that may go on, or that the peer does not take, would keep the socket open permanently (Deno 2.9.6).
         this.#controller.error(new ConnResetError("The stream is gone"));
       }, clean ? RELEASE_MS : 0);
-      (timer as unknown as { unref?: () => void }).unref?.();
+      unref(timer);
     }
     if (!this.#requestDone) this.#request?.cancel().catch(() => {});
     onGone(!clean);

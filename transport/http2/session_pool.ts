@@ -4,6 +4,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { unref } from "../../kit/timeout.ts";
 import { UnreachableError } from "../transport.ts";
 import type { Client, Link } from "./client.ts";
 import { clientFor } from "./client_for.ts";
@@ -151,7 +152,7 @@ export class SessionPool {
     const { idleTimeoutMs, pingAfterMs } = this.#options;
     const everyMs = Math.min(15_000, Math.max(10, Math.min(idleTimeoutMs, pingAfterMs) / 4));
     this.#reaper = setInterval(() => this.#reap(performance.now()), everyMs);
-    (this.#reaper as unknown as { unref?: () => void }).unref?.();
+    unref(this.#reaper);
   }
 
   #stopReaping(): void {
