@@ -5,10 +5,11 @@ import { Server } from "socket.io";
 import { io as connect, type Socket } from "socket.io-client";
 import { Cluster, memory } from "../cluster/mod.ts";
 import { clusterOf, MIB, range } from "../store/_harness.ts";
-import { Remote, thisRuntime } from "../tests/support/remote.ts";
+import { type Remote, startRemote } from "../tests/support/remote.ts";
 import { needs } from "../tests/_needs.ts";
 import type { functions } from "./_harness_socket.io.ts";
 import { createAdapter } from "./socket.io.ts";
+import { thisRuntime } from "../tests/support/program.ts";
 
 const SLOW = { timeout: 120_000 };
 const NAMES = [..."abcde"];
@@ -50,7 +51,7 @@ describe("Socket.IO on five member processes", needs("net", "read", "env", "sys"
 
   before(async () => {
     const program = new URL("./_harness_socket.io.ts", import.meta.url);
-    members.push(...NAMES.map(() => new Remote(thisRuntime(), program)));
+    members.push(...NAMES.map(() => startRemote(thisRuntime(), program)));
     const seeds = [];
     for (const [i, name] of NAMES.entries()) {
       const { addr, url } = await members[i].call("start", name, seeds.slice(0, 1));
@@ -62,7 +63,7 @@ describe("Socket.IO on five member processes", needs("net", "read", "env", "sys"
 
   after(async () => {
     for (const client of opened) client.close();
-    await Promise.all(members.map((member) => member.kill()));
+    await Promise.all(members.map((member) => member.end()));
   });
 
   it("broadcasts to rooms once, and in order with direct emits", SLOW, async () => {
@@ -196,7 +197,7 @@ describe("Socket.IO on five member processes", needs("net", "read", "env", "sys"
     const events = record([clients[4]]);
     await on(4, (io) => io.emit("after close") && io.emit("end"));
     assertEquals(await events, [[["after close"]]]);
-    await members[0].kill();
+    await members[0].end();
     const noticedMs = await on(1, async (io) => {
       const sinceMs = performance.now();
       while (await io.sockets.adapter.serverCount() > 3) await new Promise(setImmediate);

@@ -18,9 +18,10 @@ import { soak } from "./app/soak.ts";
 import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
 import { closedLoop } from "./objects/load.ts";
 import { installPeers } from "./objects/peers/packages.ts";
-import { endProgramsAtExit, type Usage } from "../tests/support/program.ts";
+import { endProgramsAtExit } from "../tests/support/program.ts";
 import { type Redis, startRedis } from "./objects/redis.ts";
 import { head, MIB, row, sum, timed } from "./objects/table.ts";
+import type { Usage } from "../tests/support/remote.ts";
 
 help(import.meta.url);
 await packages();

@@ -8,7 +8,6 @@
  */
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
-import { Remote } from "../tests/support/remote.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
@@ -19,6 +18,7 @@ import type { functions as clientFunctions } from "./channels/redis_client.ts";
 import { installPeers } from "./objects/peers/packages.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { startRedis } from "./objects/redis.ts";
+import { type Remote, startRemote } from "../tests/support/remote.ts";
 
 /** Concurrent publishers in each process. */
 const PUBLISHERS = [200, 8, 1];
@@ -70,9 +70,9 @@ const command = await commands.get(values.runtime)!();
 await using redis = await startRedis(false);
 const ports = await freePorts(3);
 const program = (name: string) => new URL(`./channels/${name}.ts`, import.meta.url);
-const members = ports.map(() => new Remote<typeof memberFunctions>(command, program("member")));
+const members = ports.map(() => startRemote<typeof memberFunctions>(command, program("member")));
 const clients = ports.map(() =>
-  new Remote<typeof clientFunctions>(command, program("redis_client"))
+  startRemote<typeof clientFunctions>(command, program("redis_client"))
 );
 try {
   await Promise.all(members.map((one, i) => one.call("join", { port: ports[i]!, seeds: ports })));
@@ -113,5 +113,5 @@ try {
     console.log(`| ${cells.map((cell) => cell.toLocaleString("en")).join(" | ")} |`);
   }
 } finally {
-  await Promise.all([...members, ...clients].map((one) => one.kill()));
+  await Promise.all([...members, ...clients].map((one) => one.end()));
 }

@@ -11,7 +11,7 @@ import { fromFileUrl } from "../tests/interop/paths.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { freePorts } from "../tests/_free_ports.ts";
-import { type Line, Program } from "./cluster/program.ts";
+import { type Line, Member } from "./cluster/program.ts";
 
 interface Settings {
   readonly leaseMs: number;
@@ -41,17 +41,17 @@ const note = (what: string, value: number) =>
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const isWhole = (count: number) => ({ live, led, fair }: Line) => live === count && led! && fair!;
 const isLed = (count: number) => ({ live, led }: Line) => live === count && led!;
-const running: Program[] = [];
+const running: Member[] = [];
 
-function run(file: string, ...args: string[]): Program {
+function run(file: string, ...args: string[]): Member {
   const flags = name === "deno" ? ["run", "-A", "--no-check"] : [];
   running.push(
-    new Program(binary, [...flags, fromFileUrl(new URL(file, import.meta.url)), ...args]),
+    new Member([binary, ...flags, fromFileUrl(new URL(file, import.meta.url)), ...args]),
   );
   return running.at(-1)!;
 }
 
-async function kill(programs: readonly Program[] = running.splice(0)): Promise<void> {
+async function kill(programs: readonly Member[] = running.splice(0)): Promise<void> {
   await Promise.all(programs.map((one) => one.end("SIGKILL")));
 }
 
@@ -76,7 +76,7 @@ async function cluster(count: number, { lookups, ...settings }: Settings = DEFAU
 
 /** Milliseconds until all have said something. */
 async function until(
-  members: readonly Program[],
+  members: readonly Member[],
   holds: (line: Line) => boolean,
   fromMs = Date.now(),
 ): Promise<number> {

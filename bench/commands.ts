@@ -1,5 +1,5 @@
-import { thisRuntime } from "../tests/support/remote.ts";
 import { fromSource, runtime } from "../tasks/runtimes.ts";
+import { thisRuntime } from "../tests/support/program.ts";
 
 /** The command that runs a source file, for each runtime. */
 export const commands: ReadonlyMap<string, () => Promise<readonly string[]> | readonly string[]> =

@@ -7,13 +7,9 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { loadavg } from "node:os";
 import process from "node:process";
-import { createInterface } from "node:readline";
 import { setTimeout as lasting } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import {
@@ -26,6 +22,7 @@ import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
 import type { Report } from "./etcd/member.ts";
+import { Program } from "../tests/support/program.ts";
 
 const ENDS = [
   ["a member is killed", "SIGKILL", false],
@@ -52,15 +49,15 @@ const binary = await runtime(values.runtime as RuntimeName);
 
 /** It ends with this process. */
 function member(port: number, options: object) {
-  const child = spawn(binary, [
+  const child = new Program([
+    binary,
     ...values.runtime === "deno" ? ["run", "-A", "--no-check"] : [],
-    fileURLToPath(new URL("./etcd/member.ts", import.meta.url)),
+    new URL("./etcd/member.ts", import.meta.url),
     String(port),
     JSON.stringify(options),
-  ], { stdio: ["pipe", "pipe", "inherit"] });
+  ], { echoErrors: true, onLine: (line) => reports.push(JSON.parse(line)) });
   const reports: Report[] = [{ atMs: 0, leads: 0, decides: false, healthy: false, reasons: [] }];
-  createInterface(child.stdout!).on("line", (line) => reports.push(JSON.parse(line)));
-  return { child, reports, now: () => reports.at(-1)!, ended: once(child, "exit") };
+  return { child, reports, now: () => reports.at(-1)! };
 }
 
 type Member = ReturnType<typeof member>;
@@ -92,7 +89,7 @@ async function failovers(name: string, settings: object) {
       const at = members.findIndex(({ now }) => now().decides === decides);
       const others = members.toSpliced(at, 1);
       const fromMs = Date.now();
-      process.kill(members[at]!.child.pid!, signal); // `child.kill()` of Deno closes its input, too
+      members[at]!.child.signal(signal);
       await eventually(() =>
         assert(
           others.reduce((sum, { now }) => sum + now().leads, 0) === 64,
@@ -104,7 +101,7 @@ async function failovers(name: string, settings: object) {
       );
       tookMs.push(Math.max(...ledMs) - fromMs);
       if (steppedDown(others)) disturbed++;
-      await members[at]!.ended;
+      await members[at]!.child.ended;
       members[at] = member(ports[at]!, options);
     }
     cells.push(`${median(tookMs)} (${Math.max(...tookMs)})`);
@@ -149,7 +146,7 @@ console.log(
 console.log(`| --- |${" ---: |".repeat(5)}\n${results.map(({ row }) => row).join("\n")}`);
 console.log(`\nload: ${loadavg().map((one) => one.toFixed(1)).join(", ")}`);
 const [{ members }, ...rafts] = results;
-for (const { child } of rafts.flatMap((one) => one.members)) child.kill("SIGKILL");
+for (const { child } of rafts.flatMap((one) => one.members)) child.signal("SIGKILL");
 
 await calm(members);
 const before = await useOf(etcd);

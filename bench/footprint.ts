@@ -15,6 +15,7 @@ import { median } from "../kit/pure/median.ts";
 import { fromFileUrl } from "../tests/interop/paths.ts";
 import { packages, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, understood, whole } from "../tasks/usage.ts";
+import { Program } from "../tests/support/program.ts";
 
 /** What one process showed. */
 interface Seen {
@@ -29,30 +30,12 @@ const RUNTIMES: readonly RuntimeName[] = ["deno", "bun", "node"];
 const server = fromFileUrl(new URL("./footprint/server.mjs", import.meta.url));
 
 async function measure(command: readonly string[]): Promise<Seen> {
-  const child = new Deno.Command(command[0]!, {
-    args: command.slice(1),
-    cwd: rootFolder,
-    stdout: "piped",
-  }).spawn();
-  const reader = child.stdout.pipeThrough(new TextDecoderStream()).getReader();
-  try {
-    let line = "";
-    while (!line.includes("\n")) {
-      const { done, value } = await reader.read();
-      if (done) throw new Error(`Cannot measure as the server ended: ${command.join(" ")}`);
-      line += value;
-    }
-    const { port, importMs, readyMs } = JSON.parse(line);
-    await (await fetch(`http://127.0.0.1:${port}/`)).text();
-    await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
-    const status = await Deno.readTextFile(`/proc/${child.pid}/status`);
-    const residentMb = Number(/VmRSS:\s+(\d+) kB/.exec(status)![1]) * 1_024 / 1e6;
-    return { residentMb, importMs, readyMs };
-  } finally {
-    child.kill("SIGKILL");
-    await reader.cancel();
-    await child.status;
-  }
+  await using child = new Program(command, { cwd: rootFolder, echoErrors: true });
+  await child.writes("out", "\n");
+  const { port, importMs, readyMs } = JSON.parse(child.out);
+  await (await fetch(`http://127.0.0.1:${port}/`)).text();
+  await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
+  return { residentMb: child.residentMb, importMs, readyMs };
 }
 
 help(import.meta.url);

@@ -44,7 +44,7 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
   const flags = name === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
   const start = async (...args: string[]): Promise<Server> => {
     const all = [...flags, "bench/footprint/server.mjs", ...args];
-    const program = programs.use(new Program(command, all, { cwd: rootFolder }));
+    const program = programs.use(new Program([command, ...all], { cwd: rootFolder }));
     const line = () => /^\{"port".*$/m.exec(program.output)?.[0];
     await eventually("a server has started", line);
     const server: Server = JSON.parse(line()!);

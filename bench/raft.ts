@@ -16,10 +16,11 @@ import { goTool, outside } from "../tests/interop/kinds.ts";
 import { keepAwake } from "./raft/awake.ts";
 import { type Contender, VoidError } from "./raft/cluster.ts";
 import { fsyncsPerSecond } from "./raft/floor.ts";
-import { NodeError } from "./raft/program.ts";
+import { isUnsupported } from "./raft/program.ts";
 import { type Cell, render, type RowResult, showCell } from "./raft/results.ts";
 import { type Measured, type Row, rows, type Scale } from "./raft/rows.ts";
 import { help } from "../tasks/usage.ts";
+import { ProgramError } from "../tests/support/program.ts";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 
@@ -87,7 +88,7 @@ async function compare(row: Row, contenders: readonly Contender[]): Promise<RowR
         cell.measured.push(await row.measure(contender, scale));
       } catch (error) {
         if (error instanceof VoidError) cell.voids.push(error.message);
-        else if (error instanceof NodeError && error.unsupported) {
+        else if (error instanceof ProgramError && isUnsupported(error)) {
           never.add(contender.name);
           continue;
         } else throw error;

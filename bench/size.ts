@@ -9,7 +9,7 @@
  */
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Remote } from "../tests/support/remote.ts";
+import { startRemote } from "../tests/support/remote.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, understood, usage, whole } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
@@ -49,7 +49,7 @@ await packages();
 const command = await commands.get(values.runtime)!();
 const remotes = Array.from(
   { length: Math.min(count, VOTERS + whole("measure", "processes", values.processes, 1)) },
-  () => new Remote<typeof functions>(command, new URL("./size/members.ts", import.meta.url)),
+  () => startRemote<typeof functions>(command, new URL("./size/members.ts", import.meta.url)),
 );
 const first = remotes[0]!;
 const onAll = <T>(call: (remote: typeof first) => Promise<T>) => Promise.all(remotes.map(call));
@@ -108,5 +108,5 @@ try {
   ) {
     console.log(`logged ${times.reduce((sum, [, n]) => sum + n, 0)} times: ${message}`);
   }
-  await onAll((remote) => remote.kill());
+  await onAll((remote) => remote.end());
 }

@@ -3,10 +3,9 @@
  *
  * @module
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { Program } from "../tests/support/program.ts";
 
 /** Without it, most of the time of a command on Node goes into taking the types out. */
 const NODE_COMPILE_CACHE = fileURLToPath(new URL("../.runtimes/compile-cache", import.meta.url));
@@ -23,41 +22,17 @@ export interface Place {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** One command; it is killed after two minutes. */
-export class Started {
-  readonly child: ChildProcess;
-  /** Resolves when all that write to its output have ended, its own children too. */
-  readonly ended: Promise<this>;
-  code: number | null = null;
-  out = "";
-  err = "";
-
-  constructor(
-    args: readonly string[],
-    { cwd, env }: Place,
-    [command, ...first]: readonly string[] = program(),
-  ) {
-    const child = this.child = spawn(command!, [...first, ...args], {
-      cwd,
-      env: { NODE_COMPILE_CACHE, ...process.env, CLUSTER_SECRET: "", CLUSTER_URL: "", ...env },
-    });
-    const timer = setTimeout(() => child.kill("SIGKILL"), 120_000);
-    child.stdin.on("error", () => {}); // it may end without reading
-    child.stdout.setEncoding("utf8").on("data", (text) => this.out += text);
-    child.stderr.setEncoding("utf8").on("data", (text) => this.err += text);
-    this.ended = once(child, "close").then(([code]) => {
-      this.code = code;
-      return this;
-    }).finally(() => clearTimeout(timer));
-  }
-
-  /** Waits until it has written something. @throws {Error} When it ends before. */
-  async writes(where: "out" | "err", what: string): Promise<void> {
-    while (!this[where].includes(what)) {
-      const first = await Promise.race([once(this.child[`std${where}`]!, "data"), this.ended]);
-      if (first === this) throw new Error(`it ended before ${what}: ${this.out}${this.err}`);
-    }
-  }
+/** Starts a command, and kills it after two minutes. */
+export function startCommand(
+  args: readonly string[],
+  { cwd, env }: Place,
+  command: readonly string[] = program(),
+): Program {
+  return new Program([...command, ...args], {
+    cwd,
+    env: { NODE_COMPILE_CACHE, ...process.env, CLUSTER_SECRET: "", CLUSTER_URL: "", ...env },
+    timeoutMs: 120_000,
+  });
 }
 
 /** Runs a command to its end. @throws {Error} When it has another exit code. */
@@ -66,9 +41,9 @@ export async function exits(
   args: readonly string[],
   place: Place,
   input = "",
-): Promise<Started> {
-  const started = new Started(args, place);
-  started.child.stdin!.end(input);
+): Promise<Program> {
+  const started = startCommand(args, place);
+  started.stdin.end(input);
   const { code: found, out, err } = await started.ended;
   if (found !== code) {
     throw new Error(`${args.join(" ")}: exit ${found}, not ${code}\n${out}${err}`);

@@ -8,7 +8,7 @@ import process from "node:process";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { Cluster } from "../cluster/mod.ts";
 import { needs } from "../tests/_needs.ts";
-import { exits, program, Started } from "./_harness.ts";
+import { exits, program, startCommand } from "./_harness.ts";
 
 const SLOW = { timeout: 110_000 };
 const join = (options) =>
@@ -48,7 +48,7 @@ describe(
 
     /** Runs a script in which `ck` is the command line. */
     async function shell(cluster, script) {
-      const { code, out, err } = await new Started(program(), {
+      const { code, out, err } = await startCommand(program(), {
         cwd,
         env: { CLUSTER_SECRET: "s", CLUSTER_URL: cluster.self.addr },
       }, [
@@ -104,10 +104,10 @@ describe(
       await once(silent, "listening");
       await writeFile(`${cwd}/file`, "previous");
       const env = { CLUSTER_SECRET: "s", CLUSTER_URL: `127.0.0.1:${silent.address().port}` };
-      const { child, ended } = new Started(["backup", "file"], { cwd, env });
+      const { pid, ended } = startCommand(["backup", "file"], { cwd, env });
       const [socket] = await once(silent, "connection");
       socket.on("error", () => {});
-      process.kill(child.pid, "SIGTERM");
+      process.kill(pid, "SIGTERM");
       const { code } = await ended;
       socket.destroy();
       silent.close();

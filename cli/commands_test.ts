@@ -9,7 +9,7 @@ import { Cluster, memory } from "../cluster/mod.ts";
 import type { Status } from "../dashboard/status.ts";
 import { needs } from "../tests/_needs.ts";
 import { listen, type ListenOptions } from "../transport/server/listen.ts";
-import { exits, program, Started } from "./_harness.ts";
+import { exits, program, startCommand } from "./_harness.ts";
 
 const secret = "for this test";
 const ODD = "c $(echo x):1";
@@ -46,7 +46,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
       (await exits(0, ["status"], place)).out,
       /^default is healthy[^]*\nb +\S+ +up +voter +4 +8 /,
     );
-    const top = new Started(["top", "--json"], place);
+    const top = startCommand(["top", "--json"], place);
     try {
       await top.writes("out", "\n");
       place.coordination.crash("b");
@@ -57,7 +57,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
       );
       await top.writes("out", "b is down");
     } finally {
-      top.child.kill();
+      top.signal("SIGTERM");
       await top.ended;
     }
     place.coordination.split(["a"], [ODD]);
@@ -150,10 +150,10 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
     ]);
     assertStringIncludes(needless.err, "reaches a majority");
     await exits(0, args, place, "yes\n");
-    const overtaken = new Started(args, place);
+    const overtaken = startCommand(args, place);
     await overtaken.writes("err", "Type yes");
     positions.push([5, 1, 1]);
-    overtaken.child.stdin!.end("yes\n");
+    overtaken.stdin.end("yes\n");
     assertEquals([(await overtaken.ended).code, ordered], [1, ["b"]]);
   });
 
@@ -164,7 +164,7 @@ describe("commands as processes", needs("net", "run", "read", "write", "env", "s
       for COMP_LINE in "ck-cluster dr" "ck-cluster drain "; do
         COMP_POINT=\${#COMP_LINE}; _ck_cluster; eval "printf '%s\\n' \${COMPREPLY[*]}"
       done`;
-    const { out, err } = await new Started(program(), place, [
+    const { out, err } = await startCommand(program(), place, [
       "bash",
       "--norc",
       "-c",

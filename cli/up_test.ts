@@ -5,7 +5,7 @@ import process from "node:process";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { needs } from "../tests/_needs.ts";
-import { exits, Started } from "./_harness.ts";
+import { exits, startCommand } from "./_harness.ts";
 
 describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
   it("starts three processes, which the other commands find with their secret, and ends them", {
@@ -13,7 +13,7 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
   }, async () => {
     const place = { cwd: mkdtempSync(`${tmpdir()}/cli-`) };
     const file = `${place.cwd}/.cluster/secret`;
-    const up = new Started(["up", "--port", "0", "--json"], place);
+    const up = startCommand(["up", "--port", "0", "--json"], place);
     try {
       await up.writes("out", "\n");
       const { url, members } = JSON.parse(up.out);
@@ -30,14 +30,14 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
       process.kill(members[0].pid, "SIGKILL");
       await up.writes("err", "a has ended");
       assertStringIncludes((await exits(0, ["top", "--count", "1"], place)).out, "as b sees it");
-      up.child.stdin!.write("\n");
+      up.stdin.write("\n");
       await up.writes("err", "a starts again");
 
-      process.kill(up.child.pid!, "SIGINT"); // after `child.kill()` Deno tells no exit code
+      up.signal("SIGINT");
       assertEquals((await up.ended).code, 0);
       assert(!existsSync(`${place.cwd}/.cluster/ports`));
     } finally {
-      up.child.kill("SIGKILL");
+      up.signal("SIGKILL");
       await up.ended;
       rmSync(place.cwd, { recursive: true });
     }
@@ -50,7 +50,7 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
     const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
     // Deno looks for its import map from the working directory on.
     const args = ["up", app, "--port=0", "--app-port=0", `--dir=${place.cwd}`, "--json"];
-    const up = new Started([...args, "--", "--greeting"], { cwd: "." });
+    const up = startCommand([...args, "--", "--greeting"], { cwd: "." });
     try {
       await up.writes("out", "\n");
       const { members } = JSON.parse(up.out);
@@ -59,14 +59,14 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
         assertEquals(await (await fetch(`http://127.0.0.1:${port}`)).text(), `${name} ${at + 1}`);
       }
       const sinceMs = performance.now();
-      process.kill(up.child.pid!, "SIGINT");
+      up.signal("SIGINT");
       assertEquals((await up.ended).code, 0);
       assert(performance.now() - sinceMs < 2_000);
       assertStringIncludes(up.err, "c | ignores SIGTERM\n");
       for (const { pid } of members) assertThrows(() => process.kill(pid, 0));
       assertStringIncludes((await exits(2, ["up", "absent.ts"], place)).err, "no file absent.ts");
     } finally {
-      up.child.kill("SIGTERM");
+      up.signal("SIGTERM");
       await up.ended;
       rmSync(place.cwd, { recursive: true });
     }

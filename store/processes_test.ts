@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { needs } from "../tests/_needs.ts";
-import { thisRuntime } from "../tests/support/remote.ts";
 import { Soak } from "../tests/support/soak.ts";
+import { thisRuntime } from "../tests/support/program.ts";
 
 describe("stores in processes", needs("net", "read", "write", "env", "sys", "run"), () => {
   // `deno task soak:data` has all the other events.

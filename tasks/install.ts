@@ -6,7 +6,7 @@
  * @module
  */
 import { dirname } from "node:path";
-import { Started } from "../cli/_harness.ts";
+import { startCommand } from "../cli/_harness.ts";
 import { manifest, packAsJsr } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
@@ -148,12 +148,12 @@ async function commandLine(
 ): Promise<void> {
   await step(`${name}: the command line`, [...launcher, "help"], folder, /^Usage: ck-cluster/);
   const bin = [...runs, main];
-  const up = new Started(["up", "--port=0", "--members=1"], { cwd: folder, env }, bin);
+  const up = startCommand(["up", "--port=0", "--members=1"], { cwd: folder, env }, bin);
   try {
     await up.writes("out", "Ctrl-C");
     await step(`${name}: up, and status`, [...bin, "status", "--wait"], folder, /is healthy/);
   } finally {
-    up.child.kill();
+    up.signal("SIGTERM");
     await up.ended;
   }
 }

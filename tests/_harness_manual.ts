@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { Program } from "./support/program.ts";
 
 export const root = fileURLToPath(new URL("..", import.meta.url));
 export const runtime = "Deno" in globalThis ? "Deno" : "Bun" in globalThis ? "Bun" : "Node";
@@ -53,25 +53,10 @@ export async function saved(name: string, blocks: readonly string[]): Promise<st
 
 /** Runs a program on this runtime until it has printed what it should. */
 export async function prints(program: string, expected: RegExp): Promise<void> {
-  const child = spawn(process.execPath, FLAGS[runtime], {
+  await using child = new Program([process.execPath, ...FLAGS[runtime]], {
     cwd: root,
-    stdio: ["pipe", "pipe", "inherit"],
-    env: { ...process.env, NO_COLOR: "1" },
+    env: { NO_COLOR: "1" },
   });
-  const timer = setTimeout(() => child.kill("SIGKILL"), 60_000);
-  try {
-    child.stdin!.end(program);
-    await new Promise<void>((resolve, reject) => {
-      let printed = "";
-      child.stdout!.on("data", (chunk) => {
-        printed += chunk;
-        if (expected.test(printed)) resolve();
-      });
-      child.on("error", reject);
-      child.on("close", () => reject(new Error(`it ended; it printed: ${printed}`)));
-    });
-  } finally {
-    clearTimeout(timer);
-    child.kill("SIGKILL");
-  }
+  child.stdin.end(program);
+  await child.waitFor(`it prints ${expected}`, () => expected.test(child.out));
 }

@@ -65,7 +65,7 @@ const PROGRAMS = [
       const program = code.replaceAll(PORTS, (port) => ports[port - 3000]);
       const flags = runtime === "Deno" ? ["eval"] : ["--conditions=source", "-e"];
       const start = (port) =>
-        new Program(process.execPath, [...flags, program], {
+        new Program([process.execPath, ...flags, program], {
           cwd: root,
           env: { ...process.env, PORT: String(port) },
         });

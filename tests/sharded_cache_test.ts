@@ -1,63 +1,32 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import process from "node:process";
 import { after, describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { freePorts } from "./_free_ports.ts";
 import { needs } from "./_needs.ts";
+import { Program, thisRuntime } from "./support/program.ts";
 
-const program = fileURLToPath(new URL("../examples/sharded-cache.ts", import.meta.url));
-const run = "Deno" in globalThis
-  ? ["run", "-A", "--no-check", program]
-  : "Bun" in globalThis
-  ? [program]
-  : ["--conditions=source", program];
+const program = new URL("../examples/sharded-cache.ts", import.meta.url);
 
 /** One process of the cache. */
-class Member {
+class Member extends Program {
   readonly base: string;
   readonly name: string;
-  readonly ended: Promise<number | null>;
-  readonly #child: ChildProcess;
-  #printed = "";
-  #heard: () => void = () => {};
 
   constructor(port: number, seeds: string) {
+    super([...thisRuntime(), program], { env: { PORT: `${port}`, SEEDS: seeds, NO_COLOR: "1" } });
     this.base = `http://127.0.0.1:${port}/cache/`;
     this.name = `cache-${port}`;
-    this.#child = spawn(process.execPath, run, {
-      stdio: ["ignore", "pipe", "inherit"],
-      env: { ...process.env, PORT: String(port), SEEDS: seeds, NO_COLOR: "1" },
-    });
-    this.ended = new Promise((resolve) => this.#child.on("close", resolve));
-    this.#child.stdout!.on("data", (chunk) => {
-      this.#printed += chunk;
-      this.#heard();
-    });
   }
 
   /** Resolves once the last line that it printed names these participants. */
   async sees(members: readonly Member[]): Promise<void> {
     const wanted = members.map(({ name }) => name).sort().join();
-    while (this.#printed.split("\n").at(-2) !== wanted) {
-      await new Promise<void>((resolve, reject) => {
-        this.#heard = resolve;
-        this.ended.then((code) => reject(new Error(`${this.name} ended with ${code}`)));
-      });
-    }
-  }
-
-  kill(signal: "SIGTERM" | "SIGKILL"): void {
-    this.#child.kill(signal);
+    await this.waitFor(`it sees ${wanted}`, () => this.out.split("\n").at(-2) === wanted);
   }
 }
 
 describe("examples/sharded-cache.ts", needs("net", "read", "run", "env"), () => {
   const members: Member[] = [];
-  after(async () => {
-    for (const member of members) member.kill("SIGKILL");
-    await Promise.all(members.map(({ ended }) => ended));
-  });
+  after(() => Promise.all(members.map((member) => member.end())));
 
   it("three processes hold each key once, all of them find it, and one that leaves takes only its own", async () => {
     const ports = await freePorts(3);
@@ -83,7 +52,7 @@ describe("examples/sharded-cache.ts", needs("net", "read", "run", "env"), () => 
     }
     assertEquals([...new Set(ownerOf.values())].sort(), members.map(({ name }) => name).sort());
 
-    third.kill("SIGTERM");
+    third.signal("SIGTERM");
     await third.ended;
     await Promise.all([first, second].map((member) => member.sees([first, second])));
     for (const key of keys) {

@@ -1,7 +1,7 @@
 /** One table of cases, with our adapter and with the Redis adapter on a real Redis. */
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { spawn, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
@@ -15,6 +15,7 @@ import { range } from "../../store/_harness.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { createAdapter } from "../socket.io.ts";
+import { Program } from "../../tests/support/program.ts";
 
 const SLOW = { timeout: 120_000 };
 const both = (...events) => ({ local: events, remote: events });
@@ -129,9 +130,9 @@ async function redis(cleanups) {
   const { Redis } = await import("ioredis");
   const [port] = await freePorts(1);
   const args = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", ""];
-  const server = spawn("redis-server", args, { cwd: tmpdir(), stdio: "ignore" });
-  await once(server, "spawn");
-  cleanups.push(() => server.kill("SIGKILL") && once(server, "exit"));
+  const server = new Program(["redis-server", ...args], { cwd: tmpdir() });
+  cleanups.push(() => server.end());
+  await server.writes("out", "Ready to accept");
   const client = () => {
     const one = new Redis(port, "127.0.0.1").setMaxListeners(0).on("error", () => {});
     cleanups.push(() => one.quit());

@@ -1,4 +1,6 @@
-/** What a member says. */
+import { Program } from "../../tests/support/program.ts";
+
+/** A status line of a member. */
 export interface Line {
   readonly atMs: number;
   readonly live?: number;
@@ -9,70 +11,21 @@ export interface Line {
   readonly millions?: number;
 }
 
-/** A process that prints lines of JSON. */
-export class Program {
-  readonly #child: Deno.ChildProcess;
-  readonly lines: Line[] = [];
-  readonly #waiting = new Set<() => void>();
+/** A process that prints JSON lines. */
+export class Member extends Program {
+  readonly #lines: readonly Line[];
 
-  constructor(binary: string, args: string[]) {
-    this.#child = new Deno.Command(binary, { args, stdout: "piped" }).spawn();
-    void this.#read();
+  constructor(command: readonly string[]) {
+    const lines: Line[] = [];
+    super(command, { echoErrors: true, onLine: (line) => lines.push(JSON.parse(line)) });
+    this.#lines = lines;
   }
 
-  /** Processor time so far. */
-  get cpuMs(): number {
-    const fields = Deno.readTextFileSync(`/proc/${this.#child.pid}/stat`).split(") ")[1]!.split(
-      " ",
+  /** Waits for the first matching line since `fromMs`. */
+  line(holds: (line: Line) => boolean, fromMs = 0): Promise<Line> {
+    return this.waitFor(
+      `${holds}`,
+      () => this.#lines.find((one) => !(one.atMs < fromMs) && holds(one)),
     );
-    return (Number(fields[11]) + Number(fields[12])) * 10;
-  }
-
-  get residentMb(): number {
-    const status = Deno.readTextFileSync(`/proc/${this.#child.pid}/status`);
-    return Number(/VmRSS:\s+(\d+) kB/.exec(status)![1]) * 1_024 / 1e6;
-  }
-
-  async #read(): Promise<void> {
-    let rest = "";
-    for await (const text of this.#child.stdout.pipeThrough(new TextDecoderStream())) {
-      const lines = (rest + text).split("\n");
-      rest = lines.pop()!;
-      this.lines.push(...lines.map((line) => JSON.parse(line)));
-      for (const wake of this.#waiting) wake();
-    }
-  }
-
-  /** The first line, from an instant on, of which something holds. */
-  async line(holds: (line: Line) => boolean, fromMs = 0): Promise<Line> {
-    const { promise, resolve, reject } = Promise.withResolvers<Line>();
-    const timer = setTimeout(
-      () =>
-        reject(
-          new Error(`It did not happen within a minute: ${JSON.stringify(this.lines.at(-1))}`),
-        ),
-      60_000,
-    );
-    const look = () => {
-      const line = this.lines.find((one) => !(one.atMs < fromMs) && holds(one));
-      if (line !== undefined) resolve(line);
-    };
-    this.#waiting.add(look);
-    look();
-    try {
-      return await promise;
-    } finally {
-      clearTimeout(timer);
-      this.#waiting.delete(look);
-    }
-  }
-
-  async end(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
-    try {
-      this.#child.kill(signal);
-    } catch {
-      // it has ended
-    }
-    await this.#child.status;
   }
 }

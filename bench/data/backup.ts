@@ -27,7 +27,7 @@ export async function backup(bench: Bench): Promise<Rows> {
       await time(
         "backup, a member is killed after 1 s",
         () =>
-          Promise.all([caller!.call("backUp", file), setTimeout(1_000).then(() => victim!.kill())]),
+          Promise.all([caller!.call("backUp", file), setTimeout(1_000).then(() => victim!.end())]),
       );
       await writer!.call("stop");
     }

@@ -1,10 +1,10 @@
 /** What the parts of the benchmark share. */
 import { median } from "../../kit/pure/median.ts";
 import type { MemberStart } from "../../tests/support/store_member.ts";
-import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import type { Done } from "./load.ts";
 import type { functions } from "./member.ts";
+import { type Remote, startRemote } from "../../tests/support/remote.ts";
 
 /** As the command line says. */
 export interface Bench {
@@ -53,7 +53,7 @@ export class Members implements AsyncDisposable {
 
   /** Kills all members, and starts them again. */
   async restart(): Promise<void> {
-    await Promise.all(this.all.splice(0).map((one) => one.kill()));
+    await Promise.all(this.all.splice(0).map((one) => one.end()));
     await (await this.#spawn(this.#ports))();
   }
 
@@ -61,7 +61,7 @@ export class Members implements AsyncDisposable {
     const seeds = this.#seeds ??= ports;
     const { dir } = this.#options;
     const program = new URL("./member.ts", import.meta.url);
-    const more = ports.map(() => new Remote<typeof functions>(this.#command, program));
+    const more = ports.map(() => startRemote<typeof functions>(this.#command, program));
     this.all.push(...more);
     await Promise.all(more.map((one) => one.call("cpuMs")));
     return async () => {
@@ -80,7 +80,7 @@ export class Members implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.all.map((one) => one.kill()));
+    await Promise.all(this.all.map((one) => one.end()));
     if (this.#options.dir) await Deno.remove(this.#options.dir, { recursive: true });
   }
 }

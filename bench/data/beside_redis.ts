@@ -1,4 +1,4 @@
-import { Remote } from "../../tests/support/remote.ts";
+import { startRemote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
 import type { Done } from "./load.ts";
@@ -39,13 +39,13 @@ async function store(bench: Bench, onDisk: boolean): Promise<Rows> {
 async function model(bench: Bench): Promise<Rows> {
   const ports = await freePorts(3);
   const program = new URL("./model.ts", import.meta.url);
-  const all = ports.map(() => new Remote<typeof functions>(bench.command, program));
+  const all = ports.map(() => startRemote<typeof functions>(bench.command, program));
   try {
     await Promise.all(all.map((one, i) => one.call("listen", i, ports[i]!)));
     await Promise.all(all.map((one) => one.call("connect", ports)));
     return { model: await rates(bench, all, (one, ...load) => one.call("write", ...load)) };
   } finally {
-    await Promise.all(all.map((one) => one.kill()));
+    await Promise.all(all.map((one) => one.end()));
   }
 }
 

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { Remote } from "../../tests/support/remote.ts";
+import { startRemote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
 import type { functions } from "./http_server.ts";
@@ -13,7 +13,7 @@ export async function plainRoute({ command, ms }: Bench): Promise<Rows> {
   for (const [name, row] of [["listen", "`listen()`"], ["serve", "@hono/node-server"]] as const) {
     const [port] = await freePorts(1);
     const program = new URL("./http_server.ts", import.meta.url);
-    const server = new Remote<typeof functions>(command, program);
+    const server = startRemote<typeof functions>(command, program);
     try {
       await server.call(name, port!);
       const calls = Array.from({ length: CONNECTIONS }, () => httpConnection(port!));
@@ -22,7 +22,7 @@ export async function plainRoute({ command, ms }: Bench): Promise<Rows> {
       await run(WARM_MS);
       rows[row] = await together([run(ms)]);
     } finally {
-      await server.kill();
+      await server.end();
     }
   }
   return rows;

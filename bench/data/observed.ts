@@ -1,5 +1,5 @@
 /** What metrics and tracing cost the write rate. */
-import { Remote } from "../../tests/support/remote.ts";
+import { startRemote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
 import type { functions } from "./observed_member.ts";
@@ -10,7 +10,7 @@ const SLICE_MS = 200;
 export async function observed({ command, callers, ms }: Bench): Promise<Rows> {
   const seeds = await freePorts(3);
   const program = new URL("./observed_member.ts", import.meta.url);
-  const all = seeds.map(() => new Remote<typeof functions>(command, program));
+  const all = seeds.map(() => startRemote<typeof functions>(command, program));
   const rate = async (isOn: boolean, forMs: number) =>
     (await together(all.map((one) => one.call("write", isOn, callers, forMs))))["a second"]!;
   try {
@@ -27,6 +27,6 @@ export async function observed({ command, callers, ms }: Bench): Promise<Rows> {
     const cost = 100 * (1 - on / off);
     return { "`set` a second": { off: 2 * off / slices, on: 2 * on / slices, "cost, %": cost } };
   } finally {
-    await Promise.all(all.map((one) => one.kill()));
+    await Promise.all(all.map((one) => one.end()));
   }
 }

@@ -1,6 +1,5 @@
 /** `queue` on three members, beside BullMQ in three processes on one Redis without replicas or persistence. */
 import { setTimeout } from "node:timers/promises";
-import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { installPeers } from "../objects/peers/packages.ts";
 import { startRedis } from "../objects/redis.ts";
@@ -8,6 +7,7 @@ import type { Bench, Rows } from "./bench.ts";
 import type { functions as bullmq } from "./queue/bullmq.ts";
 import type { loadOf } from "./queue/load.ts";
 import type { functions as member } from "./queue/member.ts";
+import { type Remote, startRemote } from "../../tests/support/remote.ts";
 
 /** For each process. */
 const TASKS = 20_000;
@@ -63,12 +63,12 @@ async function withProcesses<F extends typeof member | typeof bullmq>(
   program: string,
   prepare: (all: readonly Remote<F>[]) => Promise<unknown>,
 ): Promise<Record<string, number>> {
-  const all = [0, 1, 2].map(() => new Remote<F>(command, new URL(program, import.meta.url)));
+  const all = [0, 1, 2].map(() => startRemote<F>(command, new URL(program, import.meta.url)));
   try {
     await prepare(all);
     return await measure(all as unknown as Processes);
   } finally {
-    await Promise.all(all.map((one) => one.kill()));
+    await Promise.all(all.map((one) => one.end()));
   }
 }
 

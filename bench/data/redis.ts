@@ -1,8 +1,9 @@
 import { setTimeout } from "node:timers/promises";
-import { Remote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import type { Bench } from "./bench.ts";
 import type { functions } from "./redis_client.ts";
+import { type Remote, startRemote } from "../../tests/support/remote.ts";
+import { Program } from "../../tests/support/program.ts";
 
 /** A primary, two replicas and three client processes. */
 export interface Redis extends AsyncDisposable {
@@ -24,17 +25,15 @@ export async function startRedis({ command }: Bench, onDisk: boolean): Promise<R
       ...onDisk ? ["--appendonly", "yes", "--appendfsync", "always"] : [],
       ...i > 0 ? ["--replicaof", "127.0.0.1", String(ports[0])] : [],
     ];
-    return new Deno.Command("redis-server", { args, cwd: `${directory}/${port}`, stdout: "null" })
-      .spawn();
+    return new Program(["redis-server", ...args], { cwd: `${directory}/${port}` });
   });
   const program = new URL("./redis_client.ts", import.meta.url);
-  const clients = ports.map(() => new Remote<typeof functions>(command, program));
+  const clients = ports.map(() => startRemote<typeof functions>(command, program));
   const close = async () => {
-    for (const server of servers) server.kill("SIGKILL");
     await Promise.all([
-      ...servers.map(({ status }) => status),
-      ...clients.map((one) => one.kill()),
-    ]);
+      ...servers,
+      ...clients,
+    ].map((one) => one.end()));
     await Deno.remove(directory, { recursive: true });
   };
   try {

@@ -41,7 +41,7 @@ export async function kill(bench: Bench): Promise<Rows> {
       await writer.call("write", 10, 1_000);
       await writer.call("writeSteadily", WRITES_PER_SECOND);
       await setTimeout(500 + Math.random() * leaseMs / 4);
-      await victim.kill();
+      await victim.end();
       await setTimeout(2 * leaseMs);
       const { mostMs } = await writer.call("stop");
       const who = isController ? "the controller" : "another member";

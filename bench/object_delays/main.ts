@@ -153,7 +153,7 @@ async function block(): Promise<void> {
   console.log(
     `An object blocks for 10 s: another member writes after ${
       tookMs.toFixed(0)
-    } ms; the member comes back; named in its log: ${/was blocked[^]*culprit/.test(owner.errors)}`,
+    } ms; the member comes back; named in its log: ${/was blocked[^]*culprit/.test(owner.err)}`,
   );
 }
 

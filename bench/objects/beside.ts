@@ -9,9 +9,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Protocol } from "./clients.ts";
 import { Fleet } from "./fleet.ts";
 import { type Timing, timingOf } from "./load.ts";
-import { Program, type Usage } from "../../tests/support/program.ts";
 import { startRedis } from "./redis.ts";
 import { head, MIB, row, type Run, sum, timed } from "./table.ts";
+import type { Usage } from "../../tests/support/remote.ts";
+import { Program } from "../../tests/support/program.ts";
 
 type Side = "ours, disk" | "ours, memory" | "Redis, sync" | "Redis, memory";
 

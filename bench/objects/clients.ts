@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { WebSocket } from "ws";
-import { serveCommands } from "./commands.ts";
 import { forEachBelow, openLoop, timingOf } from "./load.ts";
 import { requirePeer } from "./peers/packages.ts";
 import { eventually } from "../../tests/support/program.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 
 type Send = (text: string) => void;
 
@@ -78,7 +78,7 @@ const connect = {
 /** What clients can speak. */
 export type Protocol = keyof typeof connect;
 
-serveCommands({
+serveCalls({
   connect: (protocol: Protocol, ports: readonly number[], keys: number, each: number) =>
     forEachBelow(keys * each, 20, async (i) => {
       const port = ports[Math.floor(i / keys) % ports.length];

@@ -10,8 +10,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Fleet } from "./fleet.ts";
 import { closedLoop, http, type Timing } from "./load.ts";
 import type { Moves } from "./member.ts";
-import { Program, type Usage } from "../../tests/support/program.ts";
 import { head, MIB, row, type Run, sum, timed } from "./table.ts";
+import type { Usage } from "../../tests/support/remote.ts";
+import { Program } from "../../tests/support/program.ts";
 
 const GIB = 1024 * MIB;
 

@@ -2,7 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { Program, type Usage } from "../../tests/support/program.ts";
+import type { Usage } from "../../tests/support/remote.ts";
+import { Program } from "../../tests/support/program.ts";
 
 /** Options of {@link Fleet.start}. */
 export interface FleetOptions {

@@ -4,11 +4,11 @@ import { readFile, writeFile } from "node:fs/promises";
 import { env } from "node:process";
 import { Cluster, listen, raft } from "../../mod.ts";
 import { exclusive, type Job, objects, once } from "../../objects/mod.ts";
-import { serveCommands } from "./commands.ts";
 import type { Settings } from "./fleet.ts";
 import { counter, document, journal, limit, pipe, room } from "./kinds.ts";
 import { forEachBelow, loadCommands } from "./load.ts";
 import { eventually } from "../../tests/support/program.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
 
 const settings: Settings = JSON.parse(env.SETTINGS!);
 const { name, seeds, dir, leaseMs = 2_500, partitions = 64 } = settings;
@@ -74,7 +74,7 @@ function isSettled(size: number): boolean {
   return shares.length === size && Math.max(...shares) - Math.min(...shares) <= 1;
 }
 
-serveCommands({
+serveCalls({
   ready: () => eventually("it is ready", () => cluster.health.ready),
   settled: (size: number) => eventually("partitions are spread", () => isSettled(size)),
   ownKey: () => Array.from({ length: 999 }, (_, i) => `k${i}`).find((key) => cluster.isLeader(key)),

@@ -3,7 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { eventually, Program, type Usage } from "../../tests/support/program.ts";
+import { eventually, Program } from "../../tests/support/program.ts";
+import type { Usage } from "../../tests/support/remote.ts";
 
 /** One Redis without replicas. */
 export interface Redis extends AsyncDisposable {
@@ -18,7 +19,7 @@ export async function startRedis(syncs: boolean): Promise<Redis> {
   const port = (await freePorts(1))[0]!;
   const disk = syncs ? ["--appendonly", "yes", "--appendfsync", "always"] : [];
   const args = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", "", ...disk];
-  const server = new Program("redis-server", args, { cwd });
+  const server = new Program(["redis-server", ...args], { cwd });
   await eventually("Redis listens", () => server.output.includes("Ready to accept"));
   return {
     port,

@@ -1,4 +1,4 @@
-import { TextLineStream } from "./lines.ts";
+import { Program } from "../../tests/support/program.ts";
 
 /** A program that answers `bench` requests over JSON lines. */
 export interface Subject {
@@ -22,37 +22,16 @@ export interface Measurement {
 
 /** Starts a program and speaks the line protocol with it. */
 export function start(name: string, command: readonly string[]): Subject {
-  const [program, ...args] = command;
-  const child = new Deno.Command(program!, {
-    args,
-    stdin: "piped",
-    stdout: "piped",
-    stderr: "null",
-  }).spawn();
-  const writer = child.stdin.getWriter();
-  const lines = child.stdout.pipeThrough(new TextDecoderStream())
-    .pipeThrough(new TextLineStream()).getReader();
-  let id = 0;
+  const program = new Program(command);
   return {
     name,
     async ask(request) {
-      id += 1;
-      await writer.write(new TextEncoder().encode(JSON.stringify({ ...request, id }) + "\n"));
-      for (;;) {
-        const { value, done } = await lines.read();
-        if (done) throw new Error(`${name} ended before it answered`);
-        if (value.trim() === "") continue;
-        const reply = JSON.parse(value);
-        if (reply.id !== id) continue;
-        return reply.ok === true ? reply : undefined;
-      }
+      const response = await program.exchange<Measurement & { ok?: boolean }>(request);
+      return response.ok === true ? response : undefined;
     },
     async close() {
-      await writer.close().catch(() => {});
-      const late = setTimeout(() => child.kill("SIGKILL"), 2_000);
-      await child.status;
-      clearTimeout(late);
-      await lines.cancel().catch(() => {});
+      program.stdin.end();
+      await program.endWithin(2_000);
     },
   };
 }

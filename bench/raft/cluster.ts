@@ -2,7 +2,8 @@
 import { Ports } from "../../tests/interop/ports.ts";
 import { whyVoid } from "./gate.ts";
 import type { NodeFlags, StatusReply } from "./line_protocol.ts";
-import { NodeError, NodeProgram } from "./program.ts";
+import { isUnsupported, NodeProgram } from "./program.ts";
+import { ProgramError } from "../../tests/support/program.ts";
 
 /** What is measured: a program, and how it is called in the results. */
 export interface Contender {
@@ -72,7 +73,7 @@ export class Cluster {
   /** Kills a node. */
   async kill(node: NodeProgram): Promise<void> {
     this.#nodes.delete(node.name);
-    await node.kill();
+    await node.end();
   }
 
   /**
@@ -137,7 +138,7 @@ export async function withCluster<T>(
     return await run(cluster);
   } catch (error) {
     // A node that dies or refuses what it can do makes the row void, not the whole run.
-    if (error instanceof NodeError && !error.unsupported) throw new VoidError(error.message);
+    if (error instanceof ProgramError && !isUnsupported(error)) throw new VoidError(error.message);
     throw error;
   } finally {
     await cluster.close();

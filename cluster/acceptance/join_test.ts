@@ -1,16 +1,14 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import process from "node:process";
 import { describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
 import { raft } from "../../coordination/coordination.ts";
 import type { JoinOptions } from "../join.ts";
+import { Program, thisRuntime } from "../../tests/support/program.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const join = (options: JoinOptions = {}) =>
@@ -70,17 +68,9 @@ describe("Cluster.join()", needs("net", "read", "write", "env", "sys"), () => {
   });
 
   it("nothing keeps the process alive after close()", needs("run"), async () => {
-    const file = fileURLToPath(new URL("../../tests/testdata/ends_main.ts", import.meta.url));
-    const flags = "Deno" in globalThis ? ["run", "-A", "--no-check"] : [];
-    const child = spawn(process.execPath, [...flags, file], {
-      stdio: ["ignore", "pipe", "inherit"],
-    });
-    const killer = setTimeout(() => child.kill("SIGKILL"), 60_000);
-    let printed = "";
-    child.stdout.on("data", (chunk) => printed += chunk);
-    const code = await new Promise((resolve) => child.on("close", resolve));
-    clearTimeout(killer);
-    assertEquals([code, printed.trim()], [0, "1"]);
+    const file = new URL("../../tests/testdata/ends_main.ts", import.meta.url);
+    const { code, out, err } = await new Program([...thisRuntime(), file]).endWithin(60_000);
+    assertEquals([code, out.trim()], [0, "1"], err);
   });
 });
 

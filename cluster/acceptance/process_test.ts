@@ -1,38 +1,26 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Hono } from "hono";
-import { spawn } from "node:child_process";
 import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import process from "node:process";
 import { describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/server/listen.ts";
 import { Cluster } from "../cluster.ts";
 import { raft } from "../../coordination/coordination.ts";
-import { eventually, Program } from "../../tests/support/program.ts";
+import { eventually, Program, thisRuntime } from "../../tests/support/program.ts";
 import { testTls } from "../http/_harness.ts";
 
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
 /** Sends one signal for each line that the program prints. @returns Those lines, and how it ended. */
 async function signalled(mode: string, signals: NodeJS.Signals[]): Promise<string> {
-  const file = fileURLToPath(new URL("./testdata/signals_main.ts", import.meta.url));
-  const flags = "Deno" in globalThis ? ["run", "-A", "--no-check"] : [];
-  const child = spawn(process.execPath, [...flags, file, mode], {
-    stdio: ["ignore", "pipe", "inherit"],
+  const file = new URL("./testdata/signals_main.ts", import.meta.url);
+  const child: Program = new Program([...thisRuntime(), file, mode], {
+    echoErrors: true,
+    onLine: () => signals.length > 0 && child.signal(signals.shift()!),
   });
-  const killer = setTimeout(() => process.kill(child.pid!, "SIGKILL"), 50_000);
-  let printed = "";
-  child.stdout.on("data", (chunk) => {
-    printed += chunk;
-    if (signals.length > 0) process.kill(child.pid!, signals.shift()!); // Deno's child.kill() works once
-  });
-  const end = await new Promise((resolve) =>
-    child.on("close", (code, signal) => resolve(signal ?? code))
-  );
-  clearTimeout(killer);
-  return `${printed.replaceAll("\n", " ")}${end}`;
+  const { out, code } = await child.endWithin(50_000);
+  return `${out.replaceAll("\n", " ")}${code}`;
 }
 
 describe("a member on a real machine", needs("net", "run", "read", "write", "env", "sys"), () => {
@@ -64,14 +52,8 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
     async (t) => {
       const dir = await mkdtemp(`${tmpdir()}/watched-`);
       t.after(() => rm(dir, { recursive: true }));
-      const file = fileURLToPath(new URL("./testdata/signals_main.ts", import.meta.url));
-      await using watcher = new Program(process.execPath, [
-        "run",
-        "-A",
-        "--no-check",
-        `--watch=${dir}`,
-        file,
-      ]);
+      const file = new URL("./testdata/signals_main.ts", import.meta.url);
+      await using watcher = new Program([...thisRuntime(), `--watch=${dir}`, file]);
       await eventually("it starts", () => watcher.output.includes("ready"));
       await writeFile(`${dir}/saved`, "");
       await eventually("it restarts", () => /ready.*ready/s.test(watcher.output));

@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { Started } from "../../cli/_harness.ts";
+import { startCommand } from "../../cli/_harness.ts";
+import type { Program } from "../../tests/support/program.ts";
 
 /** What a server prints when it listens. */
 export interface Server {
@@ -57,14 +58,14 @@ export async function formed(...servers: readonly Server[]): Promise<void> {
 }
 
 /** The servers that a process and its workers have announced. */
-export function serversOf({ out }: Started): readonly Server[] {
+export function serversOf({ out }: Program): readonly Server[] {
   return (out.match(/^{"url".*}$/gm) ?? []).map((line) => JSON.parse(line));
 }
 
 /** Starts processes, and kills them when it is disposed. */
 export class Machine {
   readonly tmp: string = mkdtempSync(`${tmpdir()}/m-`);
-  readonly #all: Started[] = [];
+  readonly #all: Program[] = [];
 
   /** Starts a program without waiting for it. */
   spawn(
@@ -72,16 +73,16 @@ export class Machine {
     file = mainFile("server"),
     cwd = ".",
     permissions: readonly string[] = ["-A"],
-  ): Started {
+  ): Program {
     const flags = "Deno" in globalThis ? ["run", ...permissions, "--quiet", "--no-check"] : [];
     const place = { cwd, env: { TMPDIR: this.tmp, ...env } };
-    const started = new Started([], place, [process.execPath, ...flags, file]);
+    const started = startCommand([], place, [process.execPath, ...flags, file]);
     this.#all.push(started);
     return started;
   }
 
   /** Starts a server, and waits until it listens. */
-  async start(...args: Parameters<Machine["spawn"]>): Promise<Server & { process: Started }> {
+  async start(...args: Parameters<Machine["spawn"]>): Promise<Server & { process: Program }> {
     const started = this.spawn(...args);
     await started.writes("out", '"url"');
     return { ...await eventually(() => serversOf(started)[0]), process: started };
@@ -89,7 +90,7 @@ export class Machine {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const started of this.#all) {
-      if (started.child.exitCode !== null || started.child.signalCode !== null) continue;
+      if (!started.running) continue;
       for (const [, pid] of started.out.matchAll(/"pid":(\d+)/g)) {
         try {
           process.kill(Number(pid), "SIGKILL");
@@ -97,7 +98,7 @@ export class Machine {
           // That worker has ended already.
         }
       }
-      started.child.kill("SIGKILL");
+      started.signal("SIGKILL");
     }
     await Promise.all(this.#all.map(({ ended }) => ended));
     rmSync(this.tmp, { recursive: true, force: true });

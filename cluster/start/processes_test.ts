@@ -14,7 +14,7 @@ import { connect } from "node:net";
 import { once } from "node:events";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { Started } from "../../cli/_harness.ts";
+import { startCommand } from "../../cli/_harness.ts";
 import { listen } from "../../transport/server/listen.ts";
 import { needs } from "../../tests/_needs.ts";
 import { eventually, formed, Machine, mainFile, report, serversOf } from "./_harness.ts";
@@ -119,13 +119,13 @@ describe("copies of a program", ALL, () => {
         { cwd },
       );
       const copies = [1, 2].map(() =>
-        new Started([], { cwd, env: { TMPDIR: cwd } }, [`${cwd}/app`])
+        startCommand([], { cwd, env: { TMPDIR: cwd } }, [`${cwd}/app`])
       );
       try {
         await Promise.all(copies.map((copy) => copy.writes("out", '"url"')));
         await formed(...copies.flatMap(serversOf));
       } finally {
-        for (const { child } of copies) child.kill("SIGKILL");
+        for (const copy of copies) copy.signal("SIGKILL");
         await Promise.all(copies.map(({ ended }) => ended));
       }
     },
@@ -200,7 +200,7 @@ describe("workers of node:cluster", ALL, () => {
   it("wait for the worker that has their fixed port", SLOW, async () => {
     await using machine = new Machine();
     const first = await machine.start({ WORKERS: "1", CK_LISTEN: await freeAddr() });
-    first.process.child.stdin.write("fork\n");
+    first.process.stdin.write("fork\n");
     await first.process.writes("out", "is in use: waiting");
     process.kill(first.pid, "SIGINT");
     assertEquals((await eventually(() => serversOf(first.process)[1])).addr, first.addr);

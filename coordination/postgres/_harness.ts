@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { execFile, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { chown, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -13,6 +12,7 @@ import { promisify } from "node:util";
 import type { Pool, PoolConfig } from "pg";
 import { needs } from "../../tests/_needs.ts";
 import { listenablePorts } from "../etcd/client/_harness.ts";
+import { Program } from "../../tests/support/program.ts";
 
 const PGBOUNCER = "/usr/sbin/pgbouncer";
 /** Neither program runs as root. */
@@ -56,11 +56,11 @@ export class TestPostgres {
   readonly #bouncerPort: number;
   readonly #user = process.getuid?.() === 0 ? NOBODY : undefined;
   readonly #pools: Pool[] = [];
-  #server: ChildProcess | undefined;
-  #bouncer: ChildProcess | undefined;
+  #server: Program | undefined;
+  #bouncer: Program | undefined;
   readonly #atExit = () => {
     this.signal("SIGKILL");
-    this.#bouncer?.kill("SIGKILL");
+    this.#bouncer?.signal("SIGKILL");
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
   };
 
@@ -89,26 +89,27 @@ export class TestPostgres {
     );
     await this.#run("initdb", "-Ddata", "-Uapp", "-Amd5", "--pwfile=password", "-N", "-EUTF8");
     await this.start();
-    await this.#spawn(PGBOUNCER, ["pgbouncer.ini"], /process up/, (child) => this.#bouncer = child);
+    this.#bouncer = this.#spawn([PGBOUNCER, "pgbouncer.ini"]);
+    await this.#bouncer.writes("err", "process up");
   }
 
   /** Starts the database, and resolves when it accepts connections. */
   start(): Promise<void> {
     const args = ["-Ddata", "-h127.0.0.1", `-p${this.#port}`, "-k", "", "-F", "-clc_messages=C"];
-    const ready = /ready to accept/;
-    return this.#spawn(program("postgres"), args, ready, (child) => this.#server = child);
+    this.#server = this.#spawn([program("postgres"), ...args]);
+    return this.#server.writes("err", "ready to accept");
   }
 
   /** Shuts down cleanly, or with `SIGQUIT` as in a crash. */
   async stop(signal: "SIGINT" | "SIGQUIT" = "SIGINT"): Promise<void> {
     this.signal("SIGCONT");
-    await end(this.#server, signal);
+    await this.#server?.end(signal);
   }
 
   /** Signals the postmaster and its children, which have their own process groups. */
   signal(signal: NodeJS.Signals): void {
-    if (!isRunning(this.#server)) return;
-    const pid = this.#server.pid!;
+    if (!this.#server?.running) return;
+    const pid = this.#server.pid;
     process.kill(pid, "SIGSTOP"); // so that it forks and reaps no more
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
     for (const one of [...children, pid]) process.kill(Number(one), signal);
@@ -139,7 +140,7 @@ export class TestPostgres {
 
   async close(): Promise<void> {
     for (const pool of this.#pools) if (!pool.on("error", () => {}).ending) void pool.end();
-    await Promise.all([this.stop("SIGQUIT"), end(this.#bouncer, "SIGKILL")]);
+    await Promise.all([this.stop("SIGQUIT"), this.#bouncer?.end()]);
     process.off("exit", this.#atExit);
     this.#atExit();
   }
@@ -153,32 +154,7 @@ export class TestPostgres {
     return (await promisify(execFile)(program(name), args, options)).stdout;
   }
 
-  #spawn(
-    path: string,
-    args: readonly string[],
-    ready: RegExp,
-    keep: (child: ChildProcess) => void,
-  ): Promise<void> {
-    const options = { cwd: this.#directory, ...this.#user };
-    const child = spawn(path, args, { ...options, stdio: ["ignore", "ignore", "pipe"] });
-    keep(child);
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    let log = "";
-    const fail = () => reject(new Error(`${path} did not start: ${log}`));
-    const timer = setTimeout(fail, 45_000);
-    child.stderr!.on("data", (chunk) => ready.test(log = log.slice(-1_000) + chunk) && resolve());
-    child.on("error", reject).on("close", fail);
-    return promise.finally(() => clearTimeout(timer));
+  #spawn(command: readonly string[]): Program {
+    return new Program(command, { cwd: this.#directory, ...this.#user });
   }
-}
-
-function isRunning(child: ChildProcess | undefined): child is ChildProcess {
-  return child?.pid !== undefined && child.exitCode === null && child.signalCode === null;
-}
-
-async function end(child: ChildProcess | undefined, signal: NodeJS.Signals): Promise<void> {
-  if (!isRunning(child)) return;
-  const exit = once(child, "exit");
-  process.kill(child.pid!, signal);
-  await exit;
 }

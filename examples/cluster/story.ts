@@ -146,7 +146,7 @@ export class Story {
     } catch (error) {
       if (!signal.aborted) throw error;
     }
-    const errors = this.#members.map(({ errors }) => errors).join("").slice(-2_000);
+    const errors = this.#members.map(({ err }) => err).join("").slice(-2_000);
     throw new Error(`${this.#name}: waited ${STEP_MS / 1_000} s for ${what} ${errors}`);
   }
 

@@ -1,4 +1,5 @@
 import type { Peer } from "../../shard/peer.ts";
+import { Program } from "../../tests/support/program.ts";
 
 /** What one member says of itself under `/status`, as far as the table shows it. */
 export interface MemberStatus {
@@ -25,27 +26,28 @@ export interface MemberOptions {
 }
 
 /** `examples/node.ts` as a process. Its views arrive on standard output, its owners over its own HTTP routes. */
-export class MemberProcess {
+export class MemberProcess extends Program {
   readonly runtime: string;
   readonly name: string;
   readonly addr: string;
   /** The last view that the process printed; `undefined` while it is down. */
   view: readonly Peer[] | undefined;
-  readonly #child: Deno.ChildProcess;
-  readonly #ended: Promise<void>;
 
   constructor({ runtime, command, port, seeds, onView }: MemberOptions) {
+    const name = `${runtime}-${port}`;
+    const show = (view?: readonly Peer[]) => {
+      this.view = view;
+      onView();
+    };
+    super(command, {
+      env: { MEMBER: name, PORT: String(port), SEEDS: seeds.join(","), NO_COLOR: "1" },
+      echoErrors: true,
+      onLine: (line) => line.startsWith("[") && show(JSON.parse(line)),
+    });
     this.runtime = runtime;
-    this.name = `${runtime}-${port}`;
+    this.name = name;
     this.addr = `127.0.0.1:${port}`;
-    this.#child = new Deno.Command(command[0]!, {
-      args: command.slice(1),
-      env: { MEMBER: this.name, PORT: String(port), SEEDS: seeds.join(","), NO_COLOR: "1" },
-      stdin: "null",
-      stdout: "piped",
-      stderr: "inherit",
-    }).spawn();
-    this.#ended = this.#follow(onView);
+    void this.ended.then(() => show());
   }
 
   /** Asks the member itself for the owner of each key. */
@@ -64,41 +66,5 @@ export class MemberProcess {
   async status(): Promise<MemberStatus> {
     const response = await fetch(`http://${this.addr}/status`);
     return await response.json();
-  }
-
-  /** Ends the process without a word to the others. */
-  async kill(): Promise<void> {
-    this.#signal("SIGKILL");
-    await this.#ended;
-  }
-
-  /** Lets the member leave the cluster and end. */
-  async leave(): Promise<void> {
-    this.#signal("SIGINT");
-    await this.#ended;
-  }
-
-  #signal(signal: Deno.Signal): void {
-    try {
-      this.#child.kill(signal);
-    } catch {
-      // Already gone.
-    }
-  }
-
-  async #follow(onView: () => void): Promise<void> {
-    let text = "";
-    for await (const chunk of this.#child.stdout.pipeThrough(new TextDecoderStream())) {
-      const lines = (text + chunk).split("\n");
-      text = lines.pop()!;
-      for (const line of lines) {
-        if (!line.startsWith("[")) continue;
-        this.view = JSON.parse(line);
-        onView();
-      }
-    }
-    await this.#child.status;
-    this.view = undefined;
-    onView();
   }
 }

@@ -70,7 +70,7 @@ export class Story {
     const victim = this.#members[1]!;
     const before = await this.#members[0]!.owners(allKeys);
     this.#say(`killing ${victim.name} (${victim.runtime})`);
-    await victim.kill();
+    await victim.end();
     await this.#until(`the others noticed that ${victim.name} is gone`, () => this.#converged(2));
     await this.#agree("the survivors agree on the owner of each key");
     const after = await this.#members[0]!.owners(allKeys);
@@ -94,7 +94,7 @@ export class Story {
   async leave(): Promise<void> {
     this.#say("leaving");
     for (const [i, member] of this.#members.entries()) {
-      await member.leave();
+      await member.end("SIGINT");
       const rest = this.#members.length - i - 1;
       if (rest === 0) break;
       await this.#until(`${member.name} left, ${rest} remain`, () => this.#converged(rest));
@@ -104,7 +104,7 @@ export class Story {
 
   /** Everybody leaves at once, as after Ctrl-C, which reaches all processes of a terminal. */
   async leaveAtOnce(): Promise<void> {
-    await Promise.all(this.#members.map((member) => member.leave()));
+    await Promise.all(this.#members.map((member) => member.end("SIGINT")));
   }
 
   /** Refreshes health and sample owners from the members themselves. */
@@ -126,7 +126,7 @@ export class Story {
 
   /** Ends every process, whatever happened. */
   async close(): Promise<void> {
-    await Promise.all(this.#members.map((member) => member.kill()));
+    await Promise.all(this.#members.map((member) => member.end()));
   }
 
   #start(i: number): MemberProcess {

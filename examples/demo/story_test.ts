@@ -6,7 +6,7 @@ import { Story } from "./story.ts";
 
 describe("Story", needs("run"), () => {
   // The demo itself runs on Deno only; its members run on all three.
-  const skip = "Deno" in globalThis ? false : "starts processes by Deno.Command";
+  const skip = "Deno" in globalThis ? false : "uses deno eval";
   it("form() ends with its signal, also while a member says nothing", { skip }, async () => {
     const command = [process.execPath, "eval", "setInterval(() => {}, 1_000)"];
     const interrupted = new AbortController();

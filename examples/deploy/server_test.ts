@@ -68,7 +68,7 @@ async function pods(manifest: string, ip: string) {
         );
         const said = await response?.text();
         if (response?.ok) return;
-        assert(tries < 600 && running[pod]!.running, `${kind}: ${said} ${running[pod]!.errors}`);
+        assert(tries < 600 && running[pod]!.running, `${kind}: ${said} ${running[pod]!.err}`);
       }
     },
     async visit(pod: number) {

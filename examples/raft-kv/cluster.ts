@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Program } from "../../tests/support/program.ts";
 
 /** What a member says of itself. */
 export interface MemberStatus {
@@ -29,9 +30,9 @@ export class Member {
   readonly addr: string;
   readonly runtime: string;
   readonly #command: readonly string[];
-  #child: Deno.ChildProcess | undefined;
-  /** The end of what it said on standard error. */
-  complaints = "";
+  #program: Program | undefined;
+  /** Whether the process was started and not told to end. */
+  running = false;
 
   constructor(kind: MemberKind, id: string, addr: string, args: readonly string[]) {
     this.id = id;
@@ -40,35 +41,27 @@ export class Member {
     this.#command = [...kind.command, "--id", id, "--addr", addr, ...args];
   }
 
-  /** Whether the process was started and not ended. */
-  get running(): boolean {
-    return this.#child !== undefined;
+  /** The end of the latest process's standard error. */
+  get errors(): string {
+    return this.#program?.err.slice(-4_000) ?? "";
   }
 
   /** Starts the process. */
   start(): void {
-    const child = new Deno.Command(this.#command[0]!, {
-      args: this.#command.slice(1),
-      env: { NO_COLOR: "1" },
-      stdin: "null",
-      stdout: "null",
-      stderr: "piped",
-    }).spawn();
-    this.#child = child;
-    void this.#listen(child);
+    this.#program = new Program(this.#command, { env: { NO_COLOR: "1" } });
+    this.running = true;
   }
 
   /** Ends it without a word: `kill -9`. */
   async kill(): Promise<void> {
-    await this.#end("SIGKILL");
+    this.running = false;
+    await this.#program?.end();
   }
 
   /** Lets it hand over, close its files and end. */
   async stop(): Promise<void> {
-    const child = this.#child;
-    const late = setTimeout(() => child?.kill("SIGKILL"), 5_000);
-    await this.#end("SIGINT");
-    clearTimeout(late);
+    this.running = false;
+    await this.#program?.end("SIGINT", 5_000);
   }
 
   /** What it says of itself; `undefined` when it does not answer. */
@@ -78,24 +71,6 @@ export class Member {
       return await (await fetch(`http://${this.addr}/status`, { signal })).json();
     } catch {
       return undefined;
-    }
-  }
-
-  async #end(signal: Deno.Signal): Promise<void> {
-    const child = this.#child;
-    if (child === undefined) return;
-    this.#child = undefined;
-    try {
-      child.kill(signal);
-    } catch {
-      // It has ended already.
-    }
-    await child.status;
-  }
-
-  async #listen(child: Deno.ChildProcess): Promise<void> {
-    for await (const text of child.stderr.pipeThrough(new TextDecoderStream())) {
-      this.complaints = (this.complaints + text).slice(-4_000);
     }
   }
 }

@@ -1,3 +1,5 @@
+import { Program } from "../../tests/support/program.ts";
+
 /** A row of a member's table. */
 export interface Row {
   readonly status: "up" | "down" | "left";
@@ -31,21 +33,14 @@ export interface RegistryOptions {
 }
 
 /** `examples/service-registry.ts` as a process. */
-export class RegistryProcess {
+export class RegistryProcess extends Program {
   readonly name: string;
   readonly port: number;
   /** All that its watcher told, oldest first. */
   readonly told: Told[] = [];
-  /** Whether the process runs, stopped or not. */
-  running = true;
-  readonly #child: Deno.ChildProcess;
-  readonly #ended: Promise<void>;
 
   constructor({ name, command, port, seeds, version, onChange }: RegistryOptions) {
-    this.name = name;
-    this.port = port;
-    this.#child = new Deno.Command(command[0]!, {
-      args: command.slice(1),
+    super(command, {
       env: {
         NAME: name,
         PORT: String(port),
@@ -54,11 +49,15 @@ export class RegistryProcess {
         INTERVAL_MS: "200",
         NO_COLOR: "1",
       },
-      stdin: "null",
-      stdout: "piped",
-      stderr: "inherit",
-    }).spawn();
-    this.#ended = this.#follow(onChange);
+      echoErrors: true,
+      onLine: (line) => {
+        if (line.startsWith("{")) this.told.push(JSON.parse(line));
+        onChange();
+      },
+    });
+    this.name = name;
+    this.port = port;
+    void this.ended.then(onChange);
   }
 
   /** The table that the member's watcher keeps. */
@@ -85,34 +84,9 @@ export class RegistryProcess {
     return `${response.status} ${await response.text()}`;
   }
 
-  /** Sends a signal; one that ends the process is waited for. */
-  async signal(signal: "SIGSTOP" | "SIGCONT" | "SIGTERM" | "SIGKILL"): Promise<void> {
-    try {
-      this.#child.kill(signal);
-    } catch {
-      // Already gone.
-    }
-    if (signal === "SIGTERM" || signal === "SIGKILL") await this.#ended;
-  }
-
   async #ask(path: string, init?: RequestInit): Promise<Response> {
     const response = await fetch(`http://127.0.0.1:${this.port}${path}`, init);
     if (!response.ok) throw new Error(`${this.name} answered ${response.status} to ${path}`);
     return response;
-  }
-
-  async #follow(onChange: () => void): Promise<void> {
-    let text = "";
-    for await (const chunk of this.#child.stdout.pipeThrough(new TextDecoderStream())) {
-      const lines = (text + chunk).split("\n");
-      text = lines.pop()!;
-      for (const line of lines) {
-        if (line.startsWith("{")) this.told.push(JSON.parse(line));
-      }
-      onChange();
-    }
-    await this.#child.status;
-    this.running = false;
-    onChange();
   }
 }

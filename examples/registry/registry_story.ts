@@ -80,7 +80,7 @@ export class RegistryStory {
 
     const silent = this.#members[2]!;
     const others = this.#members.filter((one) => one !== silent);
-    await silent.signal("SIGSTOP");
+    silent.signal("SIGSTOP");
     await this.#until(
       `${silent.name} was stopped, and all found it down`,
       () => others.every((one) => last(one, silent.name)?.type === "down"),
@@ -90,7 +90,7 @@ export class RegistryStory {
       (rows, own) => own === silent.name || rows[silent.name]?.keys.version === "1.0.0",
       others,
     );
-    await silent.signal("SIGCONT");
+    silent.signal("SIGCONT");
     await this.#until(
       `${silent.name} goes on, and all found it up`,
       () => others.every((one) => last(one, silent.name)?.type === "up"),
@@ -100,7 +100,7 @@ export class RegistryStory {
     this.#observed("it held its own sleep against nobody");
 
     const victim = this.#members[4]!;
-    await victim.signal("SIGKILL");
+    await victim.end("SIGKILL");
     const again = this.#start(4, [`127.0.0.1:${first.port}`], "2.0.0");
     await this.#until(
       `${victim.name} was killed and restarted: one life ended, another joined`,
@@ -115,7 +115,7 @@ export class RegistryStory {
     );
 
     const leaver = this.#members[1]!;
-    await leaver.signal("SIGTERM");
+    await leaver.end("SIGTERM");
     const rest = this.#members.filter((one) => one !== leaver);
     await this.#until(
       `${leaver.name} left, and said so`,
@@ -142,13 +142,13 @@ export class RegistryStory {
 
   /** All leave, one after the other, each telling those that remain. */
   async leave(): Promise<void> {
-    for (const member of this.#members) if (member.running) await member.signal("SIGTERM");
+    for (const member of this.#members) if (member.running) await member.end("SIGTERM");
     this.#observed("the rest left one by one");
   }
 
   /** Ends every process, whatever happened. */
   async close(): Promise<void> {
-    await Promise.all(this.#members.map((member) => member.signal("SIGKILL")));
+    await Promise.all(this.#members.map((member) => member.end("SIGKILL")));
   }
 
   #start(i: number, seeds: readonly string[], version = "1.0.0"): RegistryProcess {

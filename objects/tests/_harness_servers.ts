@@ -48,7 +48,7 @@ export class Server extends MemberProcess {
 
   async json(path: string): Promise<unknown> {
     const response = await fetch(this.url + path, { signal: AbortSignal.timeout(30_000) });
-    if (!response.ok) throw new Error(`${path}: ${await response.text()} ${this.errors}`);
+    if (!response.ok) throw new Error(`${path}: ${await response.text()} ${this.err}`);
     return await response.json();
   }
 

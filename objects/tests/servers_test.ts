@@ -44,7 +44,7 @@ describe(
       );
       assert(
         failures.length === 0,
-        [...failures, ...servers.map(({ errors }) => errors)].join("\n"),
+        [...failures, ...servers.map(({ err }) => err.slice(-4_000))].join("\n"),
       );
     }
 

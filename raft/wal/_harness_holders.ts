@@ -1,8 +1,8 @@
 /** Processes that hold a directory, to be killed. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import process from "node:process";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { Program } from "../../tests/support/program.ts";
 
 const main = fileURLToPath(new URL("./testdata/hold_main.ts", import.meta.url));
 const isDeno = "Deno" in globalThis;
@@ -40,38 +40,21 @@ export const sights: ReadonlyMap<string, Sight> = new Map<string, Sight>([
 ]);
 
 /** One process. */
-export class Holder {
-  readonly #child: ChildProcess;
+export class Holder extends Program {
   /** The result of opening the directory: `open` or the error. */
   readonly answer: Promise<string>;
 
   constructor(directory: string, { inside = [], permissions = () => ["-A"], parent }: Sight) {
-    const [program, ...args] = [
+    super([
       ...inside,
       process.execPath,
       ...isDeno ? ["run", "--no-check", "--no-prompt", "--quiet", ...permissions(directory)] : [],
       main,
       directory,
       ...parent ? ["parent"] : [],
-    ];
-    this.#child = spawn(program!, args, { stdio: ["pipe", "pipe", "inherit"] });
-    const lines = createInterface({ input: this.#child.stdout! });
-    this.answer = new Promise((resolve) => {
-      lines.once("line", resolve);
-      lines.once("close", () => resolve("it ended and said nothing"));
-    });
-  }
-
-  /** Ends the child that has outlived it. */
-  endChild(): void {
-    this.#child.stdin!.destroy();
-  }
-
-  /** Gives it no chance to tidy up. */
-  async kill(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const gone = new Promise((resolve) => this.#child.once("close", resolve));
-    this.#child.kill("SIGKILL");
-    await gone;
+    ], { echoErrors: true });
+    this.answer = this.waitFor("it opens the log", () => /.+(?=\n)/.exec(this.out)?.[0]).catch(() =>
+      "it printed no result"
+    );
   }
 }

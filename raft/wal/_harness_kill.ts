@@ -1,15 +1,13 @@
 /** Kills a process that writes a log, and looks at what it left. */
-import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { between } from "../../sim/draw.ts";
 import type { SnapshotMeta } from "../core/entry.ts";
 import { entryAt, plain, snapshotAt } from "./_conformance.ts";
 import { FileLogStore } from "./file_log_store.ts";
+import { Program, thisRuntime } from "../../tests/support/program.ts";
 
 /** A snapshot is marked at every so many indexes. */
 export const SNAPSHOT_EVERY = 300;
@@ -22,31 +20,20 @@ export function snapshotsUpTo(last: number): SnapshotMeta[] {
   );
 }
 
-const isDeno = "Deno" in globalThis;
-
 /** Runs the writer until it has acknowledged `acknowledgements` batches, and kills it. @returns The last acknowledged index. */
 async function killedAfter(
   acknowledgements: number,
   directory: string,
   most: number,
 ): Promise<number> {
-  const main = fileURLToPath(new URL("./testdata/kill_main.ts", import.meta.url));
-  const args = [...(isDeno ? ["run", "-A", "--no-check", main] : [main]), directory, `${most}`];
-  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
-  const killer = setTimeout(() => child.kill("SIGKILL"), 20_000);
-  let output = "";
-  let lines = 0;
-  child.stdout.on("data", (chunk: Uint8Array) => {
-    const text = new TextDecoder().decode(chunk);
-    output += text;
-    for (const char of text) if (char === "\n") lines++;
-    if (lines > acknowledgements) child.kill("SIGKILL");
+  const main = new URL("./testdata/kill_main.ts", import.meta.url);
+  const lines: string[] = [];
+  await using writer = new Program([...thisRuntime(), main, directory, `${most}`], {
+    onLine: (line) => lines.push(line),
   });
-  await new Promise((resolve) => child.on("close", resolve));
-  clearTimeout(killer);
-  assert(lines > acknowledgements, `the writer ended by itself: ${output.slice(-200)}`);
-  const whole = output.slice(0, output.lastIndexOf("\n")).split("\n").slice(1).map(Number);
-  return Math.max(0, ...whole);
+  await writer.waitFor("it has written enough", () => lines.length > acknowledgements);
+  await writer.end();
+  return Math.max(0, ...lines.slice(1).map(Number));
 }
 
 /**

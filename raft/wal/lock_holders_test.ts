@@ -14,8 +14,8 @@ async function withHolders(work: (start: (sight: Sight) => Holder) => Promise<vo
       return holders.at(-1)!;
     });
   } finally {
-    await Promise.all(holders.map((holder) => holder.kill()));
-    for (const holder of holders) holder.endChild();
+    await Promise.all(holders.map((holder) => holder.end()));
+    for (const holder of holders) holder.stdin.destroy(); // ends a child that outlived it
     await rm(directory, { recursive: true });
   }
 }
@@ -28,7 +28,7 @@ describe("a log's directory", needs("read", "write", "run", "sys", "env"), () =>
           const owner = start(sight);
           assertEquals(await owner.answer, "open", `life ${life}`);
           assertStringIncludes(await start(sight).answer, "DirectoryLockedError");
-          await owner.kill();
+          await owner.end();
         }
       }));
   }
@@ -37,7 +37,7 @@ describe("a log's directory", needs("read", "write", "run", "sys", "env"), () =>
     withHolders(async (start) => {
       const before = start({});
       assertEquals(await before.answer, "open");
-      await before.kill();
+      await before.end();
       const all = [...sights.values(), {}, {}, {}].slice(0, 4).map(start);
       const answers = await Promise.all(all.map(({ answer }) => answer));
       assertEquals(answers.filter((answer) => answer === "open").length, 1, answers.join("\n"));

@@ -188,7 +188,7 @@ if (historyFile !== undefined) {
 }
 if (failure !== undefined) {
   console.error(failure);
-  for (const { id, complaints } of members) if (complaints) console.error(`${id}: ${complaints}`);
+  for (const { id, errors } of members) if (errors) console.error(`${id}: ${errors}`);
 }
 for (const member of members) await member.stop();
 await Deno.remove(directory, { recursive: true });

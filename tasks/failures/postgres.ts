@@ -5,11 +5,8 @@
  * PostgreSQL and PgBouncer, and about a minute. Exit codes: 0 fine, 1 something failed, 2 usage.
  */
 import { assert, assertEquals } from "@std/assert";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import process from "node:process";
 import { setTimeout as lasting } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { type Cluster, postgres, type PostgresOptions } from "../../cluster/mod.ts";
 import { eventually } from "../../coordination/etcd/client/_harness.ts";
@@ -22,6 +19,7 @@ import {
   type TestPostgres,
 } from "../../coordination/postgres/_harness.ts";
 import { help, understood, usage } from "../usage.ts";
+import { Program, thisRuntime } from "../../tests/support/program.ts";
 
 interface Trial {
   readonly server: TestPostgres;
@@ -113,10 +111,9 @@ async function killOneOfTwo(server: TestPostgres, killsController: boolean): Pro
   await using members = new Members<PostgresOptions>({ pool }, postgres);
   const join = () => members.join("survivor", { minReplicas: 1 });
   const first = killsController ? undefined : await join();
-  const program = fileURLToPath(new URL("./postgres_member.ts", import.meta.url));
-  const args = ["run", "-A", "--no-check", program, server.bouncerUrl, members.clusterName];
-  const victim = spawn(process.execPath, args, { stdio: ["pipe", "pipe", "inherit"] });
-  await once(victim.stdout!, "data", { signal: AbortSignal.timeout(45_000) });
+  const program = new URL("./postgres_member.ts", import.meta.url);
+  const victim = new Program([...thisRuntime(), program, server.bouncerUrl, members.clusterName]);
+  await victim.writes("out", "\n");
   const survivor = first ?? await join();
   const store = survivor.store<number>("s");
   const keys = Array.from({ length: 500 }, (_, at) => `key ${at}`);
@@ -127,7 +124,7 @@ async function killOneOfTwo(server: TestPostgres, killsController: boolean): Pro
   assertEquals(decides(survivor), !killsController);
 
   const killedMs = performance.now();
-  process.kill(victim.pid!, "SIGKILL");
+  victim.signal("SIGKILL");
   const counts = await Promise.all(keys.map((key) => store.increment(key)));
   const tookMs = Math.round(performance.now() - killedMs);
   assertEquals([new Set(counts.map(({ value }) => value)), survivor.health.ready], [

@@ -145,7 +145,7 @@ export async function signals(project: Project): Promise<void> {
     setTimeout(() => process.exit(1), 20_000);`,
   );
   const app = project.start(["node", "app.mjs"]);
-  assertEquals([await app.ended, app.output], [null, "SIGTERM\nSIGTERM\n"]);
+  assertEquals([(await app.ended).code, app.output], ["SIGTERM", "SIGTERM\nSIGTERM\n"]);
 }
 
 /** Node 20 is told which version it needs. */

@@ -3,24 +3,14 @@
  *
  * @module
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { rootFolder } from "../runtimes.ts";
+import { Program } from "../../tests/support/program.ts";
 
 type Env = Readonly<Record<string, string>>;
-
-/** A process that leads a process group of its own. */
-export interface Running {
-  readonly pid: number;
-  /** Its standard output and error so far. */
-  output: string;
-  /** Its exit code; `null` after a signal. */
-  readonly ended: Promise<number | null>;
-}
 
 const TIMEOUT_MS = 300_000;
 
@@ -51,7 +41,7 @@ export class Project implements AsyncDisposable {
   readonly folder: string;
   readonly node: string;
   readonly tarball: string;
-  readonly #running = new Set<Running>();
+  readonly #programs: Program[] = [];
 
   constructor({ folder, node, tarball }: Pick<Project, "folder" | "node" | "tarball">) {
     this.folder = folder;
@@ -75,15 +65,14 @@ export class Project implements AsyncDisposable {
     for (const file of files) this.write(file, codeBlock(page, `// ${file}\n`));
   }
 
-  /** Starts a command. The project's own programs are on the path. */
-  start([command, ...args]: readonly string[], env: Env = {}): Running {
+  /** Starts a command in its own process group, with the project's executables on the path. */
+  start(command: readonly string[], env: Env = {}): Program {
     const { folder, node } = this;
-    const child = spawn(command!, args, {
+    const program = new Program(command, {
       cwd: folder,
       detached: true,
-      stdio: ["ignore", "pipe", "pipe"],
+      timeoutMs: TIMEOUT_MS,
       env: {
-        ...process.env,
         PATH: [
           ...node.includes("/") ? [dirname(node)] : [],
           `${folder}/node_modules/.bin`,
@@ -97,32 +86,22 @@ export class Project implements AsyncDisposable {
         ...env,
       },
     });
-    const timer = setTimeout(() => process.kill(-child.pid!, "SIGKILL"), TIMEOUT_MS);
-    const ended = once(child, "close").then(([code]) => code).finally(() => {
-      clearTimeout(timer);
-      this.#running.delete(running);
-    });
-    const running: Running = { pid: child.pid!, output: "", ended };
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding("utf8").on("data", (text) => running.output += text);
-    }
-    this.#running.add(running);
-    return running;
+    program.stdin.end();
+    this.#programs.push(program);
+    return program;
   }
 
   /** Runs a command to its end. @returns Its output. @throws {Error} When it has another exit code. */
   async run(command: readonly string[], expected = 0): Promise<string> {
-    const running = this.start(command);
-    const code = await running.ended;
-    if (code === expected) return running.output;
-    throw new Error(`${command.join(" ")} exited with ${code}:\n${running.output}`);
+    const { code, output } = await this.start(command).ended;
+    if (code === expected) return output;
+    throw new Error(`${command.join(" ")} exited with ${code}:\n${output}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const { pid, ended, output } of [...this.#running]) {
-      console.log(`A process was still running. It printed:\n${output.slice(-3_000)}`);
-      process.kill(-pid, "SIGKILL");
-      await ended;
+    for (const program of this.#programs.filter(({ code }) => code === undefined)) {
+      console.log(`A process was still running. It printed:\n${program.output.slice(-3_000)}`);
+      await program.end();
     }
   }
 }

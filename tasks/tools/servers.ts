@@ -8,7 +8,8 @@ import { readFileSync, rmSync } from "node:fs";
 import process from "node:process";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { runtime } from "../runtimes.ts";
-import { codeBlock, type Project, type Running, until } from "./project.ts";
+import { codeBlock, type Project, until } from "./project.ts";
+import type { Program } from "../../tests/support/program.ts";
 
 async function get(port: number, path = "/"): Promise<string> {
   const response = await fetch(`http://127.0.0.1:${port}${path}`, {
@@ -34,11 +35,11 @@ export async function tutorial(project: Project): Promise<void> {
     assertEquals(await get(a.port, "/home"), "visit 2, served by a\n");
     assertEquals(await get(b.port, "/home"), "visit 3, served by b\n");
     const sinceMs = performance.now();
-    process.kill(-up.pid, "SIGINT"); // as Ctrl-C does
-    assertEquals(await up.ended, 0);
+    up.signal("SIGINT"); // as Ctrl-C does
+    assertEquals((await up.ended).code, 0);
     assert(performance.now() - sinceMs < 2_000);
 
-    const copies: Running[] = [];
+    const copies: Program[] = [];
     for (const [at, port] of (await freePorts(2)).entries()) {
       copies.push(project.start([...runs, "app.mts"], { PORT: String(port) }));
       await until(() => copies[at]!.output.includes("ready"));
@@ -80,7 +81,7 @@ export async function pm2(project: Project): Promise<void> {
       let isReloading = true;
       void reload.ended.finally(() => isReloading = false);
       while (isReloading) await visit();
-      assertEquals(await reload.ended, 0);
+      assertEquals((await reload.ended).code, 0);
       await until(allServe);
       await visit();
       assert((await workers()).every(({ pid }) => !before.includes(pid)));
@@ -112,7 +113,7 @@ export async function next(project: Project): Promise<void> {
   project.write(route, source.replace("visits: value", "edited: true, visits: value"));
   await until(async () => (await visit(first)).edited && /writes the report/.test(dev.output));
   assert((await visit(first)).visits > 2, "the member outlives the edit");
-  process.kill(-dev.pid, "SIGINT");
+  dev.signal("SIGINT");
   await dev.ended;
   assert(!/replacing|Module not found|Error/.test(dev.output), dev.output);
 
@@ -127,10 +128,10 @@ export async function next(project: Project): Promise<void> {
     assertEquals(await visit(second), { visits: 2, members: 2 });
     process.kill(a.pid, "SIGTERM");
     assertEquals((await visit(first)).visits, 3);
-    assertEquals(await a.ended, 0);
+    assertEquals((await a.ended).code, 0);
     assertEquals(await visit(second), { visits: 4, members: 1 });
     await until(() => /writes the report/.test(b.output));
-    process.kill(-b.pid, "SIGKILL");
+    b.signal("SIGKILL");
     await b.ended;
     const runs = (a.output + b.output).match(/report of .*/g)!;
     assertEquals(new Set(runs).size, runs.length);
@@ -154,7 +155,7 @@ export async function nitro(project: Project): Promise<void> {
   rmSync(`${project.folder}/node_modules`, { recursive: true }); // the output must be complete
 
   const ports = await freePorts(2);
-  const copies: Running[] = [];
+  const copies: Program[] = [];
   for (const port of ports) {
     const env = { HOST: "127.0.0.1", PORT: String(port) };
     const copy = project.start(["node", ".output/server/index.mjs"], env);
@@ -164,6 +165,6 @@ export async function nitro(project: Project): Promise<void> {
   for (const [at, { pid, ended }] of copies.entries()) {
     assertEquals(JSON.parse(await get(ports[at]!)).sort(), ports.map(String).sort());
     process.kill(pid, "SIGTERM");
-    assertEquals(await ended, 0);
+    assertEquals((await ended).code, 0);
   }
 }

@@ -44,7 +44,11 @@ async function withServers(kind, test) {
         NODE_COMPILE_CACHE: pathOf("../../.runtimes/compile-cache"),
       };
       const args = [...flags, pathOf("_harness_server.ts")];
-      servers.push({ name, addr, program: new Program(await runtime(command), args, { env }) });
+      servers.push({
+        name,
+        addr,
+        program: new Program([await runtime(command), ...args], { env }),
+      });
     }
     for (const server of servers) await eventually(`${server.name} is up`, () => get(server, "up"));
     await Promise.all(servers.map((server) => get(server, "start")));

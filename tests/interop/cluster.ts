@@ -11,13 +11,13 @@ import {
   isTimeout,
   type OwnersQuery,
   type PeerClaim,
-  PeerError,
   PeerProgram,
   type PeerView,
   type TlsFiles,
 } from "./line_protocol.ts";
 import { randomKeys, seeded } from "./seeded.ts";
 import type { Ports } from "./ports.ts";
+import { ProgramError } from "../support/program.ts";
 
 /** One node of the cluster: a process, or one of the many nodes of a process. */
 export interface Member {
@@ -201,14 +201,14 @@ export class Cluster {
   async stop(member: Member): Promise<void> {
     this.#forget(member);
     await about(member, "stop", member.program.request({ do: "stop" }));
-    const code = await member.program.exited;
+    const { code } = await member.program.ended;
     if (code !== 0) throw new Error(`${member.name} stopped with exit code ${code}`);
   }
 
   /** Ends a node's process with SIGKILL. */
   async kill(member: Member): Promise<void> {
     this.#forget(member);
-    await member.program.kill();
+    await member.program.end();
   }
 
   /**
@@ -255,12 +255,12 @@ export class Cluster {
 
   /** Kills whatever still runs. */
   async close(): Promise<void> {
-    await Promise.all([...this.#programs].map((program) => program.kill()));
+    await Promise.all([...this.#programs].map((program) => program.end()));
   }
 
   #run(kind: PeerKind, args: readonly string[]): PeerProgram {
     const { tls, netns } = this.#options;
-    const program = PeerProgram.spawn({
+    const program = new PeerProgram({
       command: kind.command,
       ...(netns === undefined ? {} : { netns }),
       args: [
@@ -273,7 +273,7 @@ export class Cluster {
       ],
     });
     this.#programs.add(program);
-    void program.exited.then(() => this.#programs.delete(program));
+    void program.ended.then(() => this.#programs.delete(program));
     return program;
   }
 
@@ -295,7 +295,7 @@ export class Cluster {
       );
       return view.at;
     } catch (error) {
-      if (error instanceof PeerError) throw new Error(`${member.name}: ${error.message}`);
+      if (error instanceof ProgramError) throw new Error(`${member.name}: ${error.message}`);
       const wrong = differences(member.name, member.program.view.peers, expected);
       throw new Error(
         `${member.name} after ${withinMs / 1_000} s: ${wrong.slice(0, 6).join(", ")}` +
@@ -376,7 +376,7 @@ async function ownersOf(
     }
     return reply.owners;
   } catch (error) {
-    if (error instanceof PeerError && error.message.startsWith("unsupported")) return undefined;
+    if (error instanceof ProgramError && error.message.startsWith("unsupported")) return undefined;
     throw error;
   }
 }

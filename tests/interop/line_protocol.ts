@@ -5,6 +5,7 @@
  * @module
  */
 import type { Peer } from "../../shard/peer.ts";
+import { Program, ProgramError } from "../support/program.ts";
 
 /** Certificates for TLS between peers: paths of PEM files. */
 export interface TlsFiles {
@@ -57,18 +58,12 @@ export interface PeerView {
   readonly peers: readonly Peer[];
 }
 
-/** A peer answered with an error. */
-export class PeerError extends Error {
-  /** For `switch` across realms. */
-  override readonly name = "PeerError";
-}
-
 /** Whether a peer failed as somebody else did not answer in time, in the words of Go or ours. */
 export function isTimeout(error: Error): boolean {
   return /timeout|timed out|deadline exceeded|no reply/i.test(error.message);
 }
 
-/** Options of {@link PeerProgram.spawn}. */
+/** Options of {@link PeerProgram}. */
 export interface SpawnOptions {
   /** Program and fixed arguments. */
   readonly command: readonly string[];
@@ -78,179 +73,35 @@ export interface SpawnOptions {
   readonly netns?: string;
 }
 
-interface Waiter {
-  readonly accepts: (view: PeerView) => boolean;
-  readonly resolve: (view: PeerView) => void;
-  readonly reject: (error: Error) => void;
-}
+/** A process that speaks the line protocol. It exits when its standard input closes. */
+export class PeerProgram extends Program {
+  /** The latest peer list that it reported. */
+  view: PeerView = { at: 0, peers: [] };
 
-const stderrKept = 1_000_000;
-const stderrQuoted = 4_000;
-
-/** One process that speaks the line protocol. */
-export class PeerProgram {
-  /** The process id. */
-  readonly pid: number;
-  /** Resolves with the exit code (128 + signal when killed) once the process is gone. */
-  readonly exited: Promise<number>;
-  readonly #child: Deno.ChildProcess;
-  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
-  readonly #replies = new Map<number, PromiseWithResolvers<PeerReply>>();
-  readonly #waiters = new Set<Waiter>();
-  #view: PeerView = { at: 0, peers: [] };
-  #lastId = 0;
-  #exitCode: number | undefined;
-  #complaints = "";
-
-  private constructor(child: Deno.ChildProcess) {
-    this.#child = child;
-    this.pid = child.pid;
-    this.#input = child.stdin.getWriter();
-    const reading = this.#readLines(child.stdout);
-    const complaining = this.#readComplaints(child.stderr);
-    this.exited = (async () => {
-      const { code } = await child.status;
-      this.#exitCode = code;
-      await Promise.allSettled([reading, complaining]);
-      this.#fail(this.#goneError());
-      return code;
-    })();
+  constructor({ command, args, netns }: SpawnOptions) {
+    super([...netns === undefined ? [] : ["ip", "netns", "exec", netns], ...command, ...args], {
+      env: { NO_COLOR: "1" },
+      onLine: (line) => {
+        try {
+          const { event, at, peers } = JSON.parse(line || "{}");
+          if (event === "peers") this.view = { at: at ?? 0, peers: peers ?? [] };
+        } catch {
+          this.err += `[on standard output, not JSON] ${line.slice(0, 200)}\n`;
+        }
+      },
+    });
   }
 
-  /** Starts the program. It ends, at the latest, when its standard input does: with this process. */
-  static spawn(options: SpawnOptions): PeerProgram {
-    const argv = [...options.command, ...options.args];
-    if (options.netns !== undefined) argv.unshift("ip", "netns", "exec", options.netns);
-    return new PeerProgram(
-      new Deno.Command(argv[0]!, {
-        args: argv.slice(1),
-        stdin: "piped",
-        stdout: "piped",
-        stderr: "piped",
-        env: { NO_COLOR: "1" },
-      }).spawn(),
-    );
-  }
-
-  /** The latest peer list that was reported unasked. */
-  get view(): PeerView {
-    return this.#view;
-  }
-
-  /** What the program wrote to standard error, the last of it. */
-  get complaints(): string {
-    return this.#complaints;
-  }
-
-  /**
-   * Asks for something.
-   *
-   * @throws {PeerError} When the answer is an error, or the process ends before it answers.
-   */
+  /** @throws {ProgramError} When the peer responds with an error, or exits. */
   async request(request: PeerRequest): Promise<PeerReply> {
-    if (this.#exitCode !== undefined) throw this.#goneError();
-    const id = ++this.#lastId;
-    const reply = Promise.withResolvers<PeerReply>();
-    this.#replies.set(id, reply);
-    const line = new TextEncoder().encode(JSON.stringify({ id, ...request }) + "\n");
-    // A closed pipe is reported by `exited`.
-    this.#input.write(line).catch(() => {});
-    const answer = await reply.promise;
-    if (answer.error !== undefined) throw new PeerError(answer.error);
-    return answer;
+    const reply = await this.exchange<PeerReply>(request);
+    if (reply.error !== undefined) throw new ProgramError(reply.error);
+    return reply;
   }
 
-  /**
-   * Waits for a peer list: the latest one, or the next to come that is accepted.
-   *
-   * @throws {PeerError} When the process ends.
-   * @throws The signal's reason when it is aborted.
-   */
+  /** Waits for a matching peer list. @throws {ProgramError} When the process has exited. */
   until(accepts: (view: PeerView) => boolean, signal: AbortSignal): Promise<PeerView> {
-    if (this.#exitCode !== undefined) return Promise.reject(this.#goneError());
-    if (accepts(this.#view)) return Promise.resolve(this.#view);
-    if (signal.aborted) return Promise.reject(signal.reason);
-    const { promise, resolve, reject } = Promise.withResolvers<PeerView>();
-    const aborted = () => waiter.reject(signal.reason);
-    const done = () => {
-      this.#waiters.delete(waiter);
-      signal.removeEventListener("abort", aborted);
-    };
-    const waiter: Waiter = {
-      accepts,
-      resolve: (view) => (done(), resolve(view)),
-      reject: (error) => (done(), reject(error)),
-    };
-    this.#waiters.add(waiter);
-    signal.addEventListener("abort", aborted);
-    return promise;
-  }
-
-  /** Sends SIGKILL and waits for the end. Idempotent. */
-  async kill(): Promise<void> {
-    if (this.#exitCode === undefined) {
-      try {
-        this.#child.kill("SIGKILL");
-      } catch {
-        // It ended by itself meanwhile.
-      }
-    }
-    await this.exited;
-    await this.#input.abort().catch(() => {});
-  }
-
-  async #readLines(stdout: ReadableStream<Uint8Array>): Promise<void> {
-    const decoder = new TextDecoder();
-    let pending: string[] = [];
-    for await (const chunk of stdout) {
-      const parts = decoder.decode(chunk, { stream: true }).split("\n");
-      for (const part of parts.slice(0, -1)) {
-        const line = pending.join("") + part;
-        pending = [];
-        if (line !== "") this.#take(line);
-      }
-      pending.push(parts.at(-1)!);
-    }
-  }
-
-  #take(line: string): void {
-    let message: PeerReply & { event?: string; at?: number };
-    try {
-      message = JSON.parse(line);
-    } catch {
-      this.#complaints += `[on standard output, not JSON] ${line.slice(0, 200)}\n`;
-      return;
-    }
-    if (message.event === "peers") {
-      this.#view = { at: message.at ?? 0, peers: message.peers ?? [] };
-      for (const waiter of [...this.#waiters]) {
-        if (waiter.accepts(this.#view)) waiter.resolve(this.#view);
-      }
-      return;
-    }
-    const reply = this.#replies.get(message.id);
-    this.#replies.delete(message.id);
-    reply?.resolve(message);
-  }
-
-  async #readComplaints(stderr: ReadableStream<Uint8Array>): Promise<void> {
-    const decoder = new TextDecoder();
-    for await (const chunk of stderr) {
-      this.#complaints = (this.#complaints + decoder.decode(chunk, { stream: true }))
-        .slice(-stderrKept);
-    }
-  }
-
-  #goneError(): PeerError {
-    const said = this.#complaints.slice(-stderrQuoted).trim();
-    return new PeerError(
-      `the peer is gone (exit code ${this.#exitCode})${said && `; it said: ${said}`}`,
-    );
-  }
-
-  #fail(error: PeerError): void {
-    for (const reply of this.#replies.values()) reply.reject(error);
-    this.#replies.clear();
-    for (const waiter of [...this.#waiters]) waiter.reject(error);
+    const read = () => this.running && accepts(this.view) && this.view;
+    return this.waitFor("its peer list matches", read, signal);
   }
 }

@@ -1,81 +1,58 @@
 /**
- * Calls functions in child processes, with JSON lines over standard input and output.
+ * The child's side of `Program.call()`, and types for the parent's.
  *
  * @module
  */
-import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
+import { Program } from "./program.ts";
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
 
-/** The command that runs a program on the current runtime. */
-export function thisRuntime(): readonly string[] {
-  return [process.execPath, ..."Deno" in globalThis ? ["run", "-A", "--no-check"] : []];
+/** A program whose calls are type-checked against the functions that it serves. */
+export interface Remote<F extends Functions> extends Omit<Program, "call"> {
+  call<N extends keyof F>(name: N, ...args: Parameters<F[N]>): Promise<Awaited<ReturnType<F[N]>>>;
 }
 
-/** Serves the parent's calls, and exits with it. */
+/** Starts a module that uses {@link serveCalls}. */
+export function startRemote<F extends Functions>(
+  command: readonly string[],
+  module: URL,
+): Remote<F> {
+  return new Program([...command, module]) as Remote<F>;
+}
+
+/** The result of `call("usage")`. */
+export interface Usage {
+  readonly cpuMs: number;
+  readonly rssBytes: number;
+}
+
+function usage(): Usage {
+  const { user, system } = process.cpuUsage();
+  return { cpuMs: (user + system) / 1_000, rssBytes: process.memoryUsage().rss };
+}
+
+/** Bytes of heap and buffers in use after garbage collection. Needs `Program.of()`. */
+function liveBytes(): number {
+  const { gc } = globalThis as unknown as { gc(): void };
+  gc();
+  gc(); // buffers are freed one collection later
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
+}
+
+/** Serves these functions, `usage` and `liveBytes` to the parent, and exits with the parent. */
 export function serveCalls(functions: Functions): void {
-  const respond = (...line: unknown[]) => process.stdout.write(`${JSON.stringify(line)}\n`);
+  const all: Functions = { usage, liveBytes, ...functions };
+  const respond = (response: object) => process.stdout.write(`${JSON.stringify(response)}\n`);
   createInterface({ input: process.stdin }).on("line", async (line) => {
-    const [id, name, args] = JSON.parse(line) as [number, string, never[]];
+    const { id, name, args } = JSON.parse(line);
     try {
-      respond(id, await functions[name]!(...args));
+      respond({ id, value: await all[name]!(...args as never[]) });
     } catch (error) {
-      respond(id, null, {
-        message: String(error),
-        outcome: (error as { outcome?: string }).outcome,
-      });
+      const { stack, outcome } = Object(error);
+      respond({ id, error: { message: String(error), stack, outcome } });
     }
   }).on("close", () => process.exit());
-}
-
-/** A program that uses {@link serveCalls}. */
-export class Remote<F extends Functions> {
-  readonly #child: ChildProcess;
-  readonly #calls = new Map<number, PromiseWithResolvers<never>>();
-  readonly #exited: Promise<void>;
-  #lastId = 0;
-  #end: Error | undefined;
-
-  constructor(command: readonly string[], program: URL) {
-    const child = this.#child = spawn(command[0]!, [...command.slice(1), fileURLToPath(program)]);
-    let errors = "";
-    child.stdin.on("error", () => {}); // the child has exited
-    child.stderr.on("data", (chunk) => errors = (errors + chunk).slice(-4_000));
-    createInterface({ input: child.stdout }).on("line", (line) => {
-      if (!line.endsWith("]")) return; // the child was killed mid-line
-      const [id, result, error] = JSON.parse(line);
-      if (error === undefined) this.#calls.get(id)?.resolve(result as never);
-      else this.#calls.get(id)?.reject(Object.assign(new Error(), error));
-      this.#calls.delete(id);
-    });
-    this.#exited = new Promise((resolve) =>
-      child.on("close", (code, signal) => {
-        this.#end = new Error(`The process ended with ${code ?? signal} ${errors}`);
-        for (const { reject } of this.#calls.values()) reject(this.#end);
-        resolve();
-      })
-    );
-  }
-
-  call<N extends keyof F>(name: N, ...args: Parameters<F[N]>): Promise<Awaited<ReturnType<F[N]>>> {
-    if (this.#end !== undefined) return Promise.reject(this.#end);
-    const call = Promise.withResolvers<never>();
-    this.#calls.set(++this.#lastId, call);
-    this.#child.stdin!.write(`${JSON.stringify([this.#lastId, name, args])}\n`);
-    return call.promise;
-  }
-
-  /** Pauses or resumes the process. */
-  signal(signal: "SIGSTOP" | "SIGCONT"): void {
-    if (this.#end === undefined) process.kill(this.#child.pid!, signal);
-  }
-
-  /** Sends SIGKILL and waits for the exit. */
-  kill(): Promise<void> {
-    if (this.#end === undefined) this.#child.kill("SIGKILL");
-    return this.#exited;
-  }
 }

@@ -14,7 +14,7 @@ import {
 import { freePorts } from "../_free_ports.ts";
 import type { member } from "./store_member.ts";
 import type { SplitNetwork } from "./namespaces.ts";
-import { Remote } from "./remote.ts";
+import { type Remote, startRemote } from "./remote.ts";
 
 /** A fault or membership change. Killed, closed and paused members return. */
 export type Event =
@@ -109,7 +109,7 @@ export class Soak implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isStopped = true;
-    await Promise.all([...this.#processes.values()].map((one) => one.kill()));
+    await Promise.all([...this.#processes.values()].map((one) => one.end()));
     await Promise.all(this.#clients);
   }
 
@@ -130,7 +130,7 @@ export class Soak implements AsyncDisposable {
       ...network?.prefixOf(port) ?? [],
       ...commands[this.#starts++ % commands.length]!,
     ];
-    const one: Member = new Remote(command, new URL("./store_member_main.ts", import.meta.url));
+    const one: Member = startRemote(command, new URL("./store_member_main.ts", import.meta.url));
     this.#processes.set(port, one);
     const disk = directory === undefined ? {} : { dir: `${directory}/${port}` };
     const seeds = this.#seeds;
@@ -145,7 +145,7 @@ export class Soak implements AsyncDisposable {
     const one = this.#processes.get(port)!;
     this.#serving.delete(port);
     if (how !== "kill") await one.call(how);
-    await one.kill();
+    await one.end();
     this.#processes.delete(port);
   }
 

@@ -1,10 +1,8 @@
-import { spawn } from "node:child_process";
 import { createServer as createHttp1Server } from "node:http";
 import { connect } from "node:http2";
 import { type AddressInfo, Socket, type TcpSocketConnectOpts } from "node:net";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import {
   assert,
   assertEquals,
@@ -19,6 +17,7 @@ import { isDeno, rawServer, relay, until } from "./_harness.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
 import { listen } from "../server/listen.ts";
 import { UnreachableError } from "../transport.ts";
+import { Program, thisRuntime } from "../../tests/support/program.ts";
 
 /** Runs a check with a transport, and closes that and all it opened. */
 async function using(
@@ -461,13 +460,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
 
 /** Runs a program to its end on the same runtime. */
 async function child(name: string): Promise<{ code: unknown; output: string }> {
-  const main = fileURLToPath(new URL(`../testdata/${name}`, import.meta.url));
-  const args = isDeno ? ["run", "-A", "--no-check", main] : [main];
-  const started = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
-  const killer = setTimeout(() => started.kill("SIGKILL"), 55_000);
-  let output = "";
-  started.stdout.on("data", (chunk) => output += new TextDecoder().decode(chunk));
-  const code = await new Promise((resolve) => started.on("close", resolve));
-  clearTimeout(killer);
-  return { code, output };
+  const command = [...thisRuntime(), new URL(`../testdata/${name}`, import.meta.url)];
+  const { code, out } = await new Program(command, { echoErrors: true }).endWithin(55_000);
+  return { code, output: out };
 }

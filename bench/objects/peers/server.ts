@@ -2,10 +2,10 @@
 import { appendFileSync } from "node:fs";
 import { createServer } from "node:http";
 import process from "node:process";
-import { serveCommands } from "../commands.ts";
 import type { Settings } from "../fleet.ts";
 import { loadCommands } from "../load.ts";
 import { requirePeer } from "./packages.ts";
+import { serveCalls } from "../../../tests/support/remote.ts";
 
 const { name, port, databasePort }: Settings = JSON.parse(process.env.SETTINGS!);
 const host = "127.0.0.1";
@@ -30,7 +30,7 @@ interface IoSocket {
   on(event: string, listener: (data: string) => void): void;
 }
 
-serveCommands({
+serveCalls({
   settled: () => redis.ping(),
   ready: () => redis.ping(),
   ...loadCommands(name, {

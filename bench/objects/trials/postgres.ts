@@ -25,7 +25,7 @@ export async function postgres(runtime: string): Promise<string> {
   execFileSync(join(bin, "initdb"), ["-D", dir, "-U", "trial", "-A", "trust", "-N"], options);
   const databasePort = (await freePorts(1))[0]!;
   const args = ["-D", dir, "-h", "127.0.0.1", "-p", `${databasePort}`, "-k", ""];
-  const server = new Program(join(bin, "postgres"), args, options);
+  const server = new Program([join(bin, "postgres"), ...args], options);
   stack.defer(() => server.end("SIGINT"));
 
   const module = new URL("./postgres_member.ts", import.meta.url);

@@ -2,10 +2,10 @@
 import process from "node:process";
 import { accounts, SCHEMA } from "../../../examples/objects/postgres.ts";
 import { Cluster, raft } from "../../../mod.ts";
-import { serveCommands } from "../commands.ts";
 import type { Settings } from "../fleet.ts";
 import { requirePeer } from "../peers/packages.ts";
 import { eventually } from "../../../tests/support/program.ts";
+import { serveCalls } from "../../../tests/support/remote.ts";
 
 const { name, listen, seeds, databasePort: port }: Settings = JSON.parse(process.env.SETTINGS!);
 const pool = new (requirePeer("pg").Pool)({
@@ -29,7 +29,7 @@ const account = accounts(cluster, {
   },
 }).get("it's mine");
 
-serveCommands({
+serveCalls({
   settled: () =>
     eventually(
       "all lead, and PostgreSQL answers",

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import process from "node:process";
 import { it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
+import { Program } from "../../../tests/support/program.ts";
 
 /** Options for `describe`. Without the programs `etcd` and `etcdctl` tests are skipped; in CI they fail. */
 export function needsEtcd(): { readonly skip: string | false } {
@@ -63,7 +64,7 @@ export class TestEtcd {
   readonly #options: TestEtcdOptions;
   readonly #peers: readonly string[];
   readonly #directory: string;
-  readonly #running = new Map<number, ChildProcess>();
+  readonly #programs = new Map<number, Program>();
   readonly #atExit = () => {
     this.signal("SIGKILL");
     rmSync(this.#directory, { recursive: true, force: true });
@@ -81,18 +82,16 @@ export class TestEtcd {
 
   /** Starts all that do not run, and resolves when they serve. */
   async start(): Promise<void> {
-    const stopped = [...this.endpoints.keys()].filter((member) => !this.#running.has(member));
+    const stopped = [...this.endpoints.keys()].filter((at) => !this.#programs.get(at)?.running);
     await Promise.all(stopped.map((member) => this.#spawn(member)));
   }
 
   signal(signal: NodeJS.Signals, ...members: readonly number[]): void {
-    for (const child of this.#children(members)) process.kill(child.pid!, signal);
+    for (const child of this.#children(members)) child.signal(signal);
   }
 
   async kill(...members: readonly number[]): Promise<void> {
-    const ends = this.#children(members).map((child) => once(child, "exit"));
-    this.signal("SIGKILL", ...members);
-    await Promise.all(ends);
+    await Promise.all(this.#children(members).map((child) => child.end()));
   }
 
   /** Runs `etcdctl` against all endpoints. @returns What it printed. */
@@ -161,8 +160,8 @@ export class TestEtcd {
     return this.close();
   }
 
-  #children(members: readonly number[]): readonly ChildProcess[] {
-    return [...this.#running].flatMap(([member, child]) =>
+  #children(members: readonly number[]): readonly Program[] {
+    return [...this.#programs].flatMap(([member, child]) =>
       members.length === 0 || members.includes(member) ? child : []
     );
   }
@@ -178,7 +177,8 @@ export class TestEtcd {
 
   #spawn(member: number): Promise<void> {
     const { flags = [], tls } = this.#options;
-    const child = spawn("etcd", [
+    const child = new Program([
+      "etcd",
       ...this.#place(member),
       `--listen-peer-urls=${this.#peers[member]}`,
       `--listen-client-urls=${this.endpoints[member]}`,
@@ -188,18 +188,9 @@ export class TestEtcd {
       ...tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [],
       ...tls ? [`--trusted-ca-file=${tls.ca}`, "--client-cert-auth"] : [],
       ...flags,
-    ], { stdio: ["ignore", "ignore", "pipe"] });
-    if (child.pid !== undefined) this.#running.set(member, child);
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    let log = "";
-    const fail = () => reject(new Error(`etcd did not start: ${log}`));
-    const timer = setTimeout(fail, 45_000);
-    child.stderr!.on("data", (chunk) => {
-      log = log.slice(-1_000) + chunk;
-      if (log.includes("serving client traffic")) resolve();
-    });
-    child.on("error", reject).on("close", fail).on("exit", () => this.#running.delete(member));
-    return promise.finally(() => clearTimeout(timer));
+    ]);
+    this.#programs.set(member, child);
+    return child.writes("err", "serving client traffic");
   }
 }
 

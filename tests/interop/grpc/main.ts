@@ -63,7 +63,7 @@ const scenarios: Readonly<Record<string, (member: Running, name: RuntimeName) =>
     { grpc, process },
   ) {
     for (let i = 0; i < 50; i++) await inAndOut(grpc, 10, 10);
-    assert(process.running && !process.errors.includes("handler for rpc"));
+    assert(process.running && !process.err.includes("handler for rpc"));
   },
 };
 
@@ -76,7 +76,7 @@ for (const name of names) {
       console.log(`ok     ${name}: ${what}`);
     } catch (error) {
       failed++;
-      console.log(`FAILED ${name}: ${what}\n${error}\n${member.process.errors}`);
+      console.log(`FAILED ${name}: ${what}\n${error}\n${member.process.err}`);
     }
   }
 }

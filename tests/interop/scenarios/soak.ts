@@ -44,14 +44,14 @@ export const soak: Scenario = {
     const { nodes, answered } = await cluster.agree();
     // Until it is declared dead, exchanges with the one that was killed fail, and may say so.
     const errors = watched.flatMap((member) =>
-      member.program.complaints.split("\n").filter((line) =>
+      member.program.err.split("\n").filter((line) =>
         /\[ERR\]|level=error/.test(line) && !line.includes(doomed!.addr) &&
         !line.includes(doomed!.name) && !/conflict/i.test(line)
       ).map((line) => `${member.name} logged ${line}`)
     );
     if (errors.length > 0) throw new Error(errors.slice(0, 8).join("\n    "));
     const lines = watched.reduce(
-      (sum, member) => sum + member.program.complaints.split("\n").length - 1,
+      (sum, member) => sum + member.program.err.split("\n").length - 1,
       0,
     );
     return `${nodes} survivors of one mind, ${answered} place alike; no error among ${lines} lines that the Go nodes logged`;

@@ -1,6 +1,6 @@
 // One copy of the example, which also reports its CPU time and memory.
 import process from "node:process";
-import { serveCommands } from "../../../bench/objects/commands.ts";
+import { serveCalls } from "../remote.ts";
 
 await import(`../../../examples/without-redis/with-${process.env.BACKEND}.ts`);
-serveCommands({});
+serveCalls({});
