@@ -5,9 +5,9 @@
  */
 import { isAnyArrayBuffer } from "node:util/types";
 import type { Cluster } from "../cluster/mod.ts";
-import { misuse } from "../kit/pure/options.ts";
 import { Entries } from "./_entries.ts";
 import { type CacheOptions, checkArguments } from "./_options.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 export type { AdapterOptions, CacheOptions } from "./_options.ts";
 
@@ -76,9 +76,7 @@ export function unstorageDriver(
   const action = "create an unstorage driver";
   checkArguments(action, cluster, options, ["from", "ttl"]);
   const { ttl = 0 } = options;
-  if (typeof ttl !== "number" || !(ttl >= 0)) {
-    throw new RangeError(misuse(action, "'ttl' must be 0 or more seconds", ttl));
-  }
+  assertRange(action, "ttl", ttl, { type: "number", min: 0 });
   const entries = new Entries<unknown>(cluster, action, "unstorage", options);
   const get = async (key: string) => (await entries.get(key) ?? null) as string | object | null;
   const set = async (key: string, value: unknown, item?: ItemOptions) => {

@@ -5,8 +5,8 @@
  */
 import { resolveAll } from "../discovery/resolve_all.ts";
 import { abortable } from "@std/async";
-import { isLinkLocal, isLoopback, isUnspecified, parseIp, splitHostPort } from "../kit/ip.ts";
-import type { Ip } from "../kit/ip.ts";
+import { isLinkLocal, isLoopback, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
+import type { Ip } from "../kit/pure/ip.ts";
 import { inTurn } from "./_in_turn.ts";
 import type { AdvertiseAddressOptions } from "./advertise_address.ts";
 import { localAddressTo } from "./local_address.ts";

@@ -6,9 +6,9 @@
 import type { DnsResolver } from "../discovery/dns_resolver.ts";
 import { addressEntries } from "../kit/addresses.ts";
 import type { AddressEntry } from "../kit/addresses.ts";
-import { hostPort, isPort, isUnspecified } from "../kit/ip.ts";
-import { parseIp, splitHostPort } from "../kit/ip.ts";
-import type { Ip } from "../kit/ip.ts";
+import { hostPort, isPort, isUnspecified } from "../kit/pure/ip.ts";
+import { parseIp, splitHostPort } from "../kit/pure/ip.ts";
+import type { Ip } from "../kit/pure/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { firstAddress } from "./first_address.ts";
 import type { FirstAddressOptions } from "./first_address.ts";
@@ -17,6 +17,7 @@ import type { RouteTarget } from "./local_address.ts";
 import { NoAddressError } from "./no_address_error.ts";
 import type { PassedOver } from "./no_address_error.ts";
 import type { NetworkInterface } from "./system_interfaces.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link advertiseAddress}. */
 export interface AdvertiseAddressOptions extends FirstAddressOptions {
@@ -138,10 +139,7 @@ export async function advertiseAddress(options: AdvertiseAddressOptions): Promis
   if (!isPort(port)) {
     throw new RangeError(misuse("advertise a port", "it must be an integer from 1 to 65535", port));
   }
-  if (!(routeTimeoutMs >= 1 && routeTimeoutMs <= 60_000)) {
-    const rule = "routeTimeoutMs must be from 1 to 60000";
-    throw new RangeError(misuse("look for a route", rule, routeTimeoutMs));
-  }
+  assertRange("look for a route", "routeTimeoutMs", routeTimeoutMs, { min: 1, max: 60_000 });
   if (explicit !== undefined) return explicitAddress(explicit, port);
   const passedOver: PassedOver[] = [];
   const ip = environment(options, passedOver) ?? await routeToSeeds(options, passedOver);

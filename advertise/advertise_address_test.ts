@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { needs } from "../tests/_needs.ts";
-import { parseIp } from "../kit/ip.ts";
+import { parseIp } from "../kit/pure/ip.ts";
 import { advertiseAddress } from "./advertise_address.ts";
 import type { AdvertiseAddressOptions } from "./advertise_address.ts";
 import { localAddressTo } from "./local_address.ts";

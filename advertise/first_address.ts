@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { isLinkLocal, isLoopback, parseIp } from "../kit/ip.ts";
-import type { Ip } from "../kit/ip.ts";
+import { isLinkLocal, isLoopback, parseIp } from "../kit/pure/ip.ts";
+import type { Ip } from "../kit/pure/ip.ts";
 import { NoAddressError } from "./no_address_error.ts";
 import type { PassedOver } from "./no_address_error.ts";
 import { type NetworkInterface, systemInterfaces } from "./system_interfaces.ts";

@@ -2,7 +2,7 @@ import { describe, it } from "node:test";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { needs } from "../tests/_needs.ts";
-import { parseIp } from "../kit/ip.ts";
+import { parseIp } from "../kit/pure/ip.ts";
 import { firstAddress } from "./first_address.ts";
 import type { NetworkInterface } from "./system_interfaces.ts";
 import { NoAddressError } from "./no_address_error.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isUnspecified, parseIp, samePrefix } from "../kit/ip.ts";
+import { isUnspecified, parseIp, samePrefix } from "../kit/pure/ip.ts";
 import { type NetworkInterface, systemInterfaces } from "./system_interfaces.ts";
 
 /** The destination of a route. */

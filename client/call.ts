@@ -10,6 +10,7 @@ import { misuse } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import { type ClientContext, type MemberCall, Scope, type TimedOptions } from "./scope.ts";
+import { assertBoolean, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of `client.call()`. */
 export interface RouteOptions extends TimedOptions {
@@ -81,10 +82,8 @@ function check(to: string, idempotent: boolean, retries: number): void {
   if (to !== "leader" && to !== "replica" && to !== "any") {
     throw new TypeError(misuse("call", "'to' must be leader, replica or any", to));
   }
-  if (typeof idempotent !== "boolean") {
-    throw new TypeError(misuse("call", "'idempotent' must be true or false", idempotent));
-  }
-  if (!(retries >= 0)) throw new RangeError(misuse("call", "'retries' must be 0 or more", retries));
+  assertBoolean("call", "idempotent", idempotent);
+  assertRange("call", "retries", retries, { min: 0 });
 }
 
 function choose(

@@ -31,6 +31,7 @@ import type { Store, StoreOptions } from "../store/types.ts";
 import { internalsOf } from "./internals.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import { Lifecycle } from "./lifecycle.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /**
  * One member of a cluster. Each key belongs to a partition, and each partition has one leader and several
@@ -374,11 +375,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Pauses rebalancing for 0 to 86,400,000 ms; repairs continue. 0 ends a pause. */
   async pauseRebalancing(forMs: number, { signal }: CallOptions = {}): Promise<void> {
-    if (!(forMs >= 0 && forMs <= 86_400_000)) {
-      throw new RangeError(
-        `Cannot pause as 'forMs' must be from 0 to 86,400,000: current value is ${forMs}`,
-      );
-    }
+    assertRange("pause", "forMs", forMs, { min: 0, max: 86_400_000 });
     this.#lifecycle.assertConsensus("pause rebalancing");
     await this.#lifecycle.waiting(
       this.#lifecycle.running("pause").propose({ type: "pause", forMs, atMs: 0 }, signal),

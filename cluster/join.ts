@@ -6,7 +6,7 @@
 import { Hono } from "hono";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
-import { splitHostPort } from "../kit/ip.ts";
+import { splitHostPort } from "../kit/pure/ip.ts";
 import { KeepAlive } from "../kit/keep_alive.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";

@@ -1,5 +1,5 @@
 import type { Discovery } from "../discovery/discovery.ts";
-import { hostPort, splitHostPort } from "../kit/ip.ts";
+import { hostPort, splitHostPort } from "../kit/pure/ip.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";

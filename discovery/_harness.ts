@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { createSocket } from "node:dgram";
 import type { Socket } from "node:dgram";
-import { parseIp } from "../kit/ip.ts";
+import { parseIp } from "../kit/pure/ip.ts";
 import type { SrvRecord } from "./dns_resolver.ts";
 
 /** How the server treats queries. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { parseIp } from "../kit/ip.ts";
+import { parseIp } from "../kit/pure/ip.ts";
 import { abortable } from "@std/async";
 import { timeout } from "../kit/timeout.ts";
 import { allFailed, NoRecordsError } from "./_outcome.ts";

@@ -4,8 +4,7 @@
  *
  * @module
  */
-import { isPort } from "../kit/ip.ts";
-import { assertKnown } from "../kit/pure/options.ts";
+import { assertInteger, assertKnown } from "../kit/pure/options.ts";
 
 /** Creates the error for an invalid option. */
 export function misuse(
@@ -37,9 +36,7 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
   }
   assertKnown("look for peers", options, known);
   const { port, family, resolver } = options as Readonly<Record<string, unknown>>;
-  if (port !== undefined && !isPort(port as number)) {
-    throw misuse(RangeError, "'port' must be an integer from 1 to 65535", port);
-  }
+  if (port !== undefined) assertInteger("look for peers", "port", port as number, 65_535);
   if (family !== undefined && family !== 4 && family !== 6) {
     throw misuse(RangeError, "'family' must be 4 or 6", family);
   }

@@ -5,6 +5,7 @@
  */
 import type { Resolver } from "node:dns/promises";
 import { abortable } from "@std/async";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of one query. */
 export interface ResolveOptions {
@@ -79,11 +80,7 @@ export interface SystemResolverOptions {
  */
 export function systemResolver(options: SystemResolverOptions = {}): DnsResolver {
   const { servers, timeoutMs = 5000 } = options;
-  if (!(timeoutMs >= 1 && timeoutMs <= 60_000)) {
-    throw new RangeError(
-      `Cannot resolve names as timeoutMs must be from 1 to 60000: current value is ${timeoutMs}`,
-    );
-  }
+  assertRange("resolve names", "timeoutMs", timeoutMs, { min: 1, max: 60_000 });
   async function bounded<T>(answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const limit = new AbortController();
     const late = () => limit.abort(new DOMException("Signal timed out.", "TimeoutError"));

@@ -4,7 +4,7 @@
  * @module
  */
 import { addressTexts, readAddress } from "../kit/addresses.ts";
-import { hostPort, isPort, parseIp, splitHostPort } from "../kit/ip.ts";
+import { hostPort, isPort, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import { addressesOf } from "./_names.ts";
 import { listOf } from "./_options.ts";
 import { allFailed } from "./_outcome.ts";

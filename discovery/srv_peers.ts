@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hostPort, isPort } from "../kit/ip.ts";
+import { hostPort, isPort } from "../kit/pure/ip.ts";
 import { checkName, checkOptions } from "./_options.ts";
 import { reported, untilAborted } from "./_outcome.ts";
 import type { Discovery } from "./discovery.ts";

@@ -18,6 +18,7 @@
  *
  * @module
  */
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link PhiEstimator}. */
 export interface PhiOptions {
@@ -205,8 +206,5 @@ export class PhiEstimator {
 }
 
 function checkPositive(name: string, value: number): void {
-  if (value > 0) return;
-  throw new RangeError(
-    `Cannot estimate suspicion as '${name}' must be above 0: current value is ${value}`,
-  );
+  assertRange("estimate suspicion", name, value, { above: 0 });
 }

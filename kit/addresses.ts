@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { parseIp, splitHostPort } from "./ip.ts";
-import type { HostPort } from "./ip.ts";
+import { parseIp, splitHostPort } from "./pure/ip.ts";
+import type { HostPort } from "./pure/ip.ts";
 import { shown } from "./pure/words.ts";
 
 /** One entry of a typed list, and where it stands. */

@@ -2,7 +2,7 @@ import { describe, it } from "node:test";
 import { assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { addressEntries, addressTexts, readAddress } from "./addresses.ts";
-import { hostPort } from "./ip.ts";
+import { hostPort } from "./pure/ip.ts";
 import { decodeText } from "./text.ts";
 
 const options = { action: "read it", subject: "it", hasDefaultPort: true };

@@ -4,14 +4,13 @@
  * @module
  */
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
-import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/ip.ts";
+import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { DnsResolver } from "../discovery/dns_resolver.ts";
 import type { Address, GossipStrategy } from "../gossip/strategy.ts";
 import type { Prng } from "../kit/pure/prng.ts";
 import { swim } from "../gossip/swim/swim.ts";
 import type { Registry } from "../metrics/registry.ts";
-import { assertKnown } from "../kit/pure/options.ts";
 import type { PeerState } from "../shard/peer.ts";
 import { ring } from "../shard/ring.ts";
 import type { Algorithm } from "../shard/placement.ts";
@@ -25,6 +24,8 @@ import type { Clock } from "../kit/clock.ts";
 import { harmless, logtape, SILENT } from "../kit/logger.ts";
 import type { Logger } from "../kit/logger.ts";
 import { shown } from "../kit/pure/words.ts";
+import { assertKnown } from "../kit/pure/options.ts";
+import { assertFunction, assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** A transport, perhaps one that is mounted in a server. */
 export interface NodeTransport extends Transport {
@@ -183,16 +184,12 @@ const knownLimits: {
  */
 export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   assertSupportedRuntime("create a node");
-  if (typeof options !== "object" || options === null) {
-    fail(TypeError, "options", "must be an object", options);
-  }
-  assertKnown("create a node", options, Object.keys(known));
+
+  assertOptions("create a node", options, Object.keys(known));
   const advertiseAddr = ownAddress(options.advertiseAddr);
   const clusterName = text("clusterName", options.clusterName, 0);
 
-  if (options.random !== undefined && typeof options.random !== "function") {
-    fail(TypeError, "random", "must be a function", options.random);
-  }
+  if (options.random !== undefined) assertFunction("create a node", "random", options.random);
   const gossip = methods("gossip", options.gossip, ["create"]) ?? swim();
   const random = options.random ?? cryptoRandom();
   const made = options.name === undefined ? gossip.newName?.(random) : undefined;
@@ -211,15 +208,7 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   if (typeof given !== "object" || given === null || Array.isArray(given)) {
     fail(TypeError, "limits", "must be an object", given);
   }
-  for (const limit of Object.keys(given)) {
-    if (!Object.hasOwn(knownLimits, limit)) {
-      throw new TypeError(
-        `Cannot create a node as there is no option 'limits.${limit}': known are ${
-          Object.keys(knownLimits).join(", ")
-        }`,
-      );
-    }
-  }
+  assertKnown("create a node", given, Object.keys(knownLimits), "limits.");
   for (const [limit, [min, max, byDefault]] of Object.entries(knownLimits)) {
     const { [limit as keyof NodeLimits]: value = ofProtocol[limit] ?? byDefault } = given;
     limits[limit] = integer(`limits.${limit}`, value, min, max);
@@ -332,9 +321,7 @@ function text(option: string, value: unknown, minBytes: number): string {
 
 function integer(option: string, value: unknown, min: number, max: number): number {
   if (typeof value !== "number") fail(TypeError, option, "must be a number", value);
-  if (!Number.isSafeInteger(value) || value < min || value > max) {
-    fail(RangeError, option, `must be an integer from ${min} to ${max}`, value);
-  }
+  assertRange("create a node", option, value, { type: "integer", min, max });
   return value;
 }
 

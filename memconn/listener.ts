@@ -4,6 +4,7 @@
  * @module
  */
 import { type MemConn, memConnPair } from "../transport/memory/memory_conn.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link memListener}. */
 export interface MemListenerOptions {
@@ -74,11 +75,7 @@ export interface MemListener extends AsyncDisposable, AsyncIterable<MemConn> {
  */
 export function memListener(options: MemListenerOptions = {}): MemListener {
   const { maxBacklog = 128, maxBufferBytes, addr = "mem:0" } = options;
-  if (!Number.isInteger(maxBacklog) || maxBacklog < 1) {
-    throw new RangeError(
-      `Cannot listen as 'maxBacklog' must be a positive integer: current value is ${maxBacklog}`,
-    );
-  }
+  assertRange("listen", "maxBacklog", maxBacklog, { type: "integer", min: 1 });
   const waiting: MemConn[] = [];
   const acceptors: ((conn: MemConn | undefined) => void)[] = [];
   let dialled = 0;

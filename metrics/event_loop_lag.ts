@@ -6,6 +6,7 @@
 import { notify } from "../kit/logger.ts";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Clock } from "../kit/clock.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link eventLoopLag}. */
 export interface EventLoopLagOptions {
@@ -74,11 +75,7 @@ const backgroundClock: Clock = Object.freeze<Clock>({
  */
 export function eventLoopLag(options: EventLoopLagOptions = {}): EventLoopLag {
   const { intervalMs = 100, onSample, clock = backgroundClock } = options;
-  if (!(intervalMs >= 10 && intervalMs <= 60_000)) {
-    throw new RangeError(
-      `Cannot sample the event loop as intervalMs must be from 10 to 60000: current value is ${intervalMs}`,
-    );
-  }
+  assertRange("sample the event loop", "intervalMs", intervalMs, { min: 10, max: 60_000 });
   let [lastMs, maxMs, count] = [0, 0, 0];
   let closed = false;
   let cancel: () => void;

@@ -10,7 +10,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { createServer as createTlsServer } from "node:tls";
 import type { Cluster } from "../cluster/cluster.ts";
 import { internalsOf } from "../cluster/internals.ts";
-import { hostPort, splitHostPort } from "../kit/ip.ts";
+import { hostPort, splitHostPort } from "../kit/pure/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { ServerCertificates } from "../transport/tls/credentials.ts";
 import {

@@ -1,6 +1,7 @@
 import { misuse, settle } from "../kit/pure/options.ts";
 import type { ObjectsOptions, Self } from "./types.ts";
 import { assertName } from "./values.ts";
+import { assertBoolean, assertFunction, assertRange } from "../kit/pure/arguments.ts";
 
 /** The validated arguments of `objects()`. */
 export interface Kind extends Required<ObjectsOptions> {
@@ -19,16 +20,11 @@ export function kindOf(name: string, make: Kind["make"], options: ObjectsOptions
     keysInMetrics: false,
   });
   const { idleMs, sockets } = settings;
-  if (typeof make !== "function") {
-    throw new TypeError(misuse(action, "'make' must be a function", make));
-  }
+  assertFunction(action, "make", make);
   for (const flag of ["storage", "keysInMetrics"] as const) {
-    if (typeof settings[flag] === "boolean") continue;
-    throw new TypeError(misuse(action, `'${flag}' must be true or false`, settings[flag]));
+    assertBoolean(action, flag, settings[flag]);
   }
-  if (typeof idleMs !== "number" || !(idleMs >= 1)) {
-    throw new RangeError(misuse(action, "'idleMs' must be a number of at least 1", idleMs));
-  }
+  assertRange(action, "idleMs", idleMs, { type: "number", min: 1 });
   if (sockets !== "close" && sockets !== "resend") {
     throw new TypeError(misuse(action, `'sockets' must be "close" or "resend"`, sockets));
   }

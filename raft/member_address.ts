@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/ip.ts";
+import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import type { NodeId } from "./core/entry.ts";
 
 /** Returns the canonical form of an address. */

@@ -13,6 +13,7 @@ import {
   type TransportStats,
   UnreachableError,
 } from "./transport.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link faulty}. Probabilities are 0…1 and drawn independently for each packet, dial and write. */
 export interface FaultyOptions {
@@ -81,17 +82,9 @@ export interface FaultyOptions {
 export function faulty(transport: Transport, options: FaultyOptions): Transport {
   const { random, drop = 0, duplicate = 0, delayMs = 0, refuse = 0, reset = 0 } = options;
   for (const [name, value] of Object.entries({ drop, duplicate, refuse, reset })) {
-    if (!(value >= 0 && value <= 1)) {
-      throw new RangeError(
-        `Cannot make faults as '${name}' must be a probability: current value is ${value}`,
-      );
-    }
+    assertRange("make faults", name, value, { min: 0, max: 1 });
   }
-  if (!(delayMs >= 0)) {
-    throw new RangeError(
-      `Cannot make faults as 'delayMs' must not be negative: current value is ${delayMs}`,
-    );
-  }
+  assertRange("make faults", "delayMs", delayMs, { min: 0 });
   const timers = new Map<ReturnType<typeof setTimeout>, () => void>();
   let dropped = 0;
   let closed = false;

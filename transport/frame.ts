@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { assertRange } from "../kit/pure/arguments.ts";
 
 const SMALL = 0xcc;
 const LARGE = 0xcd;
@@ -93,11 +94,11 @@ export class FrameReader {
    * @throws {RangeError} When the cap is not an integer from 0 to 2³²−1.
    */
   constructor({ maxFrameBytes }: FrameReaderOptions) {
-    if (!Number.isInteger(maxFrameBytes) || maxFrameBytes < 0 || maxFrameBytes > LARGE_MAX_BYTES) {
-      throw new RangeError(
-        `Cannot read frames as 'maxFrameBytes' must be an integer from 0 to ${LARGE_MAX_BYTES}: current value is ${maxFrameBytes}`,
-      );
-    }
+    assertRange("read frames", "maxFrameBytes", maxFrameBytes, {
+      type: "integer",
+      min: 0,
+      max: LARGE_MAX_BYTES,
+    });
     this.#maxFrameBytes = maxFrameBytes;
   }
 

@@ -1,4 +1,5 @@
-import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
+import { assertInteger, settle } from "../../kit/pure/options.ts";
+import { assertBoolean } from "../../kit/pure/arguments.ts";
 
 /** Options of `cluster.api()`. Each limit is an integer of 1 or more; those for headers and connections are your server's. */
 export interface ApiOptions {
@@ -22,9 +23,7 @@ export function limitsOf(options: ApiOptions): Required<ApiOptions> {
   const action = "serve the API";
   const defaults = { maxBodyBytes: 1024 * 1024, bodyTimeoutMs: 10_000, maxStreams: 10_000 };
   const { details, ...limits } = settle(action, options, { ...defaults, details: false });
-  if (typeof details !== "boolean") {
-    throw new TypeError(misuse(action, "'details' must be true or false", details));
-  }
+  assertBoolean(action, "details", details);
   for (const [name, value] of Object.entries(limits)) {
     assertInteger(action, name, value, 2 ** 31 - 1);
   }

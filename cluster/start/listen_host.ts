@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { abortable } from "@std/async";
-import { parseIp, splitHostPort } from "../../kit/ip.ts";
+import { parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { reachableAt } from "../../coordination/environment.ts";
 
 /** Options of {@link listenHost}. */

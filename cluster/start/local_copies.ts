@@ -15,7 +15,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import type { SupplementaryDiscovery } from "../../coordination/seeds/seed_list.ts";
 import { errorCode } from "../../kit/files/file_system.ts";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { isAlive, type LifeSignKind, showLife } from "../../kit/lock/life_sign.ts";
 import { machineProcesses } from "../../kit/lock/process_table.ts";
 import { ensurePrivate, identifyProgram, type Program } from "./program.ts";

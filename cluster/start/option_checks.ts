@@ -5,7 +5,7 @@
  */
 import { addressTexts, readAddress } from "../../kit/addresses.ts";
 import { aliasedVariable, trimSecret } from "../../kit/environment.ts";
-import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
+import { hostPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Backend } from "../../coordination/coordination.ts";
 import type { MemberHooks } from "../hook_calls.ts";

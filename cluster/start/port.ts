@@ -4,7 +4,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLoopback, parseIp, splitHostPort } from "../../kit/ip.ts";
+import { isLoopback, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { DirectStreams } from "../../transport/direct/direct_streams.ts";

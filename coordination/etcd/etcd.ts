@@ -8,6 +8,7 @@ import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import type { ClientTlsOptions } from "../../transport/http2.ts";
 import { type Coordination, coordination } from "../coordination.ts";
 import type { FollowOptions } from "../external/follow.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link etcd}. */
 export interface EtcdOptions {
@@ -96,9 +97,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     fail("'username' and 'password' must be given together", "one of them");
   }
   if (tls !== undefined) assertTls(tls);
-  if (typeof leaseMs !== "number" || !(leaseMs >= 500 && leaseMs <= 60_000)) {
-    throw new RangeError(misuse(ACTION, "'leaseMs' must be from 500 to 60,000", leaseMs));
-  }
+  assertRange(ACTION, "leaseMs", leaseMs, { type: "number", min: 500, max: 60_000 });
   const urls = urlsOf(options);
   const endpoints = [...new Set(urls.map(({ origin }) => origin))];
   const timeoutMs = Math.max(MIN_TIMEOUT_MS, 0.14 * leaseMs);

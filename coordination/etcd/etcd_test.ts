@@ -30,8 +30,8 @@ describe("etcd()", () => {
       [{ tls: { ca: "./ca.pem" } }, "not its path"],
       [{ prefix: "/a\n" }, "'prefix'"],
       [{ dir: "" }, "'dir'"],
-      [{ leaseMs: 499 }, "500 to 60,000"],
-      [{ leaseMs: "6000" }, "500 to 60,000"],
+      [{ leaseMs: 499 }, "500 to 60000"],
+      [{ leaseMs: "6000" }, "500 to 60000"],
     ];
     for (const [options, text] of wrong) {
       assert(

@@ -8,7 +8,7 @@ import { hostname } from "node:os";
 import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../discovery/discovery.ts";
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
-import { hostPort, parseIp, splitHostPort } from "../../kit/ip.ts";
+import { hostPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Seeds } from "../core/bootstrap/contract.ts";
 

@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
-import { splitHostPort } from "../../kit/ip.ts";
+import { splitHostPort } from "../../kit/pure/ip.ts";
 import { decodeText } from "../../kit/text.ts";
 import type { ReflectorEffect, ReflectorInput, RequestFailure } from "./core/reflector.ts";
 import { objectsOf, type Slice } from "./core/slices.ts";

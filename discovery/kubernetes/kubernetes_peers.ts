@@ -4,7 +4,7 @@
  * @module
  */
 import { type Clock, systemClock } from "../../kit/clock.ts";
-import { hostPort, isPort, parseIp, splitHostPort } from "../../kit/ip.ts";
+import { hostPort, isPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkOptions, misuse } from "../_options.ts";
 import { reported, untilAborted } from "../_outcome.ts";

@@ -4,7 +4,7 @@ import { setTimeout as nextProbe } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";
 import { parse } from "yaml";
 import { FakeApiServer, list, pem, slice } from "../../discovery/kubernetes/_harness.ts";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";

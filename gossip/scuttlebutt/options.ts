@@ -1,4 +1,4 @@
-import { assertKnown } from "../../kit/pure/options.ts";
+import { assertOptions, assertRange } from "../../kit/pure/arguments.ts";
 
 /**
  * Settings of {@link scuttlebutt}. Durations in milliseconds. Names and meanings follow Kite, which calls `maxPacketBytes` the maximum
@@ -111,11 +111,7 @@ const ranges: Readonly<Record<keyof ScuttlebuttSettings, Range>> = Object.freeze
  * @throws {TypeError} When the options are not an object, or an option is unknown.
  */
 export function scuttlebuttSettings(options: ScuttlebuttOptions = {}): ScuttlebuttSettings {
-  if (typeof options !== "object" || options === null) {
-    throw new TypeError(
-      `Cannot configure Scuttlebutt as its options must be an object: current value is ${options}`,
-    );
-  }
+  assertOptions("configure Scuttlebutt", options, Object.keys(ranges));
   const { gossipIntervalMs = 500, suspicionThreshold = 20 } = options;
   // Half the expiry must be four times the detection time under the prior alone, or updates about
   // dead nodes could outlast their removal.
@@ -143,19 +139,9 @@ export function scuttlebuttSettings(options: ScuttlebuttOptions = {}): Scuttlebu
     sweepEvery: options.sweepEvery ?? 10,
     maxStreamBytes: options.maxStreamBytes ?? 64 << 20,
   };
-  assertKnown("configure Scuttlebutt", options, Object.keys(ranges));
-  for (const [name, [least, most, kind]] of Object.entries(ranges)) {
-    const value = settings[name as keyof ScuttlebuttSettings];
-    const inside = typeof value === "number" && value >= least && value <= most;
-    if (!inside || (kind === "integer" && !Number.isInteger(value))) {
-      throw new RangeError(
-        `Cannot configure Scuttlebutt as '${name}' must be ${
-          kind === "integer" ? "an integer" : "a number"
-        } from ${least} to ${most}: current value is ${
-          typeof value === "string" ? JSON.stringify(value) : value
-        }`,
-      );
-    }
+
+  for (const [name, [min, max, type]] of Object.entries(ranges)) {
+    assertRange("configure Scuttlebutt", name, Reflect.get(settings, name), { type, min, max });
   }
   if (downExpiryMs < minDownExpiryMs) {
     throw new RangeError(

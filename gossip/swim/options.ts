@@ -1,6 +1,7 @@
-import { assertKnown } from "../../kit/pure/options.ts";
 import { defaultWireLimits, type WireLimits, wireLimits } from "./wire/limits.ts";
 import { Keyring } from "./wire/keyring.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 
 /**
  * A set of defaults. The time from a crash until every survivor detects it was measured in the simulator at 150 nodes.
@@ -214,29 +215,15 @@ export function swimSettings(options: SwimOptions | SwimPreset = {}): SwimSettin
     ...Object.fromEntries(given),
     limits: wireLimits(chosen.limits),
   };
-  for (const name of flags) {
-    if (typeof settings[name] === "boolean") continue;
-    throw new TypeError(
-      `Cannot configure SWIM as '${name}' must be true or false: current value is ${
-        settings[name]
-      }`,
-    );
-  }
+  for (const name of flags) assertBoolean("configure SWIM", name, settings[name]);
   if (settings.keyring !== undefined && !(settings.keyring instanceof Keyring)) {
     throw new TypeError(
       "Cannot configure SWIM as 'keyring' must be a Keyring: current value is none",
     );
   }
-  for (const [name, minimum] of Object.entries(minima)) {
-    const value = settings[name as keyof SwimSettings] as unknown as number;
-    const whole = !integers.has(name) || Number.isInteger(value);
-    if (!(Number.isFinite(value) && value >= minimum && whole)) {
-      throw new RangeError(
-        `Cannot configure SWIM as '${name}' must be ${
-          integers.has(name) ? "an integer" : "a number"
-        } of at least ${minimum}: current value is ${value}`,
-      );
-    }
+  for (const [name, min] of Object.entries(minima)) {
+    const type = integers.has(name) ? "integer" : "finite number";
+    assertRange("configure SWIM", name, Reflect.get(settings, name), { type, min });
   }
   if (settings.probeTimeoutMs >= settings.probeIntervalMs) {
     throw new RangeError(

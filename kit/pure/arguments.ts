@@ -17,5 +17,52 @@ export function assertOptions(action: string, options: unknown, known: readonly 
 /** @throws {TypeError} Unless `value` is a function. */
 export function assertFunction(action: string, parameter: string, value: unknown): void {
   if (typeof value === "function") return;
-  throw new TypeError(misuse(action, `'${parameter}' must be a function`, value));
+  throw new TypeError(misuse(action, `'${parameter}' must be a function`, shown(value)));
+}
+
+/** @throws {TypeError} Unless `value` is a boolean. */
+export function assertBoolean(action: string, parameter: string, value: unknown): void {
+  if (typeof value === "boolean") return;
+  throw new TypeError(misuse(action, `'${parameter}' must be true or false`, shown(value)));
+}
+
+/** The valid values of a numeric option. It needs `min` or `above`. */
+export interface NumberRange {
+  /** Without it, a numeric string passes too, as some options have always accepted one. */
+  readonly type?: "number" | "finite number" | "integer" | "safe integer" | undefined;
+  readonly min?: number;
+  readonly max?: number;
+  /** Exclusive lower bound. */
+  readonly above?: number;
+  /** Exclusive upper bound. */
+  readonly below?: number;
+}
+
+const TYPE_TESTS = {
+  "number": (value: unknown) => typeof value === "number",
+  "finite number": Number.isFinite,
+  "integer": Number.isInteger,
+  "safe integer": Number.isSafeInteger,
+};
+
+/** @throws {RangeError} Unless the value is in the range. */
+export function assertRange(
+  action: string,
+  name: string,
+  value: unknown,
+  { type, min, max = Infinity, above, below }: NumberRange,
+): void {
+  const number = value as number;
+  if (
+    (type === undefined || TYPE_TESTS[type](value)) &&
+    (above === undefined ? number >= min! : number > above) &&
+    (below === undefined ? number <= max : number < below)
+  ) return;
+  let bounds = above === undefined ? `of at least ${min}` : `above ${above}`;
+  if (below !== undefined) bounds += ` and below ${below}`;
+  else if (max < Infinity) {
+    bounds = above === undefined ? `from ${min} to ${max}` : `${bounds} and at most ${max}`;
+  }
+  const rule = `'${name}' must be ${type === "integer" ? "an" : "a"} ${type ?? "number"} ${bounds}`;
+  throw new RangeError(misuse(action, rule, shown(value)));
 }

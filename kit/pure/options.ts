@@ -26,21 +26,29 @@ export function settle<T extends object>(
   return settings;
 }
 
-/** Throws if there is an option that is none of the known. */
-export function assertKnown(action: string, options: object, known: readonly string[]): void {
+/** @param prefix The path of nested options, such as `limits.`. @throws {TypeError} For an unknown option. */
+export function assertKnown(
+  action: string,
+  options: object,
+  known: readonly string[],
+  prefix: string = "",
+): void {
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;
     throw new TypeError(
-      `Cannot ${action} as there is no option '${name}': known are ${known.join(", ")}`,
+      `Cannot ${action} as there is no option '${prefix}${name}': known are ${known.join(", ")}`,
     );
   }
 }
 
-/** Throws unless an option is an integer from 1 to `most`. */
-export function assertInteger(action: string, name: string, value: number, most: number): void {
-  if (!Number.isInteger(value) || value < 1 || value > most) {
-    throw new RangeError(
-      misuse(action, `'${name}' must be an integer from 1 to ${most}`, value),
-    );
-  }
+/** @throws {RangeError} Unless the value is an integer from 1 to `max`. */
+export function assertInteger(
+  action: string,
+  name: string,
+  value: number,
+  max: number,
+): void {
+  // Not `assertRange()`, which would exceed the size budget of `shard/`.
+  if (Number.isInteger(value) && value >= 1 && value <= max) return;
+  throw new RangeError(misuse(action, `'${name}' must be an integer from 1 to ${max}`, value));
 }

@@ -1,3 +1,5 @@
+import { assertRange } from "./arguments.ts";
+
 /** A source of randomness: numbers in `[0, 1)`, as `Math.random`. Seeded in the simulator, from `crypto` in a driver. */
 export type Prng = () => number;
 
@@ -37,11 +39,7 @@ export class Streams {
 
   /** @param seed A non-negative safe integer. */
   constructor(seed: number) {
-    if (!Number.isSafeInteger(seed) || seed < 0) {
-      throw new RangeError(
-        `Cannot seed the streams as 'seed' must be an integer of at least 0: current value is ${seed}`,
-      );
-    }
+    assertRange("seed the streams", "seed", seed, { type: "safe integer", min: 0 });
     this.seed = seed;
   }
 

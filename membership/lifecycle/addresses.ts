@@ -4,8 +4,8 @@
  * @module
  */
 import { addressTexts, readAddress } from "../../kit/addresses.ts";
-import type { HostPort } from "../../kit/ip.ts";
-import { hostPort, splitHostPort } from "../../kit/ip.ts";
+import type { HostPort } from "../../kit/pure/ip.ts";
+import { hostPort, splitHostPort } from "../../kit/pure/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
 
 /**

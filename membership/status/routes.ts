@@ -4,11 +4,12 @@
  * @module
  */
 import type { Hono } from "hono";
-import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
 import type { Peer } from "../../shard/peer.ts";
 import type { Dashboard } from "../../dashboard/dashboard.ts";
 import { pageRoutes } from "../../dashboard/routes.ts";
 import type { NodeJournal } from "./journal.ts";
+import { assertFunction } from "../../kit/pure/arguments.ts";
 
 /** Options of `node.page()`. */
 export interface NodePageOptions {
@@ -27,8 +28,7 @@ export interface NodePageOptions {
 export function nodePageRoutes(journal: NodeJournal, options: NodePageOptions): Hono {
   assertKnown("make a page", options, ["urlOf", "fetch"]);
   for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || typeof value === "function") continue;
-    throw new TypeError(misuse("make a page", `'${name}' must be a function`, value));
+    if (value !== undefined) assertFunction("make a page", name, value);
   }
   let dashboard: Promise<Dashboard> | undefined;
   const load = () =>

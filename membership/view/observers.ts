@@ -4,7 +4,7 @@
  * @module
  */
 import { type Peer, samePeer } from "../../shard/peer.ts";
-import { shown } from "../../kit/pure/words.ts";
+import { assertFunction } from "../../kit/pure/arguments.ts";
 
 /**
  * Called with the whole current peer list after it changed. Returning `false` ends the observation; anything else keeps it.
@@ -51,11 +51,7 @@ export class Observers {
    * @throws {TypeError} When it is not a function.
    */
   add(observer: Observer, current: readonly Peer[]): () => void {
-    if (typeof observer !== "function") {
-      throw new TypeError(
-        `Cannot observe as 'observer' must be a function: current value is ${shown(observer)}`,
-      );
-    }
+    assertFunction("observe", "observer", observer);
     const observation = { observer, busy: false, next: undefined, delivered: current };
     if (!this.#stopped) this.#observations.add(observation);
     return () => void this.#observations.delete(observation);

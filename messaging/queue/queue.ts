@@ -5,13 +5,12 @@ import { checkedDurationMs } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
-import { assertOptions } from "../../kit/pure/arguments.ts";
 import { assertInteger, misuse } from "../../kit/pure/options.ts";
-import { shown } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Queue, QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
 import type { TaskWorker, WorkerSettings } from "./worker.ts";
 import { Workers } from "./workers.ts";
+import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
 
 const WORK = "start a worker";
 const MAX_CONCURRENCY = 10_000;
@@ -75,9 +74,7 @@ function settingsOf(
   handler: TaskHandler<unknown>,
   options: WorkOptions,
 ): WorkerSettings {
-  if (typeof handler !== "function") {
-    throw new TypeError(misuse(WORK, "'handler' must be a function", shown(handler)));
-  }
+  assertFunction(WORK, "handler", handler);
   assertOptions(WORK, options, ["concurrency", "timeoutMs"]);
   const { concurrency = 1, timeoutMs = Infinity } = options;
   assertInteger(WORK, "concurrency", concurrency, MAX_CONCURRENCY);

@@ -1,7 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import { misuse } from "../../kit/pure/options.ts";
 import { assertName, consensusInternals, requestLeaderOf } from "./access.ts";
 import { LEADER_TIMEOUT_MS } from "../../jobs/messages.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** What node-cron asks before each run of a task that is `distributed`. */
 export interface RunCoordinator {
@@ -41,9 +41,7 @@ export function coordinator(cluster: Cluster): RunCoordinator {
   return Object.freeze({
     async shouldRun(name: string, ttlMs: number): Promise<boolean> {
       assertName(ACTION, name);
-      if (!(Number.isFinite(ttlMs) && ttlMs > 0)) {
-        throw new RangeError(misuse(ACTION, "'ttlMs' must be a number above 0", ttlMs));
-      }
+      assertRange(ACTION, "ttlMs", ttlMs, { type: "finite number", above: 0 });
       // A call that retried for longer could arrive after another member's claim has expired.
       const timeoutMs = Math.min(LEADER_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, ttlMs));
       if (early.isHolding) await early.hold(() => {});

@@ -1,10 +1,10 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { assertKnown, misuse } from "../../kit/pure/options.ts";
-import { assertFunction } from "../../kit/pure/arguments.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
 import { assertName, consensusInternals } from "./access.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
+import { assertBoolean, assertFunction } from "../../kit/pure/arguments.ts";
 
 const ACTION = "take a lock";
 
@@ -87,9 +87,7 @@ export async function exclusive<R>(
   assertFunction(ACTION, "work", work);
   assertKnown(ACTION, options, ["signal", "ifAvailable"]);
   const { signal, ifAvailable = false } = options;
-  if (typeof ifAvailable !== "boolean") {
-    throw new TypeError(misuse(ACTION, "'ifAvailable' must be true or false", ifAvailable));
-  }
+  assertBoolean(ACTION, "ifAvailable", ifAvailable);
   if (early.isHolding) {
     return await early.hold(() => exclusive(cluster, name, work, options), options);
   }

@@ -2,7 +2,6 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
-import { assertFunction } from "../../kit/pure/arguments.ts";
 import { declare, requestLeaderOf } from "./access.ts";
 import { cronProblem, normalizeCron, zoneProblem } from "../../jobs/core/cron_syntax.ts";
 import type { Plan } from "../../jobs/core/declarations.ts";
@@ -10,6 +9,7 @@ import type { JobStats } from "../../jobs/core/runs.ts";
 import type { RunGrant } from "../../jobs/core/grant.ts";
 import { scheduleOf } from "../../jobs/cron.ts";
 import type { Work } from "../../jobs/runner.ts";
+import { assertBoolean, assertFunction } from "../../kit/pure/arguments.ts";
 
 /** One run of a job. `signal` aborts when its member loses its lease, at `timeoutMs`, and after the run. Frozen. */
 export interface JobRun extends Held {
@@ -121,9 +121,7 @@ function planOf(cron: string, settings: Omit<Plan, "cron">): Plan {
   if (plan.missed !== "latest" && plan.missed !== "skip") {
     throw new TypeError(misuse(ACTION, `'missed' must be "latest" or "skip"`, plan.missed));
   }
-  if (typeof plan.retry !== "boolean") {
-    throw new TypeError(misuse(ACTION, "'retry' must be true or false", plan.retry));
-  }
+  assertBoolean(ACTION, "retry", plan.retry);
   if (scheduleOf(plan)(0) === Infinity) {
     throw new RangeError(misuse(ACTION, "'cron' must name a day that exists", cron));
   }

@@ -4,11 +4,10 @@
  * @module
  */
 import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
-import { splitHostPort } from "../../kit/ip.ts";
+import { splitHostPort } from "../../kit/pure/ip.ts";
 import { type Clock, systemClock } from "../../kit/clock.ts";
 import { cryptoRandom } from "../../kit/random.ts";
 import { harmless, type Logger, logtape, SILENT } from "../../kit/logger.ts";
-import { assertKnown } from "../../kit/pure/options.ts";
 import { http2 } from "../../transport/http2.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { NodeId } from "../core/entry.ts";
@@ -17,6 +16,8 @@ import type { StateMachine } from "../state_machine.ts";
 import { defaultRaftSettings, hardMaxEntryBytes, leaseMs, type Prng } from "../core/options.ts";
 import { SNAPSHOT_CHUNK_BYTES } from "../transport/snapshot_stream.ts";
 import { defaultTransportLimits, type RaftTransportLimits } from "../transport/raft_transport.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 
 /** An initial voter. */
 export interface Founder {
@@ -337,19 +338,11 @@ export function resolveRaftNodeOptions<Result>(
   const numbers: Record<string, number> = {};
   for (const [name, byDefault] of Object.entries(NUMBERS)) {
     const value = options[name as keyof RaftNodeNumbers] ?? byDefault;
-    const timed = name.endsWith("Ms");
-    const least = MAY_BE_ZERO.includes(name) ? 0 : 1;
-    const most = MAXIMUMS[name as keyof RaftNodeNumbers] ?? Infinity;
-    const isNumber = timed || value === Infinity || Number.isInteger(value);
-    if (!(isNumber && value >= least && value <= most)) {
-      throw new RangeError(
-        `Cannot open a node as '${name}' must be ${
-          timed ? "a number" : "an integer"
-        } of at least ${least}${
-          most < Infinity ? ` and at most ${most}` : ""
-        }: current value is ${value}`,
-      );
-    }
+    assertRange("open a node", name, value, {
+      type: name.endsWith("Ms") || value === Infinity ? undefined : "integer",
+      min: MAY_BE_ZERO.includes(name) ? 0 : 1,
+      max: MAXIMUMS[name as keyof RaftNodeNumbers] ?? Infinity,
+    });
     numbers[name] = value;
   }
   const resolved = numbers as unknown as RaftNodeNumbers;
@@ -381,17 +374,11 @@ function isAddress(address: string): boolean {
 }
 
 function checkLimits(limits: RaftTransportLimits): void {
+  assertKnown("open a node", limits, Object.keys(defaultTransportLimits), "transportLimits.");
   for (const [name, value] of Object.entries(limits)) {
-    if (!Object.hasOwn(defaultTransportLimits, name)) {
-      throw new TypeError(`Cannot open a node as there is no option 'transportLimits.${name}'`);
-    }
     // The receiver aborts a transfer if a chunk takes longer than `snapshotSilenceTimeoutMs`.
-    const least = name === "maxSnapshotBytesPerSecond" ? SNAPSHOT_CHUNK_BYTES : 1;
-    if (!(value >= least)) {
-      throw new RangeError(
-        `Cannot open a node as 'transportLimits.${name}' must be at least ${least}: current value is ${value}`,
-      );
-    }
+    const min = name === "maxSnapshotBytesPerSecond" ? SNAPSHOT_CHUNK_BYTES : 1;
+    assertRange("open a node", `transportLimits.${name}`, value, { min });
   }
 }
 
@@ -421,17 +408,9 @@ function checkLease(
   { leaseReads = false, maxClockDrift }: Pick<RaftNodeOptions, "leaseReads" | "maxClockDrift">,
   { electionTimeoutMs, heartbeatIntervalMs }: RaftNodeNumbers,
 ): void {
-  if (typeof leaseReads !== "boolean") {
-    throw new TypeError(
-      `Cannot open a node as 'leaseReads' must be true or false: current value is ${leaseReads}`,
-    );
-  }
+  assertBoolean("open a node", "leaseReads", leaseReads);
   const drift = maxClockDrift ?? DEFAULT_MAX_CLOCK_DRIFT;
-  if (!(drift >= 0 && drift < 1)) {
-    throw new RangeError(
-      `Cannot open a node as 'maxClockDrift' must be 0 to below 1: current value is ${drift}`,
-    );
-  }
+  assertRange("open a node", "maxClockDrift", drift, { min: 0, below: 1 });
   if (!leaseReads && maxClockDrift !== undefined) {
     throw new RangeError(
       `Cannot open a node as 'leaseReads' must be true with a 'maxClockDrift': current value is false`,

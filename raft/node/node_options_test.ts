@@ -27,7 +27,7 @@ const resolve = (options: Partial<RaftNodeOptions<number>>) =>
 /** The largest value that is taken, found by what the refusal of a larger one says. */
 function most(name: keyof RaftNodeOptions): number {
   const { message } = assertThrows(() => resolve({ [name]: Infinity }), RangeError, `'${name}'`);
-  return Number(/at most (\d+)/.exec(message)![1]);
+  return Number(/from 1 to (\d+)/.exec(message)![1]);
 }
 
 /** Writes that the log would refuse, which ends a node. Only the length of the data counts. */
@@ -85,7 +85,7 @@ describe("resolveRaftNodeOptions()", () => {
     resolve({ transportLimits: { maxStreams: 1 } });
     // Slower, and a receiver would take each pause between two pieces for the end.
     const transportLimits = { maxSnapshotBytesPerSecond: 6_000 };
-    assertThrows(() => resolve({ transportLimits }), RangeError, "must be at least 65536");
+    assertThrows(() => resolve({ transportLimits }), RangeError, "of at least 65536");
   });
 
   it("refuses the log of another member, or of another group", () => {

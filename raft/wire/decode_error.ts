@@ -1,3 +1,5 @@
+import { WireDecodeError } from "../../kit/pure/decode_error.ts";
+
 /** Why bytes were refused: a metric label. */
 export type DecodeReason =
   /** A checksum does not match. */
@@ -12,18 +14,8 @@ export type DecodeReason =
   | "decode";
 
 /** Bytes from a peer that are no message. Nothing changed; the stream that they came on cannot be read any further. */
-export class DecodeError extends SyntaxError {
-  /** The class name, which unlike `instanceof` works across realms. */
-  override readonly name = "DecodeError";
-  /** Where in the frame the fault was seen, 0-based. */
-  readonly offset: number;
-  /** Why: a metric label. */
-  readonly reason: DecodeReason;
-
-  /** Creates the error. */
+export class DecodeError extends WireDecodeError<DecodeReason> {
   constructor(what: string, offset: number, reason: DecodeReason = "decode") {
-    super(`Cannot decode a frame as ${what}`);
-    this.offset = offset;
-    this.reason = reason;
+    super(`Cannot decode a frame as ${what}`, { offset, reason });
   }
 }

@@ -7,7 +7,7 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { swim } from "../../gossip/swim/mod.ts";
 import { Node } from "../../membership/mod.ts";
 import type { Operation, Peer, PeerState } from "../../shard/peer.ts";

@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import { splitHostPort } from "../../kit/ip.ts";
+import { splitHostPort } from "../../kit/pure/ip.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../http2/options.ts";
 import { UnreachableError } from "../transport.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Socket } from "node:net";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { connectorFor } from "../conn/connector.ts";
 import { Dialled, type Life } from "../conn/dialled.ts";

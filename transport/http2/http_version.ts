@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 
 /** The part of `@hono/node-server`'s environment that is used here. */
 export interface NodeEnv {

@@ -4,8 +4,9 @@
  * @module
  */
 import type { KeepAlive } from "../../kit/keep_alive.ts";
-import { assertKnown } from "../../kit/pure/options.ts";
 import { checkClientTls } from "../tls/credentials.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Keys and certificates as PEM text. Replace the object to renew them, never change it. */
 export interface TlsCredentials {
@@ -211,13 +212,8 @@ export function resolveHttp2Options(options: Http2Options): ResolvedHttp2Options
   const resolved: Record<string, unknown> = {};
   for (const [name, byDefault] of Object.entries(DEFAULTS)) {
     const value = options[name as keyof typeof DEFAULTS] ?? byDefault;
-    if (!(value > 0) || (name.startsWith("max") && !Number.isInteger(value))) {
-      throw new RangeError(
-        `Cannot create a transport as '${name}' must be a positive ${
-          name.startsWith("max") ? "integer" : "number"
-        }: current value is ${value}`,
-      );
-    }
+    const type = name.startsWith("max") ? "integer" : undefined;
+    assertRange("create a transport", name, value, { type, above: 0 });
     resolved[name] = value;
   }
   if (options.tls !== undefined) {

@@ -6,6 +6,7 @@
 import { Inbox } from "../conn/inbox.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link memConnPair}. */
 export interface MemConnOptions {
@@ -55,11 +56,7 @@ const DEFAULT_BUFFER_BYTES = 65_536;
  */
 export function memConnPair(options: MemConnOptions = {}): readonly [MemConn, MemConn] {
   const { maxBufferBytes = DEFAULT_BUFFER_BYTES, addrs = ["mem:0", "mem:1"] } = options;
-  if (!Number.isInteger(maxBufferBytes) || maxBufferBytes < 1) {
-    throw new RangeError(
-      `Cannot create a connection as 'maxBufferBytes' must be a positive integer: current value is ${maxBufferBytes}`,
-    );
-  }
+  assertRange("create a connection", "maxBufferBytes", maxBufferBytes, { type: "integer", min: 1 });
   const a = new MemoryConn(addrs[1], maxBufferBytes);
   const b = new MemoryConn(addrs[0], maxBufferBytes);
   a.join(b);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { guarded } from "./guard.ts";

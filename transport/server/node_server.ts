@@ -21,7 +21,7 @@ import {
   type Socket,
 } from "node:net";
 import { getRequestListener, type HttpBindings } from "@hono/node-server";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { logFailure, reportHandshake } from "./guard.ts";
 import { respondAfterFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { reportHandshake } from "./guard.ts";
 import { pipeDelayingFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";

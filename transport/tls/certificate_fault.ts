@@ -5,7 +5,7 @@
  * @module
  */
 import type { TLSSocket } from "node:tls";
-import { hostPort } from "../../kit/ip.ts";
+import { hostPort } from "../../kit/pure/ip.ts";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
 
 /** Extended key usages (RFC 5280 §4.2.1.12), DER. */

@@ -6,8 +6,9 @@
 import { notify } from "../../kit/logger.ts";
 import { readFileSync, statSync } from "node:fs";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { assertKnown } from "../../kit/pure/options.ts";
 import type { TlsCredentials } from "../http2/options.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link certificateFiles}. */
 export interface CertificateFilesOptions {
@@ -57,11 +58,7 @@ const contents = ["ca", "cert", "key"] as const;
 export function certificateFiles(options: CertificateFilesOptions): () => TlsCredentials {
   assertKnown("read certificates", options, known);
   const { checkIntervalMs = 1_000, onFailure = () => {}, now = () => performance.now() } = options;
-  if (!(checkIntervalMs >= 0 && checkIntervalMs <= 86_400_000)) {
-    throw new RangeError(
-      `Cannot read certificates as 'checkIntervalMs' must be from 0 to 86400000: current value is ${checkIntervalMs}`,
-    );
-  }
+  assertRange("read certificates", "checkIntervalMs", checkIntervalMs, { min: 0, max: 86_400_000 });
   if ((options.cert === undefined) !== (options.key === undefined)) {
     throw new TypeError(
       "Cannot read certificates as 'cert' and 'key' belong together: current value has only one",

@@ -1,3 +1,5 @@
+import { WireDecodeError, type WireDecodeErrorOptions } from "../../../kit/pure/decode_error.ts";
+
 /** Why bytes were refused: a metric label. */
 export type DecodeReason =
   /** The checksum does not match. */
@@ -16,26 +18,7 @@ export type DecodeReason =
   | "decode";
 
 /** Options of {@link DecodeError}. */
-export interface DecodeErrorOptions {
-  /** Where in the frame the fault was seen, 0-based. */
-  readonly offset: number;
-  /** Why. @default {"decode"} */
-  readonly reason?: DecodeReason;
-}
+export type DecodeErrorOptions = WireDecodeErrorOptions<DecodeReason>;
 
-/** Bytes from a peer that are no message. Nothing changed. */
-export class DecodeError extends SyntaxError {
-  /** For `switch` across realms. */
-  override readonly name = "DecodeError";
-  /** Where in the frame, 0-based. */
-  readonly offset: number;
-  /** Why: a metric label. */
-  readonly reason: DecodeReason;
-
-  /** Creates the error. */
-  constructor(message: string, options: DecodeErrorOptions) {
-    super(message);
-    this.offset = options.offset;
-    this.reason = options.reason ?? "decode";
-  }
-}
+/** Bytes from a peer are not a valid Scuttlebutt message. No state has changed. */
+export class DecodeError extends WireDecodeError<DecodeReason> {}

@@ -1,3 +1,5 @@
+import { WireDecodeError, type WireDecodeErrorOptions } from "../../../kit/pure/decode_error.ts";
+
 /** Why bytes were refused: a metric label. */
 export type DecodeReason =
   /** The label header is malformed, or names another cluster. */
@@ -14,31 +16,19 @@ export type DecodeReason =
   | "decode";
 
 /** Options of {@link DecodeError}. */
-export interface DecodeErrorOptions extends ErrorOptions {
-  /** Where in the bytes being decoded the fault was seen, 0-based. For compressed or encrypted content: within that content. */
-  readonly offset: number;
-  /** Why. @default {"decode"} */
-  readonly reason?: DecodeReason;
+export interface DecodeErrorOptions extends WireDecodeErrorOptions<DecodeReason> {
   /** The error sent to the peer before closing an inbound stream. If absent, nothing is sent. */
   readonly answer?: string | undefined;
 }
 
-/** Bytes from a peer that are no message. Nothing changed; what was decoded so far is lost. */
-export class DecodeError extends SyntaxError {
-  /** For `switch` across realms. */
-  override readonly name = "DecodeError";
-  /** Where in the decoded bytes, 0-based. */
-  readonly offset: number;
-  /** Why: a metric label. */
-  readonly reason: DecodeReason;
+/** Bytes from a peer are not a valid SWIM message. No state has changed. */
+export class DecodeError extends WireDecodeError<DecodeReason> {
   /** Text of the error message that memberlist's acceptor would send; `undefined`: close in silence. */
   readonly answer: string | undefined;
 
   /** Creates the error. */
   constructor(message: string, options: DecodeErrorOptions) {
     super(message, options);
-    this.offset = options.offset;
-    this.reason = options.reason ?? "decode";
     this.answer = options.answer;
   }
 }

@@ -1,3 +1,6 @@
+import { assertKnown } from "../../../kit/pure/options.ts";
+import { assertRange } from "../../../kit/pure/arguments.ts";
+
 /**
  * Limits on the memory used to decode a peer's messages. Defaults follow memberlist's newest
  * version; 0.5.3 has almost none.
@@ -42,17 +45,10 @@ export const defaultWireLimits: WireLimits = Object.freeze({
  * @throws {TypeError} When there is no limit of a name that is given.
  */
 export function wireLimits(limits: Partial<WireLimits> = {}): WireLimits {
-  for (const name of Object.keys(limits)) {
-    if (Object.hasOwn(defaultWireLimits, name)) continue;
-    throw new TypeError(`Cannot limit the wire as there is no limit '${name}'`);
-  }
+  assertKnown("limit the wire", limits, Object.keys(defaultWireLimits));
   const whole = { ...defaultWireLimits, ...limits };
   for (const [name, value] of Object.entries(whole)) {
-    if (!Number.isSafeInteger(value) || value < 0) {
-      throw new RangeError(
-        `Cannot limit the wire as '${name}' must be an integer of at least 0: current value is ${value}`,
-      );
-    }
+    assertRange("limit the wire", name, value, { type: "safe integer", min: 0 });
   }
   return Object.freeze(whole);
 }
