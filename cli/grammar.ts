@@ -24,7 +24,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   key: { value: "PATH", help: "its private key" },
   "secret-file": {
     value: "PATH",
-    help: "holds the secret (default CLUSTER_SECRET, or that of up)",
+    help: "holds the secret (default CK_SECRET, or that of up)",
   },
   members: { value: "N", help: "how many, 1 to 26 (default 3)" },
   port: { value: "N", help: "of the first, the others follow; 0: free ones (default 7946)" },
@@ -173,6 +173,8 @@ export function helpOf(name = ""): readonly string[] {
     ),
     "",
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
+    "The secret is in --secret-file, else CK_SECRET, else CLUSTER_SECRET, else that of up.",
+    "up reads CK_CLUSTER_NAME and CK_DIR. NO_COLOR or TERM=dumb disables colour.",
     "Exit codes: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.",
     `More: ${PROGRAM} COMMAND --help, ${PROGRAM} --version`,
   ];

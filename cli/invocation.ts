@@ -36,7 +36,7 @@ export class Invocation {
   command(): CommandName {
     const [name = "", ...rest] = this.words;
     if (this.has("secret")) {
-      throw usage("others can read arguments: put the secret in CLUSTER_SECRET or --secret-file");
+      throw usage("others can read arguments: put the secret in CK_SECRET or --secret-file");
     }
     const command = COMMANDS.get(name);
     if (command === undefined) {

@@ -18,7 +18,7 @@ describe("a command line", () => {
       "status --url --json": "needs a value",
       "where": "takes one KEY",
       "drain a b": "takes one NAME",
-      "drain a --secret x": "CLUSTER_SECRET",
+      "drain a --secret x": "CK_SECRET",
     };
     for (const [line, cause] of Object.entries(causes)) {
       assertThrows(() => new Invocation(line.split(" ")).command(), Failure, cause);

@@ -46,7 +46,7 @@ export function secretOf(invocation: Invocation): string {
   if (!hasSecret(invocation)) {
     throw new Failure(
       "denied",
-      "this needs the cluster's secret: set CLUSTER_SECRET, or give --secret-file",
+      "this needs the cluster's secret: set CK_SECRET, or give --secret-file",
     );
   }
   return oneLine(readTextFile(path).trim(), path);
