@@ -9,12 +9,13 @@ import {
 import { scuttlebutt } from "../gossip/scuttlebutt/mod.ts";
 import { swim } from "../gossip/swim/mod.ts";
 import { faulty } from "../transport/faulty.ts";
-import { keptLog, settle } from "./tests/_harness.ts";
+import { keptLog } from "./tests/_harness.ts";
 import { cluster, keyed, NEWS_MS, SILENCE_MS, watched } from "./tests/_harness_keys.ts";
 import { addressOf, names, world } from "./tests/_harness_world.ts";
 import { JoinError } from "./errors.ts";
 import { Node } from "./node.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
+import { settle } from "../tests/support/virtual_clock.ts";
 
 describe("Node with scuttlebutt()", () => {
   it("keys reach all others, with their versions, and go when they are deleted", async () => {

@@ -1,10 +1,11 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
-import { keptLog, RecordingTransport, settle, VirtualClock } from "./tests/_harness.ts";
+import { keptLog, RecordingTransport } from "./tests/_harness.ts";
 import { addressOf, names, states, world, worlds } from "./tests/_harness_world.ts";
 import { jump } from "../shard/jump.ts";
 import { JoinError } from "./errors.ts";
 import { Node } from "./node.ts";
+import { settle, VirtualClock } from "../tests/support/virtual_clock.ts";
 
 for (const [protocol, world] of worlds) {
   describe(`${protocol}: Node`, () => {

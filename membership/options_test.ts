@@ -5,10 +5,11 @@ import { scuttlebutt } from "../gossip/scuttlebutt/mod.ts";
 import type { GossipStrategy } from "../gossip/strategy.ts";
 import { swim } from "../gossip/swim/mod.ts";
 import { ring } from "../shard/ring.ts";
-import { RecordingTransport, VirtualClock } from "./tests/_harness.ts";
+import { RecordingTransport } from "./tests/_harness.ts";
 import { Node } from "./node.ts";
 import { resolveNodeOptions } from "./options.ts";
 import type { NodeOptions } from "./options.ts";
+import { VirtualClock } from "../tests/support/virtual_clock.ts";
 
 const good: NodeOptions = { name: "a", advertiseAddr: "10.0.0.1:80", clusterName: "test" };
 const without = (option: keyof NodeOptions) => {

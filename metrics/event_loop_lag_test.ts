@@ -1,43 +1,24 @@
 import { describe, it } from "node:test";
 import { assertEquals, assertGreaterOrEqual, assertThrows } from "@std/assert";
 import { eventLoopLag } from "./event_loop_lag.ts";
+import { VirtualClock } from "../tests/support/virtual_clock.ts";
 
-/** Time that only passes when told to. */
-function manualClock() {
-  let now = 0;
-  let pending: { readonly due: number; readonly fire: () => void } | undefined;
-  return {
-    now: () => now,
-    setTimer(afterMs: number, fire: () => void): () => void {
-      const timer = pending = { due: now + afterMs, fire };
-      return () => {
-        if (pending === timer) pending = undefined;
-      };
-    },
-    /** Lets time pass in one go: at most one timer fires, late. */
-    pass(ms: number): void {
-      now += ms;
-      if (pending === undefined || now < pending.due) return;
-      const { fire } = pending;
-      pending = undefined;
-      fire();
-    },
-    get armed(): boolean {
-      return pending !== undefined;
-    },
-  };
+/** Blocks the event loop, and then fires the timers that are due. */
+function block(clock, ms) {
+  clock.stall(ms);
+  clock.run(0);
 }
 
 describe("eventLoopLag()", () => {
   it("measures how late its timer fires", () => {
-    const clock = manualClock();
+    const clock = new VirtualClock();
     const samples: number[] = [];
     const lag = eventLoopLag({ intervalMs: 100, clock, onSample: (ms) => samples.push(ms) });
     assertEquals([lag.lastMs, lag.maxMs, lag.count], [0, 0, 0]);
-    clock.pass(100);
-    clock.pass(350);
-    clock.pass(99);
-    clock.pass(6);
+    block(clock, 100);
+    block(clock, 350);
+    block(clock, 99);
+    block(clock, 6);
     assertEquals(samples, [0, 250, 5]);
     assertEquals([lag.lastMs, lag.maxMs, lag.count], [5, 250, 3]);
   });
@@ -57,15 +38,15 @@ describe("eventLoopLag()", () => {
   });
 
   it("stops when closed, also from within a sample", async () => {
-    const clock = manualClock();
+    const clock = new VirtualClock();
     const lag = eventLoopLag({ intervalMs: 10, clock });
     await lag.close();
-    assertEquals(clock.armed, false);
-    clock.pass(1000);
+    assertEquals(clock.pending, 0);
+    block(clock, 1000);
     assertEquals(lag.count, 0);
     const other = eventLoopLag({ intervalMs: 10, clock, onSample: () => void other.close() });
-    clock.pass(10);
-    assertEquals([other.count, clock.armed], [1, false]);
+    block(clock, 10);
+    assertEquals([other.count, clock.pending], [1, 0]);
     await other[Symbol.asyncDispose]();
   });
 
@@ -95,7 +76,7 @@ describe("eventLoopLag()", () => {
 });
 
 it("eventLoopLag() keeps sampling when onSample throws", () => {
-  const clock = manualClock();
+  const clock = new VirtualClock();
   let samples = 0;
   eventLoopLag({
     clock,
@@ -104,7 +85,7 @@ it("eventLoopLag() keeps sampling when onSample throws", () => {
       throw new Error("a bug");
     },
   });
-  clock.pass(100);
-  clock.pass(100);
+  block(clock, 100);
+  block(clock, 100);
   assertEquals(samples, 2);
 });

@@ -2,6 +2,10 @@
  * A network in virtual time. Connections have latency, stall during network partitions and end with
  * their processes.
  *
+ * It is separate from `memoryNetwork()`, which delivers at once and has real-time deadlines, packets,
+ * framing and back-pressure. Here every delivery is a scheduled event of a process that can be paused
+ * or killed, so that a seed replays exactly. The two share `Inbox` and `handOver`.
+ *
  * @module
  */
 import type { Prng } from "../../kit/pure/prng.ts";
@@ -17,6 +21,7 @@ import {
 import { RESET_AFTER_MS, SimConn } from "./conn.ts";
 import type { SimProcess } from "./process.ts";
 import type { VirtualTime } from "./virtual_time.ts";
+import { counters } from "../../transport/_counters.ts";
 
 /** TCP's initial retransmission timeout, which doubles with each attempt. */
 const SYN_RETRY_MS = 1_000;
@@ -167,20 +172,4 @@ export class SimTransport implements Transport {
   }
 }
 
-const NO_STATS: TransportStats = Object.freeze({
-  packetsSent: 0,
-  packetsReceived: 0,
-  bytesSent: 0,
-  bytesReceived: 0,
-  packetsFailed: 0,
-  bytesFailed: 0,
-  packetsDropped: 0,
-  packetsReplaced: 0,
-  requestsRefused: 0,
-  queuedPackets: 0,
-  connectionsOpened: 0,
-  connectionsAccepted: 0,
-  openConnections: 0,
-  connectionBytesSent: 0,
-  connectionBytesReceived: 0,
-});
+const NO_STATS: TransportStats = Object.freeze(counters());

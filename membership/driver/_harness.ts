@@ -4,9 +4,10 @@
  * @module
  */
 import type { GossipEffect, GossipInput } from "../../gossip/strategy.ts";
-import { RecordingTransport, ScriptedCore, VirtualClock } from "../tests/_harness.ts";
+import { RecordingTransport, ScriptedCore } from "../tests/_harness.ts";
 import { Driver } from "./driver.ts";
 import type { DriverOptions } from "./driver.ts";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 /** Bytes, given one by one. */
 export const bytes = (...values: number[]): Uint8Array<ArrayBuffer> => Uint8Array.from(values);

@@ -2,8 +2,9 @@ import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
 import type { GossipEffect, GossipInput } from "../../gossip/strategy.ts";
 import type { Conn } from "../../transport/transport.ts";
-import { pipe, settle } from "../tests/_harness.ts";
+import { pipe } from "../tests/_harness.ts";
 import { bytes, setUp } from "./_harness.ts";
+import { settle } from "../../tests/support/virtual_clock.ts";
 
 describe("Driver own exchanges", () => {
   const open: GossipEffect = {

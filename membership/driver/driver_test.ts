@@ -1,9 +1,10 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertStrictEquals, assertThrows } from "@std/assert";
 import type { GossipEffect } from "../../gossip/strategy.ts";
-import { peer, pipe, settle } from "../tests/_harness.ts";
+import { peer, pipe } from "../tests/_harness.ts";
 import { bytes, setUp } from "./_harness.ts";
 import { OperationError } from "./driver.ts";
+import { settle } from "../../tests/support/virtual_clock.ts";
 
 describe("Driver", () => {
   it("run() serves before it steps, and steps at once", async () => {

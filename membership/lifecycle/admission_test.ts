@@ -1,9 +1,9 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { VirtualClock } from "../tests/_harness.ts";
 import { Admission } from "./admission.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { NodeAdmission } from "../view/events.ts";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 function setUp(minClusterSize: number, waitTimeoutMs?: number) {
   const clock = new VirtualClock();

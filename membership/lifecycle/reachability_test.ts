@@ -2,8 +2,9 @@ import { describe, it } from "node:test";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { swim } from "../../gossip/swim/mod.ts";
 import type { Transport } from "../../transport/transport.ts";
-import { keptLog, settle } from "../tests/_harness.ts";
+import { keptLog } from "../tests/_harness.ts";
 import { addressOf, names, world, worlds } from "../tests/_harness_world.ts";
+import { settle } from "../../tests/support/virtual_clock.ts";
 
 describe("Reachability", () => {
   /** A node that reaches others, and that nobody reaches: what comes goes to a server that does not know it. */

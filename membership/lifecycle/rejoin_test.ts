@@ -1,9 +1,9 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { settle, VirtualClock } from "../tests/_harness.ts";
 import { Rejoin, shuffled } from "./rejoin.ts";
 import type { RejoinOptions } from "./rejoin.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
+import { settle, VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 function setUp(options: Partial<RejoinOptions> = {}) {
   const clock = new VirtualClock();

@@ -1,9 +1,8 @@
 /**
- * Shared fixtures: virtual time, a scripted core and a recording transport.
+ * Shared fixtures: a scripted core and a recording transport.
  *
  * @module
  */
-import { setImmediate } from "node:timers";
 import type {
   GossipCore,
   GossipEffect,
@@ -23,79 +22,7 @@ import type {
   TransportHandlers,
   TransportStats,
 } from "../../transport/transport.ts";
-import type { Clock } from "../../kit/clock.ts";
 import type { LogFields, Logger } from "../../kit/logger.ts";
-
-/** Lets everything that can go on without time do so. */
-export function settle(): Promise<void> {
-  return new Promise((resolve) => {
-    setImmediate(() => setImmediate(() => resolve()));
-  });
-}
-
-interface Timer {
-  readonly at: number;
-  readonly order: number;
-  readonly fire: () => void;
-}
-
-/** Time that passes only when told to. */
-export class VirtualClock implements Clock {
-  #now = 1_000;
-  #order = 0;
-  readonly #timers = new Set<Timer>();
-
-  now(): number {
-    return this.#now;
-  }
-
-  setTimer(afterMs: number, fire: () => void): () => void {
-    const timer = { at: this.#now + afterMs, order: this.#order++, fire };
-    this.#timers.add(timer);
-    return () => void this.#timers.delete(timer);
-  }
-
-  /** The number of pending timers. */
-  get pending(): number {
-    return this.#timers.size;
-  }
-
-  /** Passes `ms`, fires what is due in order, and lets everything settle in between. */
-  async advance(ms: number): Promise<void> {
-    const end = this.#now + ms;
-    await settle();
-    for (;;) {
-      let next: Timer | undefined;
-      for (const timer of this.#timers) {
-        if (
-          timer.at <= end &&
-          (next === undefined || timer.at < next.at ||
-            (timer.at === next.at && timer.order < next.order))
-        ) next = timer;
-      }
-      if (next === undefined) break;
-      this.#timers.delete(next);
-      this.#now = Math.max(this.#now, next.at);
-      next.fire();
-      await settle();
-    }
-    this.#now = end;
-  }
-
-  /** Passes `ms` while nothing can run, as when the event loop is blocked. */
-  stall(ms: number): void {
-    this.#now += ms;
-  }
-
-  /** Advances by `stepMs` until `condition` holds, at most `withinMs`; returns whether it came to hold. */
-  async until(condition: () => boolean, withinMs: number, stepMs = 50): Promise<boolean> {
-    await settle();
-    for (let passed = 0; passed < withinMs && !condition(); passed += stepMs) {
-      await this.advance(stepMs);
-    }
-    return condition();
-  }
-}
 
 const noStats: GossipStats = Object.freeze({
   lamportTime: 0,

@@ -10,10 +10,11 @@ import { swim } from "../../gossip/swim/mod.ts";
 import type { Peer } from "../../shard/peer.ts";
 import { memoryNetwork } from "../../transport/memory/memory.ts";
 import type { MemoryNetwork } from "../../transport/memory/memory.ts";
-import { keptLog, peer, VirtualClock } from "./_harness.ts";
+import { keptLog, peer } from "./_harness.ts";
 import { Node } from "../node.ts";
 import type { NodeOptions } from "../options.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 /** Where the node of a one-letter name lives. */
 export const addressOf = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:80`;

@@ -1,7 +1,8 @@
 import { it } from "node:test";
 import { assert } from "@std/assert";
-import { keptLog, RecordingTransport, settle, VirtualClock } from "./_harness.ts";
+import { keptLog, RecordingTransport } from "./_harness.ts";
 import { Node } from "../node.ts";
+import { settle, VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 it("a node logs a failing listener, observer and discovery, and keeps running", async () => {
   const throws = () => {

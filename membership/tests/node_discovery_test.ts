@@ -1,11 +1,12 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import type { Discovery } from "../../discovery/discovery.ts";
-import { keptLog, settle } from "./_harness.ts";
+import { keptLog } from "./_harness.ts";
 import { addressOf, names, world } from "./_harness_world.ts";
 import { JoinError } from "../errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { Node } from "../node.ts";
+import { settle } from "../../tests/support/virtual_clock.ts";
 
 describe("Node discovery", () => {
   function fixed(addresses: () => readonly string[]): Discovery & { calls: number } {

@@ -8,17 +8,10 @@ import {
   assertThrows,
 } from "@std/assert";
 import type { Peer } from "../../shard/peer.ts";
-import {
-  keptLog,
-  peer,
-  RecordingTransport,
-  scripted,
-  ScriptedCore,
-  settle,
-  VirtualClock,
-} from "./_harness.ts";
+import { keptLog, peer, RecordingTransport, scripted, ScriptedCore } from "./_harness.ts";
 import { addressOf, names, world } from "./_harness_world.ts";
 import { Node } from "../node.ts";
+import { settle, VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 describe("Node observers", () => {
   function scriptedNode() {

@@ -1,12 +1,13 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { scuttlebutt } from "../../gossip/scuttlebutt/mod.ts";
-import { keptLog, settle } from "./_harness.ts";
+import { keptLog } from "./_harness.ts";
 import { addressOf, names, world } from "./_harness_world.ts";
 import { JoinError } from "../errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Node } from "../node.ts";
 import type { NodeOptions } from "../options.ts";
+import { settle } from "../../tests/support/virtual_clock.ts";
 
 const NEWS_MS = 10_000;
 

@@ -1,18 +1,12 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import type { PeerState } from "../../shard/peer.ts";
-import {
-  keptLog,
-  RecordingTransport,
-  scripted,
-  ScriptedCore,
-  settle,
-  VirtualClock,
-} from "./_harness.ts";
+import { keptLog, RecordingTransport, scripted, ScriptedCore } from "./_harness.ts";
 import { addressOf, names, states, worlds } from "./_harness_world.ts";
 import { StateTransitionError } from "../errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { Node } from "../node.ts";
+import { settle, VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 for (const [protocol, world] of worlds) {
   describe(`${protocol}: Node.changeState()`, () => {

@@ -1,8 +1,9 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import type { Peer } from "../../shard/peer.ts";
-import { peer, settle } from "../tests/_harness.ts";
+import { peer } from "../tests/_harness.ts";
 import { Observers, participantObserver, samePeers } from "./observers.ts";
+import { settle } from "../../tests/support/virtual_clock.ts";
 
 const list = (...names: string[]): readonly Peer[] => names.map((name) => peer(name));
 const names = (peers: readonly Peer[]) => peers.map((peer) => peer.name).join("");

@@ -116,7 +116,7 @@ describe("Applier", () => {
     const { bench, machine, push, happens } = world(1);
     const apply = machine.apply.bind(machine);
     machine.apply = (commands) => {
-      bench.now += 6;
+      bench.clock.stall(6);
       return apply(commands);
     };
     push(...["a", "b", "c"].map((text) => encodeCommand(bytes(text))));

@@ -21,46 +21,30 @@ import { MemorySnapshotStore } from "../snapshot/memory_snapshot_store.ts";
 import type { AppliedCommand, StateMachine } from "../state_machine.ts";
 import { MemoryLogStore } from "../wal/memory_log_store.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 /** One turn of the event loop. */
 export const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 /** Time that passes when nothing else is left to do. */
 export class VirtualTime implements Clock {
-  #now = 0;
-  readonly #timers = new Set<{ readonly at: number; readonly fire: () => void }>();
-
-  now(): number {
-    return this.#now;
-  }
-
-  setTimer(afterMs: number, fire: () => void): () => void {
-    const timer = { at: this.#now + Math.max(0, afterMs), fire };
-    this.#timers.add(timer);
-    return () => this.#timers.delete(timer);
-  }
+  readonly #clock = new VirtualClock(0);
+  readonly now: Clock["now"] = () => this.#clock.now();
+  readonly setTimer: Clock["setTimer"] = (afterMs, fire) => this.#clock.setTimer(afterMs, fire);
 
   /** Lets everything happen until `seen` gives something. @throws {Error} After a minute of this time. */
   async until<T>(what: string, seen: () => T | undefined | false): Promise<T> {
-    const end = this.#now + 60_000;
+    const end = this.now() + 60_000;
     for (let stuck = 0;;) {
       for (let turns = 0; turns < 12; turns++) {
         const value = seen();
         if (value !== undefined && value !== false) return value;
         await turn();
       }
-      const next = [...this.#timers].reduce<number>(
-        (least, { at }) => Math.min(least, at),
-        Infinity,
-      );
-      if (next > end) throw new Error(`It did not happen: ${what}`);
-      stuck = next > this.#now ? 0 : stuck + 1;
+      const beforeMs = this.now();
+      if (!this.#clock.fireInstant(end)) throw new Error(`It did not happen: ${what}`);
+      stuck = this.now() > beforeMs ? 0 : stuck + 1;
       if (stuck > 1000) throw new Error(`Timers fire without end: ${what}`);
-      this.#now = Math.max(this.#now, next);
-      for (const timer of [...this.#timers]) {
-        if (timer.at > this.#now || !this.#timers.delete(timer)) continue;
-        timer.fire();
-      }
     }
   }
 
@@ -84,16 +68,16 @@ export class VirtualTime implements Clock {
     let last = 0;
     return (act) => {
       waiting.push(act);
-      last = Math.max(last, this.#now + delayMs());
-      this.setTimer(last - this.#now, () => waiting.shift()!());
+      last = Math.max(last, this.now() + delayMs());
+      this.setTimer(last - this.now(), () => waiting.shift()!());
     };
   }
 
   /** Lets this much time pass. */
   async pass(ms: number): Promise<void> {
-    const end = this.#now + ms;
+    const end = this.now() + ms;
     this.setTimer(ms, () => {});
-    await this.until("time passes", () => this.#now >= end);
+    await this.until("time passes", () => this.now() >= end);
   }
 }
 

@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { settle, VirtualClock } from "../../membership/tests/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { http2 } from "../../transport/http2.ts";
 import { listen } from "../../transport/server/listen.ts";
@@ -11,6 +10,7 @@ import type { SnapshotSink } from "../log_store.ts";
 import type { Message } from "../core/message.ts";
 import { entriesAfter } from "../wire/_harness_fuzz.ts";
 import { bytesOf, type End, end, heartbeat, stored } from "./_harness.ts";
+import { settle, VirtualClock } from "../../tests/support/virtual_clock.ts";
 
 interface Pair {
   readonly a: End;

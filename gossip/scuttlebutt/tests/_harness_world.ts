@@ -10,23 +10,19 @@ import { scuttlebutt } from "../scuttlebutt.ts";
 import { decodePacket, decodeStream, encodeFrame, encodeStream } from "../wire/codec.ts";
 import { clusterTag } from "../wire/frame.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
+import { CoreNetwork, type NetworkNode, newProcess } from "../../_harness_network.ts";
 
 const TAG = clusterTag("world");
 
 /** One life of one node. */
-export interface Life extends Watched {
-  readonly address: string;
+export interface Life extends Watched, NetworkNode {
+  readonly core: ScuttlebuttCore;
   readonly events: ScuttlebuttEvent[];
   readonly log: { readonly input: GossipInput | string[]; readonly now: number; effects: string }[];
   readonly seed: number;
   readonly generation: number;
   readonly startedAt: number;
   readonly maxPacketBytes: number;
-  readonly outcomes: Map<number, GossipEffect>;
-  up: boolean;
-  stalledUntil: number;
-  timerAt: number;
-  waiting: GossipInput[];
 }
 
 /** Options of {@link FaultWorld}. */
@@ -40,29 +36,19 @@ export interface FaultWorldOptions {
 }
 
 /** See the module. */
-export class FaultWorld {
-  now = 0;
-  loss = 0;
+export class FaultWorld extends CoreNetwork<Life> {
   duplicates = 0;
-  delayMs: readonly [number, number] = [1, 5];
   readonly lives: Life[] = [];
-  readonly random: () => number;
   /** Blocks in packets since the last reset. */
   blocks = 0;
   packets = 0;
   packetBytes = 0;
-  #cut: (from: Life, to: Life) => boolean = () => false;
   readonly #options: FaultWorldOptions;
-  readonly #byAddress = new Map<string, Life>();
-  #queue: { readonly at: number; readonly order: number; readonly run: () => void }[] = [];
-  #order = 0;
-  #ids = 0;
-  readonly #replies = new Map<number, (bytes: Uint8Array | undefined) => void>();
   readonly #invariants: Invariants;
 
   constructor(options: FaultWorldOptions) {
+    super(options.seed);
     this.#options = options;
-    this.random = seeded(options.seed);
     this.#invariants = new Invariants(options.seed);
   }
 
@@ -90,15 +76,10 @@ export class FaultWorld {
       generation,
       startedAt: this.now,
       maxPacketBytes: settings.maxPacketBytes ?? 1400,
-      outcomes: new Map(),
-      up: true,
-      stalledUntil: 0,
-      timerAt: -1,
-      waiting: [],
+      ...newProcess(),
     };
     this.lives.push(life);
-    this.#byAddress.set(address, life);
-    this.step(life, { type: "timeout" });
+    this.start(life);
     if (this.#options.replays) {
       this.#twins.set(life, strategy.create({ ...context, random: seeded(seed) }));
     }
@@ -116,12 +97,7 @@ export class FaultWorld {
 
   join(life: Life, seeds: readonly Life[]): void {
     const addresses = seeds.map(({ address }) => address);
-    this.step(life, { type: "join", operation: ++this.#ids, addresses });
-  }
-
-  leave(life: Life): number {
-    this.step(life, { type: "leave", operation: ++this.#ids });
-    return this.#ids;
+    this.operate(life, (operation) => ({ type: "join", operation, addresses }));
   }
 
   /** A local write, if the node may. */
@@ -135,49 +111,16 @@ export class FaultWorld {
     }
   }
 
-  crash(life: Life): void {
-    life.up = false;
-    this.#byAddress.delete(life.address);
-  }
-
-  stall(life: Life, ms: number): void {
-    life.stalledUntil = this.now + ms;
-    this.#at(life.stalledUntil, () => {
-      if (this.now < life.stalledUntil || !life.up) return;
-      life.timerAt = -1;
-      this.step(life, { type: "timeout" });
-      for (const input of life.waiting.splice(0)) this.step(life, input);
-    });
-  }
-
   /** Nothing passes between the groups; `oneWay`: from the first to the second only. */
   part(first: readonly Life[], second: readonly Life[], oneWay = false): void {
     const [a, b] = [new Set(first), new Set(second)];
-    this.#cut = (from, to) => (a.has(from) && b.has(to)) || (!oneWay && b.has(from) && a.has(to));
-  }
-
-  heal(): void {
-    this.#cut = () => false;
-  }
-
-  run(ms: number): void {
-    const end = this.now + ms;
-    for (let top = this.#queue[0]; top !== undefined && top.at <= end; top = this.#queue[0]) {
-      this.#pop();
-      this.now = top.at;
-      top.run();
-    }
-    this.now = end;
+    this.isPartitioned = (from, to) =>
+      (a.has(from) && b.has(to)) || (!oneWay && b.has(from) && a.has(to));
   }
 
   /** Lets time pass until something holds; the milliseconds that took. */
   until(holds: () => boolean, withinMs: number, stepMs = 25): number {
-    const begin = this.now;
-    while (!holds()) {
-      assert(this.now - begin < withinMs, `Not within ${withinMs} ms, seed ${this.#options.seed}`);
-      this.run(stepMs);
-    }
-    return this.now - begin;
+    return this.runUntil(holds, withinMs, stepMs, `${holds}`);
   }
 
   /** Whether all running nodes hold the same of all running nodes. */
@@ -192,13 +135,7 @@ export class FaultWorld {
     );
   }
 
-  step(life: Life, input: GossipInput): void {
-    if (!life.up) return;
-    if (this.now < life.stalledUntil) {
-      life.waiting.push(input);
-      return;
-    }
-    const effects = life.core.step(input, this.now);
+  protected observe(life: Life, effects: readonly GossipEffect[], input: GossipInput): void {
     if (this.#options.replays) {
       life.log.push({ input, now: this.now, effects: printed(effects) });
     }
@@ -212,15 +149,7 @@ export class FaultWorld {
       this.#invariants.told(life, event);
     }
     if (this.#options.checks !== false) this.#invariants.check(life);
-    for (const effect of effects) this.#perform(life, effect);
-    if (deadline !== life.timerAt) {
-      life.timerAt = deadline;
-      this.#at(deadline, () => {
-        if (life.timerAt !== deadline || this.now < life.stalledUntil) return;
-        life.timerAt = -1;
-        this.step(life, { type: "timeout" });
-      });
-    }
+    for (const effect of effects) this.#checkEncoding(life, effect);
   }
 
   /** All invariants, for all nodes. */
@@ -244,115 +173,32 @@ export class FaultWorld {
     return steps;
   }
 
-  #perform(life: Life, effect: GossipEffect): void {
-    switch (effect.type) {
-      case "send": {
-        assert(effect.bytes.length <= life.maxPacketBytes, "a packet is too long");
-        if (this.#options.checks !== false) {
-          const packet = decodePacket(effect.bytes, TAG);
-          assert(same(encodeFrame(packet, TAG), effect.bytes), "encoding round-trips");
-          if ("delta" in packet) this.blocks += packet.delta.length;
-        }
-        this.packets++;
-        this.packetBytes += effect.bytes.length;
-        const copies = this.random() < this.duplicates ? 2 : 1;
-        for (let i = 0; i < copies; i++) {
-          this.#deliver(life, effect.to, (to) => {
-            this.step(to, { type: "packet", bytes: effect.bytes });
-          });
-        }
-        break;
+  #checkEncoding(life: Life, effect: GossipEffect): void {
+    if (effect.type === "exchange") {
+      const { bytes } = effect;
+      assertEquals(encodeStream(decodeStream(bytes, TAG), TAG), bytes, "encoding round-trips");
+    } else if (effect.type === "send") {
+      assert(effect.bytes.length <= life.maxPacketBytes, "a packet is too long");
+      if (this.#options.checks !== false) {
+        const packet = decodePacket(effect.bytes, TAG);
+        assert(same(encodeFrame(packet, TAG), effect.bytes), "encoding round-trips");
+        if ("delta" in packet) this.blocks += packet.delta.length;
       }
-      case "exchange":
-        return this.#exchange(life, effect);
-      case "reply":
-      case "hangUp": {
-        const answer = this.#replies.get(effect.exchange);
-        this.#replies.delete(effect.exchange);
-        answer?.(effect.type === "reply" ? effect.bytes : undefined);
-        break;
-      }
-      case "done":
-      case "failed":
-        assert(!life.outcomes.has(effect.operation), "an operation ended twice");
-        life.outcomes.set(effect.operation, effect);
+      this.packets++;
+      this.packetBytes += effect.bytes.length;
     }
   }
 
-  #exchange(life: Life, effect: Extract<GossipEffect, { type: "exchange" }>): void {
-    const { exchange, bytes, to, timeoutMs } = effect;
-    assertEquals(encodeStream(decodeStream(bytes, TAG), TAG), bytes, "encoding round-trips");
-    let open = true;
-    const end = (input: GossipInput): void => {
-      if (open) this.step(life, input);
-      open = false;
-    };
-    const fail = (reason: string): void => end({ type: "exchangeFailed", exchange, reason });
-    this.#at(this.now + timeoutMs, () => fail("timed out"));
-    if (!this.#byAddress.has(to)) return this.#at(this.now + 1, () => fail("refused"));
-    this.#deliver(life, to, (target) => {
-      const accepted = ++this.#ids;
-      this.#replies.set(accepted, (reply) => {
-        this.#at(this.now, () => {
-          this.step(target, { type: "replied", exchange: accepted, ok: reply !== undefined });
-        });
-        this.#deliver(target, life.address, () => {
-          if (reply === undefined) fail("closed");
-          else end({ type: "response", exchange, bytes: this.#read(life, reply) });
-        });
-      });
-      this.step(target, { type: "request", exchange: accepted, bytes: this.#read(target, bytes) });
-    });
+  protected override copies(): number {
+    return this.random() < this.duplicates ? 2 : 1;
   }
 
-  #read(life: Life, bytes: Uint8Array): Uint8Array {
+  protected read(life: Life, _kind: string, bytes: Uint8Array): Uint8Array {
     const reader = life.core.reader("request");
     const cut = this.below(bytes.length);
     assert(!reader.push(bytes.subarray(0, cut)) && reader.push(bytes.subarray(cut)));
     return reader.bytes;
   }
-
-  #deliver(from: Life, to: string, arrive: (to: Life) => void): void {
-    if (this.random() < this.loss) return;
-    const [least, most] = this.delayMs;
-    this.#at(this.now + least + this.random() * (most - least), () => {
-      const target = this.#byAddress.get(to);
-      if (target !== undefined && target.up && !this.#cut(from, target)) arrive(target);
-    });
-  }
-
-  #at(at: number, run: () => void): void {
-    const heap = this.#queue;
-    const event = { at, order: this.#order++, run };
-    let i = heap.push(event) - 1;
-    while (i > 0) {
-      const parent = (i - 1) >> 1;
-      if (!before(event, heap[parent]!)) break;
-      heap[i] = heap[parent]!;
-      i = parent;
-    }
-    heap[i] = event;
-  }
-
-  #pop(): void {
-    const heap = this.#queue;
-    const event = heap.pop()!;
-    if (heap.length === 0) return;
-    let i = 0;
-    for (;;) {
-      let child = 2 * i + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1]!, heap[child]!)) child++;
-      if (!before(heap[child]!, event)) break;
-      heap[i] = heap[child]!;
-      i = child;
-    }
-    heap[i] = event;
-  }
-}
-
-function before(a: { at: number; order: number }, b: { at: number; order: number }): boolean {
-  return a.at < b.at || (a.at === b.at && a.order < b.order);
 }
 
 function same(a: Uint8Array, b: Uint8Array): boolean {
