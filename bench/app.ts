@@ -12,7 +12,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { packages, runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
-import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { soak } from "./app/soak.ts";
 import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
@@ -27,7 +27,7 @@ help(import.meta.url);
 await packages();
 const ACTION = "measure the example";
 const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
-const { values, positionals } = understood(ACTION, () =>
+const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
@@ -42,9 +42,9 @@ if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
     `Cannot ${ACTION} as the runtime must be deno, bun or node: current value is ${positionals}`,
   );
 }
-const users = whole(ACTION, "users", values.users, 1);
-const forMs = whole(ACTION, "seconds", values.seconds, 1) * 1_000;
-const soakMs = values.soak === undefined ? 0 : whole(ACTION, "soak", values.soak, 1) * 60_000;
+const users = integerFlag(ACTION, "users", values.users, 1);
+const forMs = integerFlag(ACTION, "seconds", values.seconds, 1) * 1_000;
+const soakMs = values.soak === undefined ? 0 : integerFlag(ACTION, "soak", values.soak, 1) * 60_000;
 const runtime = await pathOf(name as RuntimeName);
 endProgramsAtExit();
 

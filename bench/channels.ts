@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { packages } from "../tasks/runtimes.ts";
-import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
 import type { Load } from "./channels/load.ts";
 import type { functions as memberFunctions } from "./channels/member.ts";
@@ -46,7 +46,7 @@ async function measure(system: System, publishers: number, ms: number) {
 }
 
 help(import.meta.url);
-const { values } = understood("measure", () =>
+const { values } = parseOrExit("measure", () =>
   parseArgs({
     args: Deno.args,
     options: {
@@ -60,8 +60,8 @@ if (!commands.has(values.runtime)) {
     `Cannot measure as 'runtime' must be node, bun or deno: current value is ${values.runtime}`,
   );
 }
-const rounds = whole("measure", "rounds", values.rounds, 1);
-const ms = 1_000 * whole("measure", "seconds", values.seconds, 1);
+const rounds = integerFlag("measure", "rounds", values.rounds, 1);
+const ms = 1_000 * integerFlag("measure", "seconds", values.seconds, 1);
 if (values.runtime !== "deno") await packages();
 installPeers();
 endProgramsAtExit();

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:cluster [--runtime node|bun|deno] [--rounds N] [--only lookups,ten,idle,ends]`, after `deno task build`: how long a cluster of processes on this machine takes for what people wait
+ * `deno task bench:cluster [--runtime node|bun|deno] [--rounds N] [--only lookups,ten,idle,ends]`: how long a cluster of processes on this machine takes for what people wait
  * for, and what an idle member costs. Needs Linux, for `/proc`. Medians, and the slowest.
  *
  * @module
@@ -8,8 +8,8 @@
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { fromFileUrl } from "../tests/interop/paths.ts";
-import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
-import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { build, runtime, type RuntimeName } from "../tasks/runtimes.ts";
+import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { type Line, Member } from "./cluster/program.ts";
 
@@ -21,7 +21,7 @@ interface Settings {
 }
 
 help(import.meta.url);
-const { values } = understood("measure", () =>
+const { values } = parseOrExit("measure", () =>
   parseArgs({
     args: Deno.args,
     options: {
@@ -31,8 +31,8 @@ const { values } = understood("measure", () =>
     },
   }));
 const name = values.runtime as RuntimeName;
-const rounds = whole("measure", "rounds", values.rounds, 1);
-if (name !== "deno") await packages();
+const rounds = integerFlag("measure", "rounds", values.rounds, 1);
+await build();
 const binary = await runtime(name);
 const DEFAULT: Settings = { leaseMs: 2_500, partitions: 64 };
 const figures = new Map<string, number[]>();

@@ -20,7 +20,7 @@ import {
 } from "../coordination/etcd/client/_harness.ts";
 import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
-import { help, understood, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit } from "../tasks/usage.ts";
 import type { Report } from "./etcd/member.ts";
 import { Program } from "../tests/support/program.ts";
 
@@ -32,7 +32,7 @@ const ENDS = [
 ] as const;
 
 help(import.meta.url);
-const { values } = understood("measure", () =>
+const { values } = parseOrExit("measure", () =>
   parseArgs({
     options: {
       runtime: { type: "string", default: "node" },
@@ -41,9 +41,9 @@ const { values } = understood("measure", () =>
       "write-ms": { type: "string", default: "0" },
     },
   }));
-const rounds = whole("measure", "rounds", values.rounds, 1);
-const writeMs = whole("measure", "write-ms", values["write-ms"]);
-const leaseMs = whole("measure", "lease-ms", values["lease-ms"] ?? "5000", 500);
+const rounds = integerFlag("measure", "rounds", values.rounds, 1);
+const writeMs = integerFlag("measure", "write-ms", values["write-ms"]);
+const leaseMs = integerFlag("measure", "lease-ms", values["lease-ms"] ?? "5000", 500);
 if (values.runtime !== "deno") await packages();
 const binary = await runtime(values.runtime as RuntimeName);
 

@@ -14,7 +14,7 @@ import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { fromFileUrl } from "../tests/interop/paths.ts";
 import { packages, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
-import { help, understood, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit } from "../tasks/usage.ts";
 import { Program } from "../tests/support/program.ts";
 
 /** What one process showed. */
@@ -41,13 +41,13 @@ async function measure(command: readonly string[]): Promise<Seen> {
 help(import.meta.url);
 await packages();
 const action = "measure";
-const { values, positionals } = understood(action, () =>
+const { values, positionals } = parseOrExit(action, () =>
   parseArgs({
     args: Deno.args,
     allowPositionals: true,
     options: { rounds: { type: "string", default: "7" } },
   }));
-const rounds = whole(action, "rounds", values.rounds, 1);
+const rounds = integerFlag(action, "rounds", values.rounds, 1);
 const given = positionals.length > 0
   ? positionals
   : ["mod.ts", "dist/mod.js"].filter((path) => existsSync(resolve(rootFolder, path)));

@@ -1,16 +1,16 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N]`: the memory and traffic of each of
- * many idle nodes, one process each, mounted in default servers. It needs Linux and
- * `deno task build`. Wire bytes are those of the loopback interface, so nothing else may use that.
+ * many idle nodes, one process each, mounted in default servers. It needs Linux, and
+ * builds `dist/` first. Wire bytes are those of the loopback interface, so nothing else may use that.
  *
  * @module
  */
 import { delay } from "@std/async";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
-import { packages, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
-import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { build, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
+import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
 
 const RUNTIMES: readonly string[] = ["deno", "bun", "node"];
@@ -75,8 +75,8 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
 }
 
 help(import.meta.url);
-await packages();
-const { values, positionals } = understood("measure", () =>
+await build();
+const { values, positionals } = parseOrExit("measure", () =>
   parseArgs({
     args: Deno.args,
     allowPositionals: true,
@@ -88,8 +88,8 @@ const { values, positionals } = understood("measure", () =>
 if (positionals.some((name) => !RUNTIMES.includes(name))) {
   usage(`Cannot measure as RUNTIME must be deno, bun or node: current value is ${positionals}`);
 }
-const count = whole("measure", "nodes", values.nodes, 1);
-const seconds = whole("measure", "seconds", values.seconds, 1);
+const count = integerFlag("measure", "nodes", values.nodes, 1);
+const seconds = integerFlag("measure", "seconds", values.seconds, 1);
 endProgramsAtExit();
 console.log(
   "| runtime | smallest view | server alone, MB | added, MB | packets, B/s | state exchanges, B/s | " +

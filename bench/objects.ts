@@ -9,7 +9,7 @@
 import { loadavg } from "node:os";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { help, understood, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit } from "../tasks/usage.ts";
 import * as beside from "./objects/beside.ts";
 import { chosen, runtimeNamed } from "./objects/command_line.ts";
 import * as figures from "./objects/figures.ts";
@@ -19,7 +19,7 @@ import { endProgramsAtExit } from "../tests/support/program.ts";
 const ACTION = "measure objects";
 
 help(import.meta.url);
-const { values, positionals } = understood(ACTION, () =>
+const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
@@ -28,7 +28,7 @@ const { values, positionals } = understood(ACTION, () =>
     },
   }));
 const measurements = chosen(ACTION, positionals, { ...beside, ...figures });
-const forMs = 1_000 * whole(ACTION, "seconds", values.seconds, 1);
+const forMs = 1_000 * integerFlag(ACTION, "seconds", values.seconds, 1);
 const runtime = await runtimeNamed(ACTION, values.runtime);
 
 installPeers();

@@ -28,8 +28,8 @@ import { SituationCounter } from "../sim/campaign/situations.ts";
 import { draw } from "../sim/campaign/swarm.ts";
 import { world } from "../sim/world.ts";
 import { seedJobs, weightOf } from "../tasks/sim/jobs.ts";
-import { huntAll, markdownOf, record, summaryOf } from "../tasks/sim/planted.ts";
-import { doRest } from "../tasks/sim/kept.ts";
+import { markdownOf, record, searchAll, summaryOf } from "../tasks/sim/planted.ts";
+import { resumeJobs } from "../tasks/sim/resume.ts";
 
 const GOSSIP_INTERVAL_MS = 200;
 
@@ -221,7 +221,7 @@ async function campaignSection(
   const { name } = protocol;
   const workers = availableParallelism();
   const seeds = { kind: "seeds", protocol: name, announced: false, from: 1, count } as const;
-  const done = await doRest(seedJobs(seeds, workers), {
+  const done = await resumeJobs(seedJobs(seeds, workers), {
     workers,
     weight: weightOf,
     say: console.log,
@@ -281,7 +281,7 @@ async function plantedSection(
 ): Promise<string> {
   const { name } = protocol;
   const bugs = plantedBugs.get(name) ?? [];
-  const found = await huntAll(protocol, bugs, { from: 1, rounds, say: console.log, file });
+  const found = await searchAll(protocol, bugs, { from: 1, rounds, say: console.log, file });
   await record(protocol, found);
   const [median] = summaryOf(found);
   return [

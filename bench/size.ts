@@ -11,7 +11,7 @@ import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { startRemote } from "../tests/support/remote.ts";
 import { packages } from "../tasks/runtimes.ts";
-import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
 import type { functions } from "./size/members.ts";
 
@@ -21,7 +21,7 @@ const REPLICAS = 3;
 const VOTERS = 5;
 
 help(import.meta.url);
-const { values } = understood("measure", () =>
+const { values } = parseOrExit("measure", () =>
   parseArgs({
     options: {
       members: { type: "string", default: "100" },
@@ -38,17 +38,17 @@ if (!commands.has(values.runtime)) {
     `Cannot measure as 'runtime' must be node, bun or deno: current value is ${values.runtime}`,
   );
 }
-const count = whole("measure", "members", values.members, REPLICAS + 1);
-const megabytes = whole("measure", "megabytes", values.megabytes);
+const count = integerFlag("measure", "members", values.members, REPLICAS + 1);
+const megabytes = integerFlag("measure", "megabytes", values.megabytes);
 const settings = {
-  leaseMs: whole("measure", "lease-ms", values["lease-ms"], 500),
-  partitions: whole("measure", "partitions", values.partitions, count),
-  timeoutMs: 1_000 * whole("measure", "timeout-s", values["timeout-s"], 1),
+  leaseMs: integerFlag("measure", "lease-ms", values["lease-ms"], 500),
+  partitions: integerFlag("measure", "partitions", values.partitions, count),
+  timeoutMs: 1_000 * integerFlag("measure", "timeout-s", values["timeout-s"], 1),
 };
 await packages();
 const command = await commands.get(values.runtime)!();
 const remotes = Array.from(
-  { length: Math.min(count, VOTERS + whole("measure", "processes", values.processes, 1)) },
+  { length: Math.min(count, VOTERS + integerFlag("measure", "processes", values.processes, 1)) },
   () => startRemote<typeof functions>(command, new URL("./size/members.ts", import.meta.url)),
 );
 const first = remotes[0]!;

@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 import { fuzzInput, type FuzzTarget, fuzzTargets } from "../gossip/swim/wire/_harness_fuzz.ts";
 import { fuzzTargets as scuttlebuttTargets } from "../gossip/scuttlebutt/tests/_harness_fuzz.ts";
 import { raftTargets } from "../raft/wire/_harness_fuzz.ts";
-import { help, understood, usage, whole } from "./usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "./usage.ts";
 import { seeded } from "../kit/pure/_harness_seeded.ts";
 
 /** CPU time limit for one input. All inputs are small, so exceeding it is a failure. */
@@ -58,7 +58,7 @@ function fuzz(target: FuzzTarget, { inputs, seed }: { inputs: number; seed: numb
 }
 
 help(import.meta.url);
-const { values } = understood("fuzz", () =>
+const { values } = parseOrExit("fuzz", () =>
   parseArgs({
     options: {
       inputs: { type: "string", default: "1000000" },
@@ -66,8 +66,8 @@ const { values } = understood("fuzz", () =>
       target: { type: "string" },
     },
   }));
-const inputs = whole("fuzz", "inputs", values.inputs, 1);
-const seed = whole("fuzz", "seed", values.seed);
+const inputs = integerFlag("fuzz", "inputs", values.inputs, 1);
+const seed = integerFlag("fuzz", "seed", values.seed);
 const allTargets: readonly FuzzTarget[] = [...fuzzTargets, ...scuttlebuttTargets, ...raftTargets];
 const targets = allTargets.filter(({ name }) =>
   values.target === undefined || name === values.target || name.startsWith(`${values.target} `)
@@ -81,7 +81,7 @@ if (targets.length === 0) {
 }
 // Millions of inputs are rejected, and capturing their stacks would dominate the run time.
 Error.stackTraceLimit = 0;
-console.log(`seed ${seed}, ${inputs} inputs a target`);
+console.log(`seed ${seed}, ${inputs} inputs per target`);
 console.log(
   "target                              inputs   accepted    refused  slowest ms  µs/input",
 );

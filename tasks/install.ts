@@ -1,7 +1,8 @@
 /**
- * `deno task install:check`: installs the npm package as users do, in empty folders outside of the repository, from the file that `npm pack`
- * makes and from a git URL, and runs there the README's cron job, an import of every export, the command line and a strict type check.
- * It does the same with JSR's form of the package, as `deno pack` emulates it; `--jsr` checks only that.
+ * `deno task install:check` installs the npm package into empty folders outside the repository,
+ * from the `npm pack` tarball and from a git URL. In each it runs the README's cron job, an import
+ * of every export, the CLI and a strict type check. It also checks the JSR package, as `deno pack`
+ * emulates it; `--jsr` checks only that.
  *
  * @module
  */
@@ -14,13 +15,13 @@ import { help } from "./usage.ts";
 help(import.meta.url);
 await packages();
 const { exports } = await manifest();
-const place = await Deno.makeTempDir({ prefix: "install-" });
+const tempDir = await Deno.makeTempDir({ prefix: "install-" });
 const bun = await runtime("bun");
 const node = await runtime("node");
 const deno = [Deno.execPath(), "run", "-A"];
 /** A `bin` runs on the first `node` in the path, which may be too old. */
 const withNode = node === "node" ? [] : ["env", `PATH=${dirname(node)}:${Deno.env.get("PATH")}`];
-const tsc = `${place}/tools/node_modules/typescript/bin/tsc`;
+const tsc = `${tempDir}/tools/node_modules/typescript/bin/tsc`;
 const hono = "hono@4";
 /** The exports that import an optional peer. All others must load without it. */
 const PEERS: Readonly<Record<string, string>> = {
@@ -31,7 +32,7 @@ const withoutPeers = Object.keys(exports).filter((name) => !(name in PEERS));
 
 /** Keeps these installs out of the user's package caches. */
 const env = {
-  BUN_INSTALL_CACHE_DIR: `${place}/bun-cache`,
+  BUN_INSTALL_CACHE_DIR: `${tempDir}/bun-cache`,
   CLUSTER_URL: "",
   NO_COLOR: "1",
   npm_config_audit: "false",
@@ -42,7 +43,7 @@ const env = {
 let passed = 0;
 let failed = 0;
 
-/** Runs one command to its end; prints what it printed when it failed, or lacks `expected`. */
+/** Runs a command, and prints its output if it fails or does not match `expected`. */
 async function step(
   what: string,
   command: readonly string[],
@@ -58,16 +59,16 @@ async function step(
     signal: AbortSignal.timeout(300_000),
   }).output();
   const printed = new TextDecoder().decode(stdout);
-  const sound = code === 0 && expected.test(printed);
-  if (sound) passed += 1;
+  const isOk = code === 0 && expected.test(printed);
+  if (isOk) passed += 1;
   else failed += 1;
   const seconds = ((performance.now() - from) / 1000).toFixed(1);
-  console.log(`${sound ? "ok    " : "FAILED"} ${what} (${seconds} s)`);
-  if (!sound) console.log(printed + new TextDecoder().decode(stderr));
-  return sound;
+  console.log(`${isOk ? "ok    " : "FAILED"} ${what} (${seconds} s)`);
+  if (!isOk) console.log(printed + new TextDecoder().decode(stderr));
+  return isOk;
 }
 
-/** The README's cron job, on a free port, and ended by its first line of output. */
+/** The README's cron job, changed to use a free port and to exit after its first run. */
 async function cronProgram(): Promise<string> {
   const readme = await Deno.readTextFile(`${rootFolder}README.md`);
   return readme.split(/^```.*\n/m).find((block) => block.includes("once(cluster"))!
@@ -75,7 +76,10 @@ async function cronProgram(): Promise<string> {
     .replace("console.log(", "void cluster.close();\n$&");
 }
 
-/** Imports every export. A class that exists twice would break `instanceof` for whoever imports two of them. */
+/**
+ * A program that imports every export, and fails if a class is bundled twice, which would break
+ * `instanceof`.
+ */
 function everyExport(paths: readonly string[]): string {
   const names = paths.map((name) => `@ck/cluster${name.slice(1)}`);
   return names.map((name, i) => `import * as m${i} from "${name}";\n`).join("") +
@@ -115,9 +119,9 @@ const files = {
   }),
 };
 
-/** An empty folder with the user's files. */
+/** Creates a folder with a user's files. */
 async function project(name: string, more: Readonly<Record<string, string>> = {}): Promise<string> {
-  const folder = `${place}/${name.replaceAll(" ", "-")}`;
+  const folder = `${tempDir}/${name.replaceAll(" ", "-")}`;
   await Deno.mkdir(folder);
   for (const [file, text] of Object.entries({ ...files, ...more })) {
     await Deno.writeTextFile(`${folder}/${file}`, text);
@@ -127,7 +131,7 @@ async function project(name: string, more: Readonly<Record<string, string>> = {}
 
 const count = withoutPeers.length;
 
-/** Both programs on one runtime. */
+/** Runs the cron job and the import of every export on one runtime. */
 async function programs(name: string, command: readonly string[], folder: string): Promise<void> {
   await step(
     `${name}: the README's program`,
@@ -139,7 +143,7 @@ async function programs(name: string, command: readonly string[], folder: string
   await step(`${name}: all ${count} exports`, [...command, "all.ts"], folder, all);
 }
 
-/** The package's `bin`, as its launcher finds it; and `up` on a runtime, until `status` finds it healthy. */
+/** Runs the package's `bin` through its launcher, and then `up` until `status` reports healthy. */
 async function commandLine(
   name: string,
   { launcher, runs }: Readonly<Record<"launcher" | "runs", readonly string[]>>,
@@ -164,13 +168,13 @@ async function types(name: string, folder: string): Promise<void> {
   }
 }
 
-/** The state of the work tree, as a repository that a git URL can name. */
+/** Commits the work tree to a temporary repository, for installs from a git URL. */
 async function repository(): Promise<{ readonly url: string; readonly commit: string }> {
-  const folder = `${place}/repository`;
+  const folder = `${tempDir}/repository`;
   const git = async (cwd: string, ...args: string[]) => {
     const { stdout, success } = await new Deno.Command("git", { args, cwd, stderr: "inherit" })
       .output();
-    if (!success) throw new Error(`Cannot go on: 'git ${args.join(" ")}' failed`);
+    if (!success) throw new Error(`Cannot continue: 'git ${args.join(" ")}' failed`);
     return new TextDecoder().decode(stdout);
   };
   const listed = await git(rootFolder, "ls-files", "-co", "--exclude-standard", "-z");
@@ -238,8 +242,8 @@ async function withNpm({ file, url }: Packages): Promise<void> {
 async function withPnpm({ file, url, commit }: Packages): Promise<void> {
   const pnpm = [
     node,
-    `${place}/tools/node_modules/pnpm/bin/pnpm.mjs`,
-    `--store-dir=${place}/store`,
+    `${tempDir}/tools/node_modules/pnpm/bin/pnpm.mjs`,
+    `--store-dir=${tempDir}/store`,
   ];
   const fromFile = await project("pnpm file");
   if (await step("pnpm, file", [...pnpm, "add", file, hono], fromFile)) {
@@ -290,7 +294,7 @@ async function withJsr(): Promise<void> {
       import { Hono } from "hono";
       export const mount = (member: Cluster | Node | RaftNode) => new Hono().route("/", member.routes());`,
   });
-  if (!await packAsJsr(`${folder}/jsr.tgz`)) throw new Error("Cannot go on: 'deno pack' failed");
+  if (!await packAsJsr(`${folder}/jsr.tgz`)) throw new Error("Cannot continue: 'deno pack' failed");
   if (!await step("JSR", ["npm", "install", "./jsr.tgz", "hono@4.7"], folder)) return;
   await step("JSR: one Hono", ["npm", "ls", "--parseable", "hono"], folder, /^.*hono\n$/);
   // JSR would install `@std`, which `deno pack` omits as it is linked.
@@ -306,34 +310,34 @@ async function withJsr(): Promise<void> {
   await step("JSR: tsc", [node, tsc, "-p", "nodenext.json", "--skipLibCheck"], folder);
 }
 
-/** Something in the way of the steps failed. */
-function broke(error: unknown): void {
+/** Counts an error outside any step as a failure. */
+function recordError(error: unknown): void {
   failed += 1;
   console.log(error);
 }
 
 async function check(): Promise<void> {
-  const tools = `${place}/tools`;
+  const tools = `${tempDir}/tools`;
   await Deno.mkdir(tools);
   await run("npm", ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7"], tools);
   if (Deno.args.includes("--jsr")) return await withJsr();
-  await run("npm", ["pack", "--silent", `--pack-destination=${place}`], rootFolder);
-  const file = [...Deno.readDirSync(place)].find(({ name }) => name.endsWith(".tgz"))!.name;
+  await run("npm", ["pack", "--silent", `--pack-destination=${tempDir}`], rootFolder);
+  const file = [...Deno.readDirSync(tempDir)].find(({ name }) => name.endsWith(".tgz"))!.name;
   const packages = { file: `../${file}`, ...await repository() };
   const installs = [withNpm, withPnpm, withBun, withDeno, withJsr].map((install) =>
     install(packages)
   );
   for (const ended of await Promise.allSettled(installs)) {
-    if (ended.status === "rejected") broke(ended.reason);
+    if (ended.status === "rejected") recordError(ended.reason);
   }
 }
 
 try {
   await check();
 } catch (error) {
-  broke(error);
+  recordError(error);
 } finally {
-  await Deno.remove(place, { recursive: true });
+  await Deno.remove(tempDir, { recursive: true });
 }
 console.log(`install: ${passed} passed, ${failed} failed`);
 if (failed > 0) Deno.exit(1);

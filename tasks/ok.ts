@@ -25,7 +25,7 @@ async function goPrograms(): Promise<boolean> {
   try {
     go = await goTool();
   } catch {
-    console.log("left out: there is no Go toolchain");
+    console.log("skipped: Go is not installed");
     return true;
   }
   let passed = true;
@@ -80,7 +80,7 @@ const steps: readonly (readonly [string, () => Promise<boolean>])[] = [
   ...Deno.args.includes("--tested")
     ? []
     : [["tests", command("test", "-A", "--no-check")] as const],
-  ["go vet and go test, where there is Go", goPrograms],
+  ["go vet and go test, if Go is installed", goPrograms],
   ["publish --dry-run", () => publish({ dryRun: true })],
 ];
 

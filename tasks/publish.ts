@@ -1,7 +1,8 @@
 /**
- * `deno task release`: publishes from a copy of the published files, those that the exports reach. In it `jsr:@std/…` means the real
- * modules. With `--dry-run` the copy's links point back at the repository, so that only an npm registry is needed; inside a package
- * root a linked module that is not itself published would fail the dry run.
+ * `deno task release [--dry-run]` publishes from a temporary copy of the files that the exports
+ * import, in which `jsr:@std/…` resolves to the real modules. With `--dry-run` the copy links to
+ * the repository's stand-ins, so that only an npm registry is needed. The copy is necessary because
+ * an unpublished linked module inside the package root fails the dry run.
  *
  * @module
  */
@@ -76,7 +77,7 @@ async function inPublishedCopy(
   }
 }
 
-/** All files of ours that the exports import, as paths below the root. */
+/** The repository's files that the exports import, relative to the root. */
 async function reached(exports: Manifest["exports"]): Promise<readonly string[]> {
   const entry = await Deno.makeTempFile({ suffix: ".ts" });
   try {

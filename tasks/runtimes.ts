@@ -1,6 +1,6 @@
 /**
- * Finds Bun and Node for the tasks, and installs them from npm into `.runtimes/` when the machine has none that is new enough.
- * The platform packages hold the bare binaries: no install script has to run.
+ * Finds Bun and Node for the tasks, and installs them from npm into `.runtimes/` if they are
+ * missing or too old. The platform packages contain the binaries, so no install script runs.
  *
  * @module
  */
@@ -11,7 +11,7 @@ export type RuntimeName = "deno" | "bun" | "node";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-interface Wanted {
+interface Requirement {
   readonly command: string;
   readonly oldest: readonly [number, number];
   readonly packages: readonly string[];
@@ -19,7 +19,7 @@ interface Wanted {
 }
 
 /** Runtime requirements for this machine. A function, since tests import this without `Deno`. */
-function wanted(name: "bun" | "node"): Wanted {
+function requirementOf(name: "bun" | "node"): Requirement {
   const cpu = Deno.build.arch === "aarch64" ? "arm64" : "x64";
   const system = Deno.build.os === "darwin" ? "darwin" : "linux";
   if (name === "node") {
@@ -63,7 +63,7 @@ function isRecent(
     (version[0] > oldest[0] || (version[0] === oldest[0] && version[1] >= oldest[1]));
 }
 
-/** Runs a command to its end with inherited output. */
+/** Runs a command with inherited output, and returns its exit code. */
 export async function exitCode(
   command: string,
   args: readonly string[],
@@ -79,7 +79,7 @@ export async function exitCode(
   return code;
 }
 
-/** Runs a command to its end with inherited output; throws when it fails. */
+/** Runs a command with inherited output, and throws if it fails. */
 export async function run(
   command: string,
   args: readonly string[],
@@ -87,14 +87,14 @@ export async function run(
 ): Promise<void> {
   const code = await exitCode(command, args, cwd);
   if (code !== 0) {
-    throw new Error(`Cannot go on: '${command} ${args.join(" ")}' exited with ${code}`);
+    throw new Error(`Cannot continue: '${command} ${args.join(" ")}' exited with ${code}`);
   }
 }
 
-/** The path of a runtime that is new enough, installing it when need be. */
+/** Returns the path of a supported version of a runtime, installing it if necessary. */
 export async function runtime(name: RuntimeName): Promise<string> {
   if (name === "deno") return Deno.execPath();
-  const { command, oldest, packages, binary } = wanted(name);
+  const { command, oldest, packages, binary } = requirementOf(name);
   if (isRecent(await versionOf(command), oldest)) return command;
   for (const packageName of packages) {
     const path = `${root}.runtimes/node_modules/${binary(packageName)}`;
@@ -103,7 +103,7 @@ export async function runtime(name: RuntimeName): Promise<string> {
     await Deno.mkdir(`${root}.runtimes`, { recursive: true });
     await run("npm", [
       "install",
-      "--save", // or the next one that is installed would push this one out
+      "--save", // otherwise the next install would prune this package
       "--no-audit",
       "--no-fund",
       "--ignore-scripts",
@@ -125,19 +125,25 @@ export async function fromSource(): Promise<readonly string[]> {
   return [await runtime("node"), "--conditions=source"];
 }
 
-/** Installs the npm packages that Bun and Node read from `node_modules`, unless they are there already. */
+/** Installs `node_modules` for Bun and Node, unless it is up to date. */
 export async function packages(): Promise<void> {
   try {
     const installed = await Deno.stat(`${root}node_modules/.package-lock.json`);
-    const asked = await Deno.stat(`${root}package-lock.json`);
-    if ((installed.mtime?.getTime() ?? 0) >= (asked.mtime?.getTime() ?? 0)) return;
+    const lockFile = await Deno.stat(`${root}package-lock.json`);
+    if ((installed.mtime?.getTime() ?? 0) >= (lockFile.mtime?.getTime() ?? 0)) return;
   } catch {
     // Not installed yet.
   }
   await run("npm", ["ci", "--no-audit", "--no-fund", "--ignore-scripts"]);
 }
 
-/** The repository's root folder, with a slash at its end. */
+/** Builds `dist/`, after installing the build's dependencies. */
+export async function build(): Promise<void> {
+  await packages();
+  await run(await runtime("node"), ["tasks/package/build.mjs"]);
+}
+
+/** The repository's root folder, with a trailing slash. */
 export const rootFolder: string = root;
 
 if (import.meta.main) {

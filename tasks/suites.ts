@@ -30,7 +30,7 @@ async function testFiles(folder: string = rootFolder, prefix = "./"): Promise<st
 }
 
 /** Streams a command's output to the terminal and returns it with its exit code. */
-async function watched(
+async function runAndCapture(
   command: string,
   args: readonly string[],
 ): Promise<{ code: number; text: string }> {
@@ -60,7 +60,7 @@ function count(text: string, pattern: RegExp): number {
   return found ? Number(found[1]) : 0;
 }
 
-/** Counts leaves: Deno reports every `describe` as a test of its own, the others do not. */
+/** Counts only leaf tests, because Deno alone also reports each `describe` as a test. */
 function denoCounts(junit: string): Counts {
   const cases = [...junit.matchAll(/<testcase name="([^"]*)"[^>]*>([\s\S]*?)<\/testcase>/g)]
     .map(([, name, body]) => ({ name: name!, body: body! }));
@@ -80,7 +80,7 @@ const suites: Readonly<
   async deno(files) {
     const junit = await Deno.makeTempFile({ suffix: ".xml" });
     try {
-      const { code } = await watched(Deno.execPath(), [
+      const { code } = await runAndCapture(Deno.execPath(), [
         "test",
         "-A",
         "--no-check",
@@ -95,7 +95,7 @@ const suites: Readonly<
   },
   async bun(files) {
     await packages();
-    const { code, text } = await watched(await runtime("bun"), [
+    const { code, text } = await runAndCapture(await runtime("bun"), [
       "test",
       "--timeout",
       "60000",
@@ -110,7 +110,7 @@ const suites: Readonly<
   },
   async node(files) {
     await packages();
-    const { code, text } = await watched(await runtime("node"), [
+    const { code, text } = await runAndCapture(await runtime("node"), [
       "--test",
       "--test-timeout=120000",
       "--test-reporter=spec",
@@ -140,18 +140,18 @@ for (const arg of Deno.args) {
   );
   Deno.exit(2);
 }
-const asked = Deno.args.filter((arg): arg is RuntimeName => arg in suites);
+const selected = Deno.args.filter((arg): arg is RuntimeName => arg in suites);
 const only = Deno.args.filter((arg) => arg.endsWith(".ts"));
 const names: readonly RuntimeName[] = quick
   ? ["deno"]
-  : asked.length > 0
-  ? asked
+  : selected.length > 0
+  ? selected
   : ["deno", "bun", "node"];
 const candidates = only.length > 0
   ? only.map((file) => `./${file.replace(/^\.\//, "")}`)
   : (await testFiles()).filter((file) => !Deno.args.includes("--busy") || !needsQuietMachine(file));
 
-let sound = true;
+let isOk = true;
 const lines: string[] = [];
 for (const name of names) {
   const slowOnly = name === "deno" && Deno.args.includes("--slow");
@@ -160,11 +160,11 @@ for (const name of names) {
   console.log(`\n=== ${name}: ${files.length} files ===`);
   const { code, passed, failed, skipped } = await suites[name](files);
   // A suite that ran nothing, or died without a count, has not passed.
-  if (code !== 0 || failed > 0 || passed === 0) sound = false;
+  if (code !== 0 || failed > 0 || passed === 0) isOk = false;
   const failures = code !== 0 && failed === 0 ? 1 : failed;
   lines.push(
     `${name}: ${passed} passed, ${failures} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`,
   );
 }
 console.log(`\n${lines.join("\n")}`);
-if (!sound || lines.length === 0) Deno.exit(1);
+if (!isOk || lines.length === 0) Deno.exit(1);

@@ -81,16 +81,16 @@ if (unknown !== undefined) usage(`There is no check ${unknown}: see --help`);
 
 await packages();
 const node = await runtime("node");
-const place = await Deno.makeTempDir({ prefix: "tools-" });
+const tempDir = await Deno.makeTempDir({ prefix: "tools-" });
 let failed = 0;
 try {
-  await run("npm", ["pack", "--silent", `--pack-destination=${place}`], rootFolder);
-  const tarball = `${place}/${[...Deno.readDirSync(place)][0]!.name}`;
+  await run("npm", ["pack", "--silent", `--pack-destination=${tempDir}`], rootFolder);
+  const tarball = `${tempDir}/${[...Deno.readDirSync(tempDir)][0]!.name}`;
   for (const name of names) {
     const [check, ...tools] = CHECKS[name]!;
     const sinceMs = performance.now();
     try {
-      await using project = new Project({ folder: `${place}/${name}`, node, tarball });
+      await using project = new Project({ folder: `${tempDir}/${name}`, node, tarball });
       await project.install(tools);
       await check(project);
       console.log(`ok     ${name} (${Math.round((performance.now() - sinceMs) / 1_000)} s)`);
@@ -100,7 +100,7 @@ try {
     }
   }
 } finally {
-  await Deno.remove(place, { recursive: true });
+  await Deno.remove(tempDir, { recursive: true });
 }
 console.log(`tools: ${names.length - failed} passed, ${failed} failed`);
 Deno.exit(failed > 0 ? 1 : 0);

@@ -1,5 +1,6 @@
 /**
- * Command lines that cannot be understood end a task with one line and status 2; `--help` ends it with what the task is, and status 0.
+ * Command-line handling for tasks. A usage error prints one line and exits with 2; `--help` prints
+ * the task's description and exits with 0.
  *
  * @module
  */
@@ -27,36 +28,38 @@ export function tasksOf(family: string): string[] {
   return Object.keys(tasks).filter((name) => name.startsWith(`${family}:`)).sort();
 }
 
-/** The text of the comment that a module begins with. */
+/** Extracts a module's leading doc comment. */
 export function descriptionOf(source: string): string {
   const [, comment = ""] = /^(?:\/\/[^\n]*\n)*\/\*\*(.*?)\*\//s.exec(source) ?? [];
   return comment.replace(/^[ \t]*\* ?/gm, "").replace(/^@module$/m, "").trim();
 }
 
-/** Ends the process. */
+/** Reports a usage error and exits. */
 export function usage(message: string): never {
   console.error(message);
   process.exit(2);
 }
 
-/** Runs `parse`, a call of `parseArgs`; what it throws is a matter of usage. */
-export function understood<T>(action: string, parse: () => T): T {
+/** Runs a parser such as `parseArgs`, and reports its exception as a usage error. */
+export function parseOrExit<T>(action: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    // The second sentence tells how to pass a file whose name begins with a dash.
+    // The second sentence only explains how to pass a file name that begins with a dash.
     const [problem] = (error as Error).message.split(". ");
-    return usage(`Cannot ${action} as the command line must be understood: ${problem}`);
+    return usage(`Cannot ${action} as the command line is invalid: ${problem}`);
   }
 }
 
-/** A whole number from the command line. */
-export function whole(action: string, name: string, text: string, least = 0): number {
+/** Parses a flag's value as an integer of at least `min`, or reports a usage error. */
+export function integerFlag(action: string, name: string, text: string, min = 0): number {
   const value = Number(text);
-  if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value >= least) return value;
+  if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value >= min) return value;
   return usage(
-    `Cannot ${action} as '${name}' must be a whole number, ${least} or more: current value is ${
+    `Cannot ${action} as '${name}' must be an integer of at least ${min}: current value is ${
       JSON.stringify(text)
     }`,
   );
 }
+
+export { integerFlag as whole, parseOrExit as understood };

@@ -6,7 +6,7 @@ import { descriptionOf, tasksOf } from "./usage.ts";
 
 const root = new URL("../", import.meta.url);
 const reading = needs("read");
-// What files there are decides which tests there are, so nothing is read where that is not allowed.
+// The tests are generated from these files, so without read permission there are none.
 const { tasks } = JSON.parse(
   reading.skip ? '{"tasks":{}}' : readFileSync(new URL("deno.json", root), "utf8"),
 ) as { tasks: Readonly<Record<string, string>> };
@@ -14,7 +14,7 @@ const benches = (reading.skip ? [] : readdirSync(new URL("bench/", root)))
   .filter((name) => name.endsWith("_bench.ts"));
 
 describe("--help", () => {
-  it("descriptionOf() is the text of the comment at the beginning", () => {
+  it("descriptionOf() extracts the leading doc comment", () => {
     const source =
       "// a directive\n/**\n * Does it: `task`.\n *\n * More.\n *\n * @module\n */\nx();\n" +
       "/** Another. */\n";
@@ -38,9 +38,10 @@ describe("--help", () => {
 });
 
 describe("deno bench", reading, () => {
-  // It imports all files of such a name, without permissions: a program among them ends it before the others had their turn.
+  // `deno bench` imports these files without permissions, so a top-level program would abort the
+  // run.
   for (const file of benches) {
-    it(`bench/${file} does nothing when it is imported but to register`, () => {
+    it(`bench/${file} only registers benchmarks when imported`, () => {
       const source = readFileSync(new URL(`bench/${file}`, root), "utf8");
       assert(/Deno\.bench\(|^if \(import\.meta\.main\)/m.test(source), "it is a program");
     });

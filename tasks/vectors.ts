@@ -1,8 +1,9 @@
 // deno-lint-ignore-file no-console
 /**
- * Checks a file of placement vectors against `shard/`: `deno task vectors FILE` (default: tests/testdata/shard-vectors.json). The format
- * is that of the default file: `keys`, `builders` and `clusters` with their lookups, hashes in hexadecimal. Prints how many of each
- * kind agree; on the first that does not, says which and exits with 1.
+ * `deno task vectors [FILE]` checks placement vectors against `shard/`. The default file,
+ * tests/testdata/shard-vectors.json, shows the format: `keys`, `builders` and `clusters` with their
+ * lookups, and hexadecimal hashes. It prints the number of matches of each kind, or prints the
+ * first mismatch and exits with 1.
  */
 import {
   type Algorithm,

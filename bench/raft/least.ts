@@ -16,7 +16,7 @@ import { setImmediate } from "node:timers";
 import { parseArgs } from "node:util";
 import { http2, listen } from "../../transport/mod.ts";
 import type { Conn } from "../../transport/transport.ts";
-import { help, understood } from "../../tasks/usage.ts";
+import { help, parseOrExit } from "../../tasks/usage.ts";
 
 const RECORD_BYTES = 300;
 const ANSWER_BYTES = 60;
@@ -33,7 +33,7 @@ interface Link {
 
 help(import.meta.url);
 const text = { type: "string" } as const;
-const { values } = understood("measure", () =>
+const { values } = parseOrExit("measure", () =>
   parseArgs({
     options: {
       over: { ...text, default: "tcp" },

@@ -99,7 +99,7 @@ describe("Forwarding", () => {
     ]);
     assertEquals(forwarding.pending, 0);
     assertEquals(bench.timers, 0);
-    const { now } = bench;
+    const now = bench.clock.now();
     add("once lost, once refused", now + 50, now + 110);
     bench.pass(100);
     forwarding.refused(4, "overloaded");

@@ -45,12 +45,12 @@ try {
   await all("ten members on three runtimes lead one or two partitions each", isShared(10));
   await Promise.all([members[0]!.end("SIGKILL"), members[4]!.end("SIGKILL")]);
   await all(
-    "two were killed: eight lead everything",
+    "two were killed: the other eight lead all partitions",
     ({ live, led }) => live.length === 8 && led === 16,
   );
   await members[8]!.end("SIGTERM");
   await all(
-    "one was asked to end, and has left",
+    "one received SIGTERM and left",
     ({ live, members, led }) =>
       live.length === 7 && led === 16 && !members.includes(`m${ports[8]}`),
   );

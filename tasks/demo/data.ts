@@ -13,12 +13,14 @@ import { fromSource, packages, runtime } from "../runtimes.ts";
 import { help, usage } from "../usage.ts";
 
 help(import.meta.url);
-const asked = Deno.args.filter((arg) => arg !== "--once" && arg !== "--small");
+const selected = Deno.args.filter((arg) => arg !== "--once" && arg !== "--small");
 const names = Object.keys(examples);
-if (asked.length > 1 || asked.some((name) => !names.includes(name))) {
-  usage(`Cannot run an example as NAME must be one of ${names.join()}: current value is ${asked}`);
+if (selected.length > 1 || selected.some((name) => !names.includes(name))) {
+  usage(
+    `Cannot run an example as NAME must be one of ${names.join()}: current value is ${selected}`,
+  );
 }
-const stays = asked.length === 1 && !Deno.args.includes("--once");
+const keepsRunning = selected.length === 1 && !Deno.args.includes("--once");
 const size = Deno.args.includes("--small")
   ? { members: 3, keys: 100 }
   : { members: 10, keys: 1_000 };
@@ -39,7 +41,7 @@ Deno.addSignalListener("SIGINT", () => {
 const began = performance.now();
 let passed = 0;
 let failed = 0;
-for (const name of asked.length > 0 ? asked : names) {
+for (const name of selected.length > 0 ? selected : names) {
   if (isInterrupted) break;
   console.log(name);
   const story = new Story(name, commands, (line) => {
@@ -50,7 +52,7 @@ for (const name of asked.length > 0 ? asked : names) {
       story.play(size),
       interrupted.promise.then(() => Promise.reject(new Error(`${name} was interrupted`))),
     ]);
-    if (stays) {
+    if (keepsRunning) {
       console.log(`It runs until Ctrl-C:\n${story.urls.join("\n")}`);
       await interrupted.promise;
     }

@@ -17,7 +17,7 @@ help(import.meta.url, "demo");
 const unknown = Deno.args.find((arg) => arg !== "--once");
 if (unknown !== undefined) {
   console.error(
-    `Cannot play the demo as there is no option but --once: current value is ${unknown}`,
+    `Cannot run the demo as the only option is --once: current value is ${unknown}`,
   );
   Deno.exit(2);
 }

@@ -1,10 +1,11 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task demo:page [--once] [--picture FILE]`: fills the live page. Ten members in three zones, on Deno, Bun and Node, lose one by SIGKILL,
- * replace its copies, and get it back, again and again until Ctrl-C.
+ * `deno task demo:page [--once] [--picture FILE]` shows the dashboard of ten members in three
+ * zones, on Deno, Bun and Node. One is killed with SIGKILL, its replicas are rebuilt, and it
+ * rejoins. This repeats until Ctrl-C.
  *
- * `--once` ends after one round, with 0 only if the status showed every step. `--picture docs/operating/dashboard.png` ends at the first loss, of which
- * Chromium takes a picture.
+ * `--once` exits after one round, with 0 only if the status showed every step. `--picture
+ * docs/operating/dashboard.png` takes a screenshot with Chromium after the first kill, and exits.
  *
  * @module
  */
@@ -17,10 +18,10 @@ import { openBrowser } from "../../tests/_harness_browser.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
 import { fromSource, packages, runtime } from "../runtimes.ts";
-import { help, understood } from "../usage.ts";
+import { help, parseOrExit } from "../usage.ts";
 
 help(import.meta.url);
-const { values: { picture, once = picture !== undefined } } = understood(
+const { values: { picture, once = picture !== undefined } } = parseOrExit(
   "run the demo",
   () => parseArgs({ options: { once: { type: "boolean" }, picture: { type: "string" } } }),
 );
@@ -55,20 +56,20 @@ async function shows(what: string, holds: (status: Status) => boolean): Promise<
   console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${what}`);
 }
 
-const isCalm = (count: number) => ({ health, members, rebalance, moves }: Status) =>
+const isBalanced = (count: number) => ({ health, members, rebalance, moves }: Status) =>
   health.status === "healthy" && members.length === count && rebalance === undefined &&
   moves.length === 0 && members.every(({ leads }) => leads > 0);
-const timeToLook = () => pause(once ? 0 : 10_000, undefined, { signal: remote.signal });
+const pauseForViewer = () => pause(once ? 0 : 10_000, undefined, { signal: remote.signal });
 
 async function killOne(): Promise<void> {
   await members[VICTIM]!.end("SIGKILL");
   await shows(
-    `shop-${VICTIM + 1} was killed: it is down, and others lead what it led`,
+    `shop-${VICTIM + 1} was killed: it is down, and its partitions have failed over`,
     ({ members }) => members.some(({ state, leads }) => state === "down" && leads === 0),
   );
 }
 
-async function takePicture(path: string): Promise<void> {
+async function takeScreenshot(path: string): Promise<void> {
   const page = await browser!.newPage({
     viewport: { width: 1360, height: 800 },
     deviceScaleFactor: 1.25,
@@ -83,7 +84,7 @@ async function takePicture(path: string): Promise<void> {
 }
 
 async function playRounds(): Promise<void> {
-  await timeToLook();
+  await pauseForViewer();
   members.push(start(members.length));
   await shows(
     "the tenth gets its share",
@@ -92,21 +93,21 @@ async function playRounds(): Promise<void> {
   do {
     await killOne();
     await shows(
-      "it is evicted, and its copies are made anew",
+      "it is evicted, and its replicas are rebuilt",
       ({ members, moves }) => members.length === 9 && moves.some(({ bytes }) => bytes),
     );
-    await shows("nine members hold everything", isCalm(9));
-    await timeToLook();
+    await shows("nine members hold all replicas", isBalanced(9));
+    await pauseForViewer();
     members[VICTIM] = start(VICTIM);
-    await shows("it is back, and has its share", isCalm(10));
-    await timeToLook();
+    await shows("it is back, and has its share", isBalanced(10));
+    await pauseForViewer();
   } while (!once);
 }
 
 let failed = 0;
 try {
-  await shows(`nine members share 64 partitions: open ${url}`, isCalm(9));
-  await (picture === undefined ? playRounds() : takePicture(picture));
+  await shows(`nine members share 64 partitions: open ${url}`, isBalanced(9));
+  await (picture === undefined ? playRounds() : takeScreenshot(picture));
 } catch (error) {
   if (!remote.signal.aborted) console.error(error);
   failed = Number(once || !remote.signal.aborted);

@@ -1,6 +1,6 @@
 /**
- * A member of `demo:page`: `PORT SEEDS NAME ZONE [shop]`. Once nine members share the partitions evenly it fills its own with entries, which it gives
- * away slowly enough to watch.
+ * A member of `demo:page`: `PORT SEEDS NAME ZONE [shop]`. Once nine members are balanced, it fills
+ * its partitions. Transfers are throttled so that they are visible.
  *
  * @module
  */

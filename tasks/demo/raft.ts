@@ -102,7 +102,7 @@ async function killLeader(): Promise<void> {
   const writtenMs = load.acknowledgedAt - from;
   pass(
     `killed the leader on ${old.member.runtime} (term ${old.term}): ${next.member.runtime} leads ` +
-      `in term ${next.term} after ${electedMs.toFixed(0)} ms, writes go on after ${
+      `in term ${next.term} after ${electedMs.toFixed(0)} ms, writes resume after ${
         writtenMs.toFixed(0)
       } ms`,
   );
@@ -148,7 +148,7 @@ async function check(): Promise<void> {
     );
   }
   const counts = [...verdict.operations].map(([kind, count]) => `${count} ${kind}`).join(", ");
-  pass(`the history is linearizable: ${counts}, ${verdict.unknown} without an answer`);
+  pass(`the history is linearizable: ${counts}, ${verdict.unknown} without a response`);
 }
 
 async function play(): Promise<void> {

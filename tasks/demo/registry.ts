@@ -1,7 +1,8 @@
 /**
- * `deno task demo:registry [--once]`: `examples/service-registry.ts` as five processes on Deno, Bun and Node. They publish keys, one falls
- * silent and comes back, one is killed and restarts, one leaves; each of the others' watchers has to tell exactly that. `--once` ends
- * after the story and exits 0 only if every step was observed; without it the cluster runs on until Ctrl-C.
+ * `deno task demo:registry [--once]` runs `examples/service-registry.ts` as five processes on Deno,
+ * Bun and Node. They publish keys; one is paused and resumed, one is killed and restarted, and one
+ * leaves. The others' watchers must report exactly those events. With `--once` the demo then exits,
+ * with 0 only if every step was observed. Otherwise it runs until Ctrl-C.
  *
  * @module
  */

@@ -1,11 +1,12 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task etcd:failures [--only WORD]`: three members write to a store while a real etcd of three is killed, frozen, slowed, compacted, filled,
- * restored and emptied. Needs `etcd` and `etcdctl`, and about two minutes. Exit codes: 0 fine, 1 something failed, 2 usage.
+ * `deno task etcd:failures [--only WORD]`: three members write to a store while a three-node etcd
+ * is killed, paused, slowed, compacted, filled, restored and wiped. Needs `etcd` and `etcdctl`, and
+ * about two minutes. Exit codes: 0 success, 1 failure, 2 usage error.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import process from "node:process";
-import { setTimeout as lasting } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Members, settled } from "../../coordination/external/_harness.ts";
 import {
@@ -24,7 +25,7 @@ import {
 } from "../../coordination/etcd/client/_harness.ts";
 import { slowWrites } from "../../coordination/etcd/client/_harness_slow.ts";
 import { EtcdGateway } from "../../coordination/etcd/client/gateway.ts";
-import { help, understood, usage } from "../usage.ts";
+import { help, parseOrExit, usage } from "../usage.ts";
 
 interface Trial {
   readonly etcd: TestEtcd;
@@ -33,7 +34,7 @@ interface Trial {
   readonly witness: Witness;
 }
 
-/** Each resolves with what the members logged, once etcd is well again. */
+/** Each resolves with a log line of the members, once etcd has recovered. */
 const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   async "its leader is killed"({ etcd, members, all, witness }) {
     await etcd.kill(await etcd.leader());
@@ -65,7 +66,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
       endpoints: [endpoints[frozen]!, ...endpoints],
     });
     etcd.signal("SIGSTOP", frozen);
-    await Promise.all([spreads([...all, first]), lasting(LONG_MS)]);
+    await Promise.all([spreads([...all, first]), delay(LONG_MS)]);
     etcd.signal("SIGCONT");
     await spreads(all);
     assertEquals(witness.downs, []);
@@ -116,8 +117,8 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   async "its storage is full"({ etcd, members, all, witness }) {
     await fill(etcd);
     const change = all[1]!.setting("waited").set(true).catch((error) => error);
-    await lasting(LONG_MS);
-    await witness.writes(); // leaders stay
+    await delay(LONG_MS);
+    await witness.writes(); // partition leaders keep serving
     await eventually(() => {
       for (const { health } of all) {
         assertEquals([health.status, health.ready], ["degraded", true]);
@@ -136,7 +137,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   },
   async "it is restored from a backup"(trial) {
     await trial.etcd.backUp();
-    // Partitions move away and back: the table in the backup names copies that are gone.
+    // Partitions move away and back, so that the backup names replicas that are gone.
     const guest = await trial.members.join("f");
     await settled([...trial.all, guest]);
     await guest.close();
@@ -149,7 +150,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
     const old = await members.join("h", { partitions: 4 }, { endpoints: [etcd.endpoints[only]!] });
     await old.store("s").set("key", "kept");
     await etcd.kill(only);
-    await lasting(1_000); // the age of a cluster counts in seconds
+    await delay(1_000); // a cluster's age has a resolution of one second
     await etcd.ctl("del", "--prefix", members.prefix);
     const newcomer = await members.join("i", { partitions: 4 });
     await newcomer.store("s").set("key", "of another cluster");
@@ -182,11 +183,16 @@ async function fill({ endpoints }: TestEtcd): Promise<void> {
       .catch((error) => error);
     if (error.reason === "full") return;
   }
-  throw new Error("etcd does not get full");
+  throw new Error("etcd did not reach its storage quota");
 }
 
-/** One cluster meets all failures, without a restart. @returns How many passed before the first that did not. */
-async function meet(names: readonly string[]): Promise<number> {
+/**
+ * Injects the failures into one cluster, without a restart. Returns the number that passed before
+ * the first error.
+ *
+ * @returns How many passed before the first that did not.
+ */
+async function injectFailures(names: readonly string[]): Promise<number> {
   await using etcd = await startEtcd({ members: 3, flags: ["--quota-backend-bytes=8388608"] });
   const { endpoints } = etcd;
   const members = new Members({ endpoints });
@@ -203,15 +209,19 @@ async function meet(names: readonly string[]): Promise<number> {
 }
 
 help(import.meta.url);
-const ACTION = "try failures of etcd";
+const ACTION = "inject etcd failures";
 const { only = "" } =
-  understood(ACTION, () => parseArgs({ options: { only: { type: "string" } } })).values;
+  parseOrExit(ACTION, () => parseArgs({ options: { only: { type: "string" } } })).values;
 const names = Object.keys(FAILURES).filter((name) => name.includes(only));
 const { skip } = needsEtcd();
 if (skip || names.length === 0) {
-  usage(`Cannot ${ACTION} as it ${skip || `has only these: ${Object.keys(FAILURES).join("; ")}`}`);
+  usage(
+    `Cannot ${ACTION} as it ${
+      skip || `has only these scenarios: ${Object.keys(FAILURES).join("; ")}`
+    }`,
+  );
 }
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1)); // ends etcd
-const passed = await Promise.race([meet(names), lasting(600_000, 0)]);
+const passed = await Promise.race([injectFailures(names), delay(600_000, 0)]);
 console.log(`etcd:failures: ${passed} passed, ${names.length - passed} failed`);
 process.exit(passed === names.length ? 0 : 1);

@@ -1,12 +1,14 @@
 /**
- * `deno task trials:objects [TRIAL…] [--short] [--runtime bun|node|deno] [--kills N] [--seed N]`: objects and locks on real processes.
+ * `deno task trials:objects [TRIAL…] [--short] [--runtime bun|node|deno] [--kills N] [--seed N]`
+ * tests objects and locks on real processes. By default it runs all trials:
  *
- * - `kills`: SIGKILL under load, 1,000 times (short: 10); every acknowledged write must be there.
- * - `restarts`: rolling restarts under 1,000 requests a second (short: one, under 200); none may fail.
- * - `lock`: 10 members (short: 3) add to a number in a file.
- * - `postgres`: the recipe refuses a former owner. Needs PostgreSQL and `pg_config`.
+ * - `kills`: SIGKILL under load, 1,000 times (short: 10); every acknowledged write must survive.
+ * - `restarts`: rolling restarts under 1,000 requests per second (short: one, under 200); no
+ *   request may fail.
+ * - `lock`: 10 members (short: 3) increment a number in a file under a lock.
+ * - `postgres`: the fencing recipe rejects a former owner. Needs PostgreSQL and `pg_config`.
  *
- * Without a name, all. Exit codes: 0 fine, 1 a trial failed, 2 usage.
+ * Exit codes: 0 success, 1 a trial failed, 2 usage error.
  */
 import process from "node:process";
 import { parseArgs } from "node:util";
@@ -16,12 +18,12 @@ import { fileLock } from "../../bench/objects/trials/file_lock.ts";
 import { kills } from "../../bench/objects/trials/kills.ts";
 import { postgres } from "../../bench/objects/trials/postgres.ts";
 import { restarts } from "../../bench/objects/trials/restarts.ts";
-import { help, understood, whole } from "../usage.ts";
+import { help, integerFlag, parseOrExit } from "../usage.ts";
 
-const ACTION = "try objects";
+const ACTION = "test objects";
 
 help(import.meta.url);
-const { values, positionals } = understood(ACTION, () =>
+const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
@@ -32,8 +34,8 @@ const { values, positionals } = understood(ACTION, () =>
     },
   }));
 const { short } = values;
-const count = whole(ACTION, "kills", values.kills ?? (short ? "10" : "1000"), 1);
-const seed = whole(ACTION, "seed", values.seed);
+const count = integerFlag(ACTION, "kills", values.kills ?? (short ? "10" : "1000"), 1);
+const seed = integerFlag(ACTION, "seed", values.seed);
 const trials = chosen<(runtime: string) => Promise<string>>(ACTION, positionals, {
   kills: (runtime) => kills(runtime, count, seed),
   restarts: (runtime) => restarts(runtime, short ? 1 : 2, short ? 200 : 1_000),
@@ -50,7 +52,7 @@ for (const [name, trial] of trials) {
   } catch (error) {
     failed++;
     console.log(`FAIL ${name}, seed ${seed}: ${error}`);
-    console.log(`  again: deno task trials:objects ${process.argv.slice(2).join(" ")}`);
+    console.log(`  to reproduce: deno task trials:objects ${process.argv.slice(2).join(" ")}`);
   }
 }
 console.log(`trials:objects: ${trials.length - failed} passed, ${failed} failed`);

@@ -14,10 +14,10 @@ import { parseArgs } from "node:util";
 import { SplitNetwork } from "../../tests/support/namespaces.ts";
 import { type Event, Soak } from "../../tests/support/soak.ts";
 import { fromSource, packages, runtime } from "../runtimes.ts";
-import { help, understood, whole } from "../usage.ts";
+import { help, integerFlag, parseOrExit } from "../usage.ts";
 
 help(import.meta.url);
-const { values } = understood("soak", () =>
+const { values } = parseOrExit("soak", () =>
   parseArgs({
     args: Deno.args,
     options: {
@@ -28,9 +28,9 @@ const { values } = understood("soak", () =>
       splits: { type: "boolean", default: false },
     },
   }));
-const rounds = whole("soak", "rounds", values.rounds, 1);
-const members = whole("soak", "members", values.members, 3);
-const seed = whole("soak", "seed", values.seed);
+const rounds = integerFlag("soak", "rounds", values.rounds, 1);
+const members = integerFlag("soak", "members", values.members, 3);
+const seed = integerFlag("soak", "seed", values.seed);
 const events: Event[] = ["join", "kill", "pause", "close", "leave"];
 if (values.splits) events.push("split");
 if (!values.memory) events.push("kill all", "close all");
@@ -59,7 +59,7 @@ try {
     } passed, 0 failed (${soak.completed} operations, linearizable)`,
   );
 } catch (error) {
-  console.error(error, `\nagain: deno task soak:data ${Deno.args.join(" ")}`);
+  console.error(error, `\nto reproduce: deno task soak:data ${Deno.args.join(" ")}`);
   Deno.exitCode = 1;
 } finally {
   if (directory !== undefined) await Deno.remove(directory, { recursive: true });

@@ -1,6 +1,7 @@
 /**
- * `deno task build`, and what npm runs as `prepare`, with nothing but Node: makes `dist/`, which the npm package holds beside the
- * sources, and `.npmignore`, which keeps everything out that no export reaches.
+ * Builds `dist/`, which the npm package ships with the sources, and `.npmignore`, which excludes
+ * all files that no export imports. It runs for `deno task build` and npm's `prepare`, and needs
+ * only Node.
  *
  * @module
  */
@@ -10,15 +11,15 @@ import { rolldown } from "rolldown";
 import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
 
-/** Small, and in use by every program: inside the built files they cost less memory. */
-const inside = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
+/** Small dependencies that every program loads. They use less memory when bundled. */
+const bundled = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
 
 const { bin = {}, exports, dependencies, peerDependencies } = JSON.parse(
   await readFile(`${root}package.json`, "utf8"),
 );
 const entries = Object.values(exports).map(({ source }) => source.slice(2));
-const outside = Object.keys({ ...dependencies, ...peerDependencies })
-  .filter((name) => !inside.includes(name));
+const externals = Object.keys({ ...dependencies, ...peerDependencies })
+  .filter((name) => !bundled.includes(name));
 
 async function write(path, text) {
   await mkdir(dirname(root + path), { recursive: true });
@@ -40,8 +41,9 @@ function reaches(folder, id, context) {
 }
 
 /**
- * Merges what the main entry loads into few files: with many, Node's module loader starts the optimizing compiler, which costs 7 MB.
- * A group takes the files that match and that its entry reaches, with their dependencies, unless an earlier group has them.
+ * Merges the main entry's modules into few chunks. With many files, Node's module loader triggers
+ * the optimizing compiler, which costs 7 MB. A group takes the matching files that its entry
+ * imports, with their dependencies, unless an earlier group has them.
  */
 const groups = [
   ["kit", "membership", /^kit\//],
@@ -65,7 +67,7 @@ const groups = [
       : null,
 }));
 
-/** Built modules, with shared chunks: a class exists once, however many of the entries a program imports. */
+/** Bundles the entries with shared chunks, so that each class exists once. */
 async function modules(format, folder) {
   const build = await rolldown({
     cwd: root,
@@ -80,7 +82,7 @@ async function modules(format, folder) {
     },
     platform: "node",
     ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
-    external: (id) => outside.some((name) => id === name || id.startsWith(`${name}/`)),
+    external: (id) => externals.some((name) => id === name || id.startsWith(`${name}/`)),
   });
   const { output } = await build.write({
     format,
@@ -93,16 +95,17 @@ async function modules(format, folder) {
       facadeModuleId === join(root, "client/data/open.ts")
         ? "client/data.js"
         : "chunks/[name]-[hash].js",
-    // Lines stay: taking them out as well saves no memory, and Node would show a failure as one line of a whole file.
+    // Not minified: that saves no memory, and Node would print a whole file as an error's source
+    // line.
     comments: false,
     sourcemap: true,
-    sourcemapExcludeSources: true, // they lie beside
+    sourcemapExcludeSources: true, // the package contains the sources
   });
   await build.close();
   return output.flatMap(({ moduleIds = [] }) => moduleIds);
 }
 
-/** The licences of what is inside. */
+/** Collects the licences of the bundled dependencies. */
 async function licences(moduleIds) {
   const folders = new Set(
     moduleIds.map((id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+\//.exec(id)?.[0]),
@@ -116,7 +119,7 @@ async function licences(moduleIds) {
   return (await Promise.all(texts)).join(`\n${"-".repeat(80)}\n\n`);
 }
 
-/** Everything but `kept`, as few lines as possible. */
+/** The shortest ignore list that excludes everything but `kept`. */
 async function ignored(kept, folder = "") {
   const lines = [];
   for (const entry of await readdir(root + folder, { withFileTypes: true })) {

@@ -1,6 +1,7 @@
 // deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
 /**
- * Type declarations, made file by file: public symbols say their types, so that no type checker has to run.
+ * Generates type declarations file by file. Public symbols have explicit types, so no type checker
+ * is needed.
  *
  * @module
  */
@@ -8,11 +9,11 @@ import { readFile } from "node:fs/promises";
 import { isolatedDeclarationSync } from "rolldown/experimental";
 import { reached, requests, root } from "./imports.mjs";
 
-/** Where recent built-ins are declared, whatever `lib` the user's settings name. */
+/** The `lib` that declares each recent built-in, referenced regardless of the user's settings. */
 const LIBS = { "Symbol.asyncDispose": "esnext.disposable", PromiseWithResolvers: "es2024.promise" };
 
 /**
- * The declarations that `entries` reach, by path, such as `shard/ring.d.ts`.
+ * Generates the declarations that `entries` import, keyed by path, such as `shard/ring.d.ts`.
  *
  * @param {readonly string[]} entries paths of sources
  * @returns {Promise<Map<string, string>>}
@@ -20,7 +21,7 @@ const LIBS = { "Symbol.asyncDispose": "esnext.disposable", PromiseWithResolvers:
 export async function declarations(entries) {
   const made = new Map();
   await reached(entries, async (path) => {
-    // What leaves its type to be inferred becomes `unknown`: no public symbol does, or JSR's dry run refuses it.
+    // Inferred types become `unknown`. JSR's dry run ensures that no public symbol has one.
     const { code } = isolatedDeclarationSync(path, await readFile(root + path, "utf8"));
     made.set(path, code);
     return code;
@@ -32,7 +33,7 @@ function declared(path) {
   return path.replace(/\.ts$/, ".d.ts");
 }
 
-/** With the names of files that there are, from the end on, as each changes what comes after it. */
+/** Rewrites `.ts` specifiers to `.js`, last first to keep offsets valid, and references libs. */
 function finished(path, code) {
   let text = code;
   for (const { start, end, name } of requests(declared(path), code).reverse()) {

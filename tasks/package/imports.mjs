@@ -1,6 +1,6 @@
 // deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
 /**
- * Which sources the exports reach: only these are published.
+ * Finds the source files that the exports import. Only those are published.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseSync } from "rolldown/experimental";
 
-/** The repository's root folder, with a slash at its end. */
+/** The repository's root folder, with a trailing slash. */
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** A module that a file names: where in the text, quotes included, and its name. */
+/** An import specifier and its offsets, including the quotes. */
 /** @typedef {{ readonly start: number, readonly end: number, readonly name: string }} Request */
 
 /**
@@ -27,7 +27,7 @@ export function requests(path, text) {
   if (errors.length > 0) throw new SyntaxError(`Cannot read ${path}: ${errors[0].message}`);
   const found = new Map();
   const add = ({ start, end }) => {
-    // What is imported by a computed name is no file of ours.
+    // Computed specifiers never refer to this package's files.
     if (/^["'][^"']*["']$/.test(text.slice(start, end))) {
       found.set(start, { start, end, name: text.slice(start + 1, end - 1) });
     }
@@ -41,7 +41,7 @@ export function requests(path, text) {
 }
 
 /**
- * All files that `entries` reach, themselves included, as paths below the root, sorted.
+ * The transitive imports of `entries`, including them, as sorted paths relative to the root.
  *
  * @param {readonly string[]} entries
  * @param {(path: string) => Promise<string>} read

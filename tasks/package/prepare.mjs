@@ -1,6 +1,6 @@
 /**
- * What npm runs as `prepare`: builds the package. Where there are no devDependencies, as when Bun installs from a git URL, the bundler is
- * fetched for as long as the build takes.
+ * npm's `prepare` script, which builds the package. If devDependencies are missing, as when Bun
+ * installs from a git URL, it installs the bundler temporarily.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 
-/** Puts the bundler where only the build finds it. */
+/** Installs the bundler where only the build resolves it. */
 async function fetchBundler() {
   const { devDependencies: { rolldown } } = JSON.parse(
     await readFile(`${here}../../package.json`, "utf8"),
@@ -29,7 +29,8 @@ async function fetchBundler() {
 
 const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19) || (major === 22 && minor < 12)) {
-  // npm leaves the bundler's binary out there, and the bundler's own words would not say so.
+  // On these versions npm omits the bundler's binary, and the bundler's error does not explain
+  // that.
   console.error(
     `Cannot build as Node must be 22.12 or newer: current value is ${process.versions.node}`,
   );

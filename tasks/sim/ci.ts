@@ -18,17 +18,17 @@ import { packages, rootFolder, runtime } from "../runtimes.ts";
 import { joinedClusters } from "../../sim/cluster/campaign.ts";
 import { clusterJobs, type Job, seedJobs, weightOf } from "./jobs.ts";
 import { recordedSeeds } from "./planted.ts";
-import { doAll, type Timed } from "./pool.ts";
+import { runJobs, type TimedResult } from "./pool.ts";
 import { help } from "../usage.ts";
 
-/** Fresh seeds of a protocol; all others have {@link SITUATION_SEEDS}. */
+/** Number of new seeds per protocol. The default is {@link SITUATION_SEEDS}. */
 const FRESH: ReadonlyMap<string, number> = new Map([["scuttlebutt", 500]]);
 /**
  * Limit on extra batches of seeds run to reach every situation. The rarest occur in 1 run of 50.
  */
-const MORE = 5;
+const MAX_EXTRA_BATCHES = 5;
 /** Caps the cluster size, because a run with hundreds of nodes can take minutes. */
-const MOST_NODES = 60;
+const MAX_NODES = 60;
 /** Number of node names in the churn test. */
 const NAMES = 10_000;
 /** Whole-cluster seeds are fixed. `deno task sim:cluster` runs others. */
@@ -60,8 +60,8 @@ function partOf(job: Job): string {
 /** Builds a batch of new seeds. `more` is the number of earlier batches. */
 function freshSeeds({ name }: AnyProtocol, base: number, more = 0): readonly Job[] {
   const count = FRESH.get(name) ?? SITUATION_SEEDS;
-  const playing = { protocol: name, announced: false, mostNodes: MOST_NODES };
-  return seedJobs({ ...playing, kind: "seeds", from: base + more * count, count }, workers);
+  const common = { protocol: name, announced: false, mostNodes: MAX_NODES };
+  return seedJobs({ ...common, kind: "seeds", from: base + more * count, count }, workers);
 }
 
 function jobsOf(protocol: AnyProtocol, base: number): readonly Job[] {
@@ -112,7 +112,7 @@ const options = {
     if (/^(FAIL| {2})|NOT CAUGHT/.test(line)) console.log(`  ${line}`);
   },
 };
-const [done, between] = await Promise.all([doAll(jobs, options), traces()]);
+const [done, traceHashes] = await Promise.all([runJobs(jobs, options), traces()]);
 const results = jobs.map((job, i) => ({ job, ...done[i]! }));
 let [passed, failed] = [0, 0];
 const count = (good: number, bad: number): void => {
@@ -126,10 +126,10 @@ console.log(`${NAMES} names: at most ${names?.records[1]} records, ${names?.byte
 const clusters = joinedClusters(results.flatMap((result) => result.clusters ?? []));
 count(clusters.seeds - clusters.broken.length, clusters.broken.length);
 console.log(`whole clusters: ${clusters.seeds} seeds, ${clusters.broken.length} broken`);
-const agree = new Set(between.values()).size === 1;
+const agree = new Set(traceHashes.values()).size === 1;
 count(agree ? 1 : 0, agree ? 0 : 1);
-console.log(`traces: ${agree ? `equal in ${[...between.keys()].join(", ")}` : "they DIFFER"}`);
-if (!agree) { for (const [name, trace] of between) console.log(`  ${name}: ${trace}`); }
+console.log(`traces: ${agree ? `equal in ${[...traceHashes.keys()].join(", ")}` : "they DIFFER"}`);
+if (!agree) { for (const [name, trace] of traceHashes) console.log(`  ${name}: ${trace}`); }
 
 const parts = new Map<string, number>();
 for (const { job, elapsedMs } of results) {
@@ -147,15 +147,15 @@ Deno.exit(failed > 0 ? 1 : 0);
 
 async function report(protocol: AnyProtocol): Promise<void> {
   const { name, situations } = protocol;
-  const of = (kind: Job["kind"]): readonly Timed[] =>
+  const of = (kind: Job["kind"]): readonly TimedResult[] =>
     results.filter(({ job }) => job.kind === kind && "protocol" in job && job.protocol === name);
   const campaigns = (kind: Job["kind"]): CampaignResult =>
     joined(protocol, of(kind).map(({ campaign }) => campaign!));
   const found = campaigns("regression");
   let fresh = campaigns("seeds");
-  for (let more = 1; fresh.missing.length > 0 && more <= MORE; more++) {
-    console.log(`${name}: more seeds, as there was none with: ${fresh.missing.join(", ")}`);
-    const further = await doAll(freshSeeds(protocol, base, more), options);
+  for (let more = 1; fresh.missing.length > 0 && more <= MAX_EXTRA_BATCHES; more++) {
+    console.log(`${name}: more seeds, to reach: ${fresh.missing.join(", ")}`);
+    const further = await runJobs(freshSeeds(protocol, base, more), options);
     fresh = joined(protocol, [fresh, ...further.map(({ campaign }) => campaign!)]);
   }
   for (const { seeds, failures } of [found, fresh]) {
@@ -168,7 +168,7 @@ async function report(protocol: AnyProtocol): Promise<void> {
   const caught = hunts.filter((hunt) => hunt.caught?.caught).length;
   count(caught, hunts.length - caught);
   console.log(
-    `${name}: ${found.seeds} runs found before and ${fresh.seeds} fresh seeds, ${fresh.events} events; ` +
+    `${name}: ${found.seeds} regression cases and ${fresh.seeds} fresh seeds, ${fresh.events} events; ` +
       `${situations.length - missing.length} of ${situations.length} situations occurred; ` +
       `${caught} of ${hunts.length} planted bugs caught`,
   );

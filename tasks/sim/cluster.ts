@@ -13,14 +13,14 @@ import { parseArgs } from "node:util";
 import process from "node:process";
 import { describeCoverage, joinedClusters } from "../../sim/cluster/campaign.ts";
 import { scenarioNamed } from "../../sim/cluster/scenario.ts";
-import { clusterBugOf, clusterJobs, clusterPlayer, type Job } from "./jobs.ts";
-import { doRest } from "./kept.ts";
-import { help, understood, usage, whole } from "../usage.ts";
+import { clusterBugOf, clusterJobs, clusterRunner, type Job } from "./jobs.ts";
+import { resumeJobs } from "./resume.ts";
+import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
 
 const ACTION = "simulate clusters";
 
 help(import.meta.url);
-const { values } = understood(ACTION, () =>
+const { values } = parseOrExit(ACTION, () =>
   parseArgs({
     options: {
       seeds: { type: "string" },
@@ -35,40 +35,45 @@ const { values } = understood(ACTION, () =>
   }));
 const excess = Object.keys(values).find((name) => !["seed", "bug", "scenario"].includes(name));
 if (values.seed !== undefined && excess !== undefined) {
-  usage(`Cannot ${ACTION} as 'seed' is one play: current value of '${excess}' says otherwise`);
+  usage(`Cannot ${ACTION} as --seed replays one run and cannot be combined with --${excess}`);
 }
 if (values.bug !== undefined && values.seed === undefined && values.planted !== true) {
   usage(`Cannot ${ACTION} as 'bug' needs 'seed' or 'planted': current value is ${values.bug}`);
 }
 const scenario = await scenarioNamed(values.scenario).catch((error) => usage(error.message));
-const bugs = understood(
+const bugs = parseOrExit(
   ACTION,
   () =>
     values.bug?.split(",").map((name) => clusterBugOf(scenario, name)) ??
       (values.planted === true ? scenario.bugs ?? [] : []),
 );
-const count = whole(ACTION, "seeds", values.seeds ?? (values.planted === true ? "300" : "60"), 1);
-const from = whole(ACTION, "from", values.from ?? "1");
+const count = integerFlag(
+  ACTION,
+  "seeds",
+  values.seeds ?? (values.planted === true ? "300" : "60"),
+  1,
+);
+const from = integerFlag(ACTION, "from", values.from ?? "1");
 const options = {
-  workers: whole(ACTION, "workers", values.workers ?? "1", 1),
+  workers: integerFlag(ACTION, "workers", values.workers ?? "1", 1),
   file: values.resume,
 };
 
 process.exit(
   values.seed !== undefined
-    ? await replay(whole(ACTION, "seed", values.seed))
+    ? await replay(integerFlag(ACTION, "seed", values.seed))
     : values.planted === true
     ? await hunt()
     : await campaign(),
 );
 
 async function replay(seed: number): Promise<number> {
-  const { play } = await clusterPlayer(values);
+  const { play } = await clusterRunner(values);
   const { violation, tookMs } = await play(seed, {
     log: (atMs, line) => console.log(`${atMs.toFixed(1).padStart(9)} ${line}`),
   });
   console.log(
-    `seed=${seed}, ${Math.round(tookMs)} virtual ms: ${violation ?? "nothing was broken"}`,
+    `seed=${seed}, ${Math.round(tookMs)} virtual ms: ${violation ?? "no violation"}`,
   );
   return violation === undefined ? 0 : 1;
 }
@@ -76,7 +81,7 @@ async function replay(seed: number): Promise<number> {
 async function campaign(): Promise<number> {
   const began = performance.now();
   const say = (line: string) => console.log(line);
-  const results = await doRest(clusterJobs(from, count, values.scenario), { ...options, say });
+  const results = await resumeJobs(clusterJobs(from, count, values.scenario), { ...options, say });
   const all = joinedClusters(results.map((one) => one.clusters!));
   const { seeds, broken, tookMs, counts } = all;
   for (const [what, [times, inSeeds]] of Object.entries(counts).sort()) {
@@ -103,14 +108,16 @@ async function hunt(): Promise<number> {
     count,
     bug: name,
   }));
-  const results = await doRest(jobs, { ...options, say: (line) => console.log(line) });
+  const results = await resumeJobs(jobs, { ...options, say: (line) => console.log(line) });
   let found = 0;
-  console.log("| planted bug | what is wrong | seeds | told by |\n| --- | --- | ---: | --- |");
+  console.log("| planted bug | defect | seeds | detected by |\n| --- | --- | ---: | --- |");
   bugs.forEach(({ name, what }, i) => {
     const { seeds, broken: [first] } = results[i]!.clusters!;
     if (first !== undefined) found++;
-    const told = first === undefined ? ["–", "nothing"] : [seeds, first.violation.slice(0, 120)];
-    console.log(`| ${name} | ${what} | ${told.join(" | ")} |`);
+    const detection = first === undefined
+      ? ["–", "nothing"]
+      : [seeds, first.violation.slice(0, 120)];
+    console.log(`| ${name} | ${what} | ${detection.join(" | ")} |`);
   });
   console.log(`planted: ${found} passed, ${bugs.length - found} failed`);
   return found === bugs.length ? 0 : 1;

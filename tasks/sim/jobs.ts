@@ -25,16 +25,16 @@ import { protocols } from "../../sim/protocols/all.ts";
 import { ViolationError } from "../../sim/violation.ts";
 
 /** The options common to jobs that run plans. */
-interface Playing {
-  /** As on the command line. */
+interface PlanJob {
+  /** The value of `--protocol`. */
   readonly protocol: string;
   /** Whether to print each plan before running it. */
   readonly announced: boolean;
 }
 
-/** One piece of work, as plain data. */
+/** A unit of work, as plain data that can be sent to a thread. */
 export type Job =
-  | Playing & {
+  | PlanJob & {
     readonly kind: "seeds";
     readonly from: number;
     readonly count: number;
@@ -43,7 +43,7 @@ export type Job =
     /** A bug to plant. The job then stops at the first failure. */
     readonly bug?: string;
   }
-  | Playing & {
+  | PlanJob & {
     /** Runs the stored regression cases. */
     readonly kind: "regression";
   }
@@ -60,7 +60,7 @@ export type Job =
     readonly names: number;
   }
   | {
-    /** Whole clusters, as shipped. */
+    /** Simulates whole clusters. */
     readonly kind: "clusters";
     /** A file in `sim/cluster/scenarios/`. */
     readonly scenario?: string | undefined;
@@ -71,7 +71,7 @@ export type Job =
   };
 
 /** Maximum seeds per job. It is small because an occasional seed costs as much as dozens. */
-const MOST_AT_A_TIME = 10;
+const MAX_SEEDS_PER_JOB = 10;
 
 /** Splits a seed range into jobs. */
 export function seedJobs(
@@ -79,21 +79,21 @@ export function seedJobs(
   workers: number,
 ): readonly Job[] {
   const { from, count } = seeds;
-  const atATime = Math.max(1, Math.min(MOST_AT_A_TIME, Math.floor(count / workers / 4)));
+  const seedsPerJob = Math.max(1, Math.min(MAX_SEEDS_PER_JOB, Math.floor(count / workers / 4)));
   const jobs: Job[] = [];
-  for (let played = 0; played < count; played += atATime) {
-    jobs.push({ ...seeds, from: from + played, count: Math.min(atATime, count - played) });
+  for (let played = 0; played < count; played += seedsPerJob) {
+    jobs.push({ ...seeds, from: from + played, count: Math.min(seedsPerJob, count - played) });
   }
   return jobs;
 }
 
 /** Splits a seed range of a whole-cluster scenario into jobs. */
 export function clusterJobs(from: number, count: number, scenario?: string): readonly Job[] {
-  return Array.from({ length: Math.ceil(count / MOST_AT_A_TIME) }, (_, i) => ({
+  return Array.from({ length: Math.ceil(count / MAX_SEEDS_PER_JOB) }, (_, i) => ({
     kind: "clusters",
     scenario,
-    from: from + i * MOST_AT_A_TIME,
-    count: Math.min(MOST_AT_A_TIME, count - i * MOST_AT_A_TIME),
+    from: from + i * MAX_SEEDS_PER_JOB,
+    count: Math.min(MAX_SEEDS_PER_JOB, count - i * MAX_SEEDS_PER_JOB),
   }));
 }
 
@@ -170,7 +170,7 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
       return { caught };
     }
     case "clusters":
-      return { clusters: await playClusters({ ...job, say, ...await clusterPlayer(job) }) };
+      return { clusters: await playClusters({ ...job, say, ...await clusterRunner(job) }) };
     case "names": {
       const { names } = job;
       try {
@@ -186,7 +186,7 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
 }
 
 /** Loads the runner of a whole-cluster scenario, optionally with a planted bug. */
-export async function clusterPlayer(
+export async function clusterRunner(
   { scenario: name, bug }: {
     readonly scenario?: string | undefined;
     readonly bug?: string | undefined;
@@ -216,7 +216,7 @@ export function clusterBugOf({ bugs = [] }: Scenario, name: string): ClusterBug 
   );
 }
 
-/** The plans that failed once, oldest first. */
+/** Reads the stored regression cases, oldest first. */
 export async function regression(protocol: string): Promise<readonly Plan[]> {
   const file = new URL(`../../sim/testdata/regression_${protocol}.json`, import.meta.url);
   const found = JSON.parse(await readFile(file, "utf8")) as readonly { readonly plan: Plan }[];

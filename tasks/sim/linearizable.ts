@@ -1,8 +1,10 @@
 /**
- * Checks a history of JSON lines: `deno task linearizable FILE [--initial JSON] [--max-steps N]`. FILE may be `-`: standard input.
- * `parseHistory` in `sim/linearizability/history_lines.ts` says what a line looks like.
+ * `deno task linearizable FILE [--initial JSON] [--max-steps N]` checks a history of JSON lines.
+ * FILE may be `-` for standard input. `parseHistory` in `sim/linearizability/history_lines.ts`
+ * documents the format.
  *
- * Exit status: 0 linearizable, 1 not linearizable, 2 usage or a history that cannot be read, 3 unknown, as the steps ran out.
+ * Exit codes: 0 linearizable, 1 not linearizable, 2 usage error or unreadable history, 3 unknown
+ * because the step limit was reached.
  */
 import { parseArgs } from "node:util";
 import {
@@ -55,7 +57,7 @@ try {
   if (typeof initial === "object" && initial !== null || typeof initial === "boolean") throw 0;
 } catch {
   refuse(
-    `Cannot check as '--initial' must be a JSON text, number or null: current value is ${values.initial}`,
+    `Cannot check as '--initial' must be a JSON string, number or null: current value is ${values.initial}`,
   );
 }
 

@@ -27,13 +27,13 @@ import { type CampaignReport, reportOf } from "../../sim/campaign/report.ts";
 import { reduced, type Reduction } from "../../sim/campaign/shrink.ts";
 import { draw } from "../../sim/campaign/swarm.ts";
 import { bugOf, type Job, protocolOf, regression, seedJobs, weightOf } from "./jobs.ts";
-import { huntAll, record, summaryOf } from "./planted.ts";
-import { doRest } from "./kept.ts";
+import { record, searchAll, summaryOf } from "./planted.ts";
+import { resumeJobs } from "./resume.ts";
 import { writeReport } from "./report.ts";
-import { help, understood, usage, whole as wholeNumber } from "../usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
 
 help(import.meta.url, "sim");
-const { values, positionals, tokens } = understood("simulate", () =>
+const { values, positionals, tokens } = parseOrExit("simulate", () =>
   parseArgs({
     allowPositionals: true,
     tokens: true,
@@ -62,8 +62,8 @@ const { values, positionals, tokens } = understood("simulate", () =>
     },
   }));
 
-function whole(name: string, text: string, least = 0): number {
-  return wholeNumber("simulate", name, text, least);
+function integer(name: string, text: string, min = 0): number {
+  return integerFlag("simulate", name, text, min);
 }
 
 const REPLAYED = ["seed", "nodes", "most-nodes", "bug", "only", "keep-nodes", "quiet-at"];
@@ -77,39 +77,39 @@ const FLAGS: Readonly<Record<string, readonly string[]>> = {
   "--seeds": ["from", "nodes", "most-nodes", "bug", "json", "workers", "resume", "quiet"],
 };
 const wanted = ["report", "planted", "replay", "regression"] as const;
-const asksFor = wanted.flatMap((name) => values[name] ? `--${name}` : []).join(" ") || "--seeds";
-const understands = FLAGS[asksFor] ??
-  usage(`Cannot simulate as these do not go together: ${asksFor}`);
+const mode = wanted.flatMap((name) => values[name] ? `--${name}` : []).join(" ") || "--seeds";
+const modeFlags = FLAGS[mode] ??
+  usage(`Cannot simulate as these flags conflict: ${mode}`);
 for (const token of tokens) {
   if (token.kind !== "option" || token.name === "protocol") continue;
   const { name } = token;
-  if (understands.includes(name) || asksFor.split(" ").includes(`--${name}`)) continue;
+  if (modeFlags.includes(name) || mode.split(" ").includes(`--${name}`)) continue;
   const others = Object.keys(FLAGS).filter((run) => FLAGS[run]!.includes(name));
   usage(
-    `Cannot simulate as --${name} does not go with ${asksFor}` +
-      (others.length === 0 ? "" : `, but with ${others.join(", or ")}`),
+    `Cannot simulate as --${name} cannot be combined with ${mode}` +
+      (others.length === 0 ? "" : `; it belongs to ${others.join(", or ")}`),
   );
 }
 
-const { nodes: asked, "most-nodes": most } = values;
-if (asked !== undefined && most !== undefined) {
-  usage("Cannot simulate as --nodes does not go with --most-nodes");
+const { nodes: exactNodes, "most-nodes": maxNodes } = values;
+if (exactNodes !== undefined && maxNodes !== undefined) {
+  usage("Cannot simulate as --nodes cannot be combined with --most-nodes");
 }
 const sizes = {
-  ...(asked === undefined ? {} : { nodes: whole("nodes", asked, 1) }),
-  ...(most === undefined ? {} : { mostNodes: whole("most-nodes", most, 1) }),
+  ...(exactNodes === undefined ? {} : { nodes: integer("nodes", exactNodes, 1) }),
+  ...(maxNodes === undefined ? {} : { mostNodes: integer("most-nodes", maxNodes, 1) }),
 };
-const count = whole("seeds", values.seeds, 1);
-const rounds = whole("rounds", values.rounds, 1);
-const workers = whole("workers", values.workers, 1);
+const count = integer("seeds", values.seeds, 1);
+const rounds = integer("rounds", values.rounds, 1);
+const workers = integer("workers", values.workers, 1);
 const shipped = known(() => protocolOf(values.protocol));
 if (positionals.length > (values.report ? 1 : 0)) {
   usage(`Cannot simulate as there is no argument ${positionals[0]}`);
 }
 const bug = values.bug === undefined || values.planted ? undefined : bugNamed(values.bug);
 try {
-  if (values.planted) await hunted();
-  else if (values.report) await reported();
+  if (values.planted) await searchPlanted();
+  else if (values.report) await writeCharts();
   else if (values.replay) await replay();
   else await run();
 } catch (error) {
@@ -130,7 +130,7 @@ function bugNamed(name: string): PlantedBug {
   return known(() => bugOf(shipped, name));
 }
 
-async function reported(): Promise<never> {
+async function writeCharts(): Promise<never> {
   const [file = `sim-${shipped.name}.html`] = positionals;
   if ("play" in shipped) return usage(`Cannot report as there are no charts of ${shipped.name}`);
   await writeReport(shipped, file, { say: (line) => console.log(line) });
@@ -138,11 +138,11 @@ async function reported(): Promise<never> {
   process.exit(EXIT.fine);
 }
 
-async function hunted(): Promise<never> {
+async function searchPlanted(): Promise<never> {
   const bugs = plantedBugs.get(shipped.name) ?? [];
   const wanted = values.bug === undefined ? bugs : values.bug.split(",").map(bugNamed);
-  const found = await huntAll(shipped, wanted, {
-    from: whole("from", values.from ?? "1"),
+  const found = await searchAll(shipped, wanted, {
+    from: integer("from", values.from ?? "1"),
     rounds,
     workers,
     file: values.resume,
@@ -156,14 +156,14 @@ async function hunted(): Promise<never> {
 async function replay(): Promise<void> {
   const { only, "keep-nodes": kept, "quiet-at": quietAt } = values;
   const reduction: Reduction = {
-    ...(kept === undefined ? {} : { nodes: whole("keep-nodes", kept, 1) }),
+    ...(kept === undefined ? {} : { nodes: integer("keep-nodes", kept, 1) }),
     ...(only === undefined
       ? {}
-      : { only: only === "none" ? [] : only.split(",").map((id) => whole("only", id)) }),
-    ...(quietAt === undefined ? {} : { quietAtMs: whole("quiet-at", quietAt) }),
+      : { only: only === "none" ? [] : only.split(",").map((id) => integer("only", id)) }),
+    ...(quietAt === undefined ? {} : { quietAtMs: integer("quiet-at", quietAt) }),
   };
   const protocol = bug === undefined ? shipped : await plant(shipped, bug);
-  const plan = reduced(await planAsked(protocol), reduction);
+  const plan = reduced(await selectedPlan(protocol), reduction);
   const flags = (values.regression ? ` --regression --entry ${values.entry ?? 1}` : "") +
     (bug === undefined ? "" : ` --bug ${bug.name}`);
   console.log(describePlan(plan));
@@ -184,12 +184,12 @@ async function replay(): Promise<void> {
 }
 
 /** Returns the plan of a seed or of a stored regression case. */
-async function planAsked(protocol: AnyProtocol): Promise<Plan> {
+async function selectedPlan(protocol: AnyProtocol): Promise<Plan> {
   if (!values.regression) {
-    return draw(protocol, { ...sizes, seed: whole("seed", values.seed ?? "1") });
+    return draw(protocol, { ...sizes, seed: integer("seed", values.seed ?? "1") });
   }
   const found = await regression(protocol.name);
-  const entry = whole("entry", values.entry ?? "1", 1);
+  const entry = integer("entry", values.entry ?? "1", 1);
   return found[entry - 1] ??
     usage(
       `Cannot simulate as 'entry' must be at most ${found.length}: current value is ${entry}`,
@@ -199,7 +199,7 @@ async function planAsked(protocol: AnyProtocol): Promise<Plan> {
 async function run(): Promise<void> {
   const began = performance.now();
   const say = (line: string) => console.log(line);
-  const results = await doRest(jobs(), { workers, weight: weightOf, say, file: values.resume });
+  const results = await resumeJobs(jobs(), { workers, weight: weightOf, say, file: values.resume });
   const result = joined(shipped, results.map(({ campaign }) => campaign!));
   const report = reportOf(shipped, result, performance.now() - began);
   print(report);
@@ -211,13 +211,13 @@ async function run(): Promise<void> {
 }
 
 function jobs(): readonly Job[] {
-  const playing = { protocol: shipped.name, announced: !values.quiet };
-  if (values.regression) return [{ ...playing, kind: "regression" }];
-  const from = whole("from", values.from ?? String(Date.now() % 1_000_000 * 1000));
+  const common = { protocol: shipped.name, announced: !values.quiet };
+  if (values.regression) return [{ ...common, kind: "regression" }];
+  const from = integer("from", values.from ?? String(Date.now() % 1_000_000 * 1000));
   if (!Number.isSafeInteger(from + count)) {
     usage(`Cannot simulate as seeds must be safe integers: the last would be ${from} + ${count}`);
   }
-  const seeds = { ...playing, ...sizes, kind: "seeds", from, count } as const;
+  const seeds = { ...common, ...sizes, kind: "seeds", from, count } as const;
   // Stopping at the first failure requires a single job.
   return bug === undefined ? seedJobs(seeds, workers) : [{ ...seeds, bug: bug.name }];
 }

@@ -9,8 +9,8 @@ import { fileURLToPath } from "node:url";
 import { replayCommand } from "../../sim/campaign/campaign.ts";
 import { needs } from "../../tests/_needs.ts";
 import { type Job, regression } from "./jobs.ts";
-import { doRest } from "./kept.ts";
-import { doAll } from "./pool.ts";
+import { resumeJobs } from "./resume.ts";
+import { runJobs } from "./pool.ts";
 
 const program = fileURLToPath(new URL("./main.ts", import.meta.url));
 const flags = "Deno" in globalThis ? ["run", "-A", "--no-check"] : [];
@@ -34,7 +34,7 @@ describe("deno task sim", needs("read", "run", "env"), () => {
         ["--replay", "--keep-nodes", "0"],
         ["--from", String(Number.MAX_SAFE_INTEGER)],
         ["--replay", "--regression", "--entry", "999"],
-        // What would be taken for nothing, or for two things.
+        // Flags that would be ignored, or that conflict.
         ["--only", "3"],
         ["--seed", "5", "--seeds", "2"],
         ["--planted", "--replay"],
@@ -77,7 +77,7 @@ describe("deno task sim", needs("read", "run", "env"), () => {
   });
 });
 
-describe("doAll()", needs("read", "run", "env"), () => {
+describe("runJobs()", needs("read", "run", "env"), () => {
   it("gives the same results and output order with multiple threads", {
     timeout: 60_000,
   }, async () => {
@@ -93,7 +93,7 @@ describe("doAll()", needs("read", "run", "env"), () => {
     const runs = [];
     for (const workers of [1, 2]) {
       const lines: string[] = [];
-      const done = await doAll(jobs, { workers, say: (line) => void lines.push(line) });
+      const done = await runJobs(jobs, { workers, say: (line) => void lines.push(line) });
       runs.push({ lines, results: done.map(({ campaign }) => campaign) });
     }
     assertEquals(runs[0]!.lines.length, 3);
@@ -101,7 +101,7 @@ describe("doAll()", needs("read", "run", "env"), () => {
   });
 });
 
-describe("doRest()", needs("read", "write", "run", "env"), () => {
+describe("resumeJobs()", needs("read", "write", "run", "env"), () => {
   it("resumes a campaign with the same outcome as an uninterrupted run", {
     timeout: 60_000,
   }, async () => {
@@ -118,7 +118,11 @@ describe("doRest()", needs("read", "write", "run", "env"), () => {
       const file = join(folder, "kept");
       const played = async (...jobs: readonly Job[]) => {
         const lines: string[] = [];
-        const done = await doRest(jobs, { file, workers: 1, say: (line) => void lines.push(line) });
+        const done = await resumeJobs(jobs, {
+          file,
+          workers: 1,
+          say: (line) => void lines.push(line),
+        });
         return { lines, done };
       };
       const first = await played(job(1));
@@ -127,11 +131,11 @@ describe("doRest()", needs("read", "write", "run", "env"), () => {
       const both = await played(job(1), job(2));
       const again = await played(job(1), job(2));
       assertEquals(first.lines, []);
-      assertEquals(both.lines, ["kept from before: 1 of 2 jobs"]);
-      assertEquals(again.lines, ["kept from before: 2 of 2 jobs"]);
+      assertEquals(both.lines, ["resumed: 1 of 2 jobs"]);
+      assertEquals(again.lines, ["resumed: 2 of 2 jobs"]);
       assertEquals(both.done[0], first.done[0]);
       assertEquals(again.done, both.done);
-      const atOnce = await doAll([job(1), job(2)], { workers: 1 });
+      const atOnce = await runJobs([job(1), job(2)], { workers: 1 });
       assertEquals(
         both.done.map(({ campaign }) => campaign),
         atOnce.map(({ campaign }) => campaign),

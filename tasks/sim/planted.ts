@@ -11,30 +11,30 @@ import { type Caught, CAUGHT_HEADS } from "../../sim/planted/hunt.ts";
 import type { PlantedBug } from "../../sim/planted/patch.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
 import type { Job } from "./jobs.ts";
-import { doRest } from "./kept.ts";
+import { resumeJobs } from "./resume.ts";
 
-/** Options of {@link huntAll}. */
-export interface HuntAllOptions {
+/** Options of {@link searchAll}. */
+export interface SearchAllOptions {
   /** The first seed. */
   readonly from: number;
   /** Number of searches for each bug. */
   readonly rounds: number;
   /** Number of concurrent searches. @default {one per core} */
   readonly workers?: number;
-  /** See `DoRestOptions`. */
+  /** See `ResumeJobsOptions`. */
   readonly file?: string | undefined;
   /** Called with the result for each bug. */
   readonly say: (line: string) => void;
 }
 
 /** Searches for planted bugs. */
-export async function huntAll(
+export async function searchAll(
   protocol: AnyProtocol,
   bugs: readonly PlantedBug[],
-  { from, rounds, ...options }: HuntAllOptions,
+  { from, rounds, ...options }: SearchAllOptions,
 ): Promise<readonly Caught[]> {
   options.say(CAUGHT_HEADS);
-  const found = await doRest(
+  const found = await resumeJobs(
     bugs.map(({ name }): Job => ({
       kind: "hunt",
       protocol: protocol.name,
@@ -77,14 +77,14 @@ export function summaryOf(found: readonly Caught[]): readonly string[] {
 /** Formats the results as a Markdown table. */
 export function markdownOf(bugs: readonly PlantedBug[], found: readonly Caught[]): string {
   const lines = [
-    "| planted bug | what is wrong | median seeds | rounds | told by |",
+    "| planted bug | defect | median seeds | rounds | detected by |",
     "| --- | --- | ---: | --- | --- |",
     ...found.map(({ bug, median, seeds, invariants }) => {
       const what = bugs.find(({ name }) => name === bug)!.what;
-      const told = [...invariants].map(([name, count]) => `${name} ×${count}`).join(", ");
+      const detectedBy = [...invariants].map(([name, count]) => `${name} ×${count}`).join(", ");
       return `| ${bug} | ${what} | ${median} | ${
         seeds.map((count) => count ?? "–").join(" ")
-      } | ${told} |`;
+      } | ${detectedBy} |`;
     }),
   ];
   return `${lines.join("\n")}\n`;

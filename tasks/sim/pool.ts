@@ -8,10 +8,10 @@ import { availableParallelism } from "node:os";
 import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { type Job, type JobResult, perform } from "./jobs.ts";
-import type { Told } from "./worker.ts";
+import type { WorkerMessage } from "./worker.ts";
 
-/** Options of {@link doAll}. */
-export interface DoAllOptions {
+/** Options of {@link runJobs}. */
+export interface RunJobsOptions {
   /** Number of threads. @default {one per core} */
   readonly workers?: number;
   /** Receives the jobs' output, in job order. */
@@ -21,24 +21,24 @@ export interface DoAllOptions {
    */
   readonly weight?: (job: Job) => number;
   /** Called with each result as soon as its job ends. */
-  readonly done?: (job: Job, result: Timed) => void;
+  readonly done?: (job: Job, result: TimedResult) => void;
 }
 
 /** A job's result and duration. */
-export type Timed = JobResult & {
+export type TimedResult = JobResult & {
   readonly elapsedMs: number;
-  /** CPU time of the thread; of the process where the runtime does not tell them apart. */
+  /** CPU time of the thread, or of the process if the runtime has no per-thread figure. */
   readonly cpuMs: number;
 };
 
 /** Runs and times a job. */
-export async function performTimed(job: Job, say: (line: string) => void): Promise<Timed> {
+export async function performTimed(job: Job, say: (line: string) => void): Promise<TimedResult> {
   const [began, cpuBegan] = [performance.now(), threadCpuMs()];
   const result = await perform(job, say);
   return { ...result, elapsedMs: performance.now() - began, cpuMs: threadCpuMs() - cpuBegan };
 }
 
-/** CPU time of this thread so far, milliseconds: see {@link Timed}. */
+/** CPU time of this thread so far, milliseconds: see {@link TimedResult}. */
 function threadCpuMs(): number {
   const { user, system } = (process as { threadCpuUsage?: typeof process.cpuUsage })
     .threadCpuUsage?.() ?? process.cpuUsage();
@@ -46,22 +46,22 @@ function threadCpuMs(): number {
 }
 
 /** Runs all jobs and returns the results in job order. */
-export async function doAll(
+export async function runJobs(
   jobs: readonly Job[],
-  options: DoAllOptions = {},
-): Promise<readonly Timed[]> {
+  options: RunJobsOptions = {},
+): Promise<readonly TimedResult[]> {
   const { workers = availableParallelism(), say = () => {}, weight = () => 0 } = options;
   const order = jobs.map((job, i) => ({ i, weight: weight(job) }))
     .sort((a, b) => b.weight - a.weight || a.i - b.i)
     .map(({ i }) => i);
-  const results: (Timed | undefined)[] = jobs.map(() => undefined);
+  const results: (TimedResult | undefined)[] = jobs.map(() => undefined);
   const waiting: string[][] = jobs.map(() => []);
   let head = 0;
-  const said = (i: number, line: string): void => {
+  const onLine = (i: number, line: string): void => {
     if (i === head) say(line);
     else waiting[i]!.push(line);
   };
-  const ended = (i: number, result: Timed): void => {
+  const onResult = (i: number, result: TimedResult): void => {
     results[i] = result;
     options.done?.(jobs[i]!, result);
     while (head < jobs.length && results[head] !== undefined) {
@@ -71,43 +71,45 @@ export async function doAll(
   const threads = Math.min(workers, jobs.length);
   if (threads <= 1) {
     for (const i of order) {
-      ended(i, await performTimed(jobs[i]!, (line) => said(i, line)));
+      onResult(i, await performTimed(jobs[i]!, (line) => onLine(i, line)));
     }
   } else {
     let next = 0;
     const take = (): number | undefined => order[next++];
-    await Promise.all(Array.from({ length: threads }, () => thread(jobs, { take, said, ended })));
+    await Promise.all(
+      Array.from({ length: threads }, () => thread(jobs, { take, onLine, onResult })),
+    );
   }
-  return results as readonly Timed[];
+  return results as readonly TimedResult[];
 }
 
-interface Share {
+interface JobQueue {
   readonly take: () => number | undefined;
-  readonly said: (i: number, line: string) => void;
-  readonly ended: (i: number, result: Timed) => void;
+  readonly onLine: (i: number, line: string) => void;
+  readonly onResult: (i: number, result: TimedResult) => void;
 }
 
 /** Runs jobs on one thread until none remain. */
-function thread(jobs: readonly Job[], { take, said, ended }: Share): Promise<void> {
+function thread(jobs: readonly Job[], { take, onLine, onResult }: JobQueue): Promise<void> {
   const worker = new Worker(new URL("./worker.ts", import.meta.url));
   return new Promise<void>((resolve, reject) => {
     let current: number | undefined;
-    const go = (): void => {
+    const runNext = (): void => {
       current = take();
       if (current === undefined) resolve();
       else worker.postMessage(jobs[current]);
     };
     worker.on("error", reject);
     worker.on("exit", (code) => reject(new Error(`A thread ended with ${code}`)));
-    worker.on("message", (told: Told) => {
-      if ("line" in told) said(current!, told.line);
-      else if ("error" in told) {
-        reject(new Error(`${JSON.stringify(jobs[current!])}: ${told.error}`));
+    worker.on("message", (message: WorkerMessage) => {
+      if ("line" in message) onLine(current!, message.line);
+      else if ("error" in message) {
+        reject(new Error(`${JSON.stringify(jobs[current!])}: ${message.error}`));
       } else {
-        ended(current!, told.result);
-        go();
+        onResult(current!, message.result);
+        runNext();
       }
     });
-    go();
+    runNext();
   }).finally(async () => void await worker.terminate());
 }

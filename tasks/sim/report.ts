@@ -1,5 +1,6 @@
 /**
- * `deno task sim --report [FILE.html]`: measures a protocol in small worlds and draws the charts.
+ * `deno task sim --report [FILE.html]` measures a protocol in small simulated clusters and draws
+ * charts.
  *
  * @module
  */

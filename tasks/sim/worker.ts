@@ -5,21 +5,21 @@
  */
 import { parentPort } from "node:worker_threads";
 import type { Job } from "./jobs.ts";
-import { performTimed, type Timed } from "./pool.ts";
+import { performTimed, type TimedResult } from "./pool.ts";
 
 /** A message from a worker: a line of output, a result or an error. */
-export type Told =
+export type WorkerMessage =
   | { readonly line: string }
-  | { readonly result: Timed }
+  | { readonly result: TimedResult }
   | { readonly error: string };
 
 const port = parentPort!;
-const tell = (told: Told): void => port.postMessage(told);
+const post = (message: WorkerMessage): void => port.postMessage(message);
 
 port.on("message", async (job: Job) => {
   try {
-    tell({ result: await performTimed(job, (line) => tell({ line })) });
+    post({ result: await performTimed(job, (line) => post({ line })) });
   } catch (error) {
-    tell({ error: error instanceof Error ? error.stack ?? error.message : String(error) });
+    post({ error: error instanceof Error ? error.stack ?? error.message : String(error) });
   }
 });

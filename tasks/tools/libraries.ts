@@ -112,7 +112,7 @@ export async function bundles(project: Project): Promise<void> {
   }
 }
 
-/** A pino logger is a `logger` to TypeScript, and its lines have the fields and the error. */
+/** A pino logger type-checks as `logger`, and its lines contain the fields and the error. */
 export async function logs(project: Project): Promise<void> {
   project.write(
     "app.mts",
@@ -148,7 +148,7 @@ export async function signals(project: Project): Promise<void> {
   assertEquals([(await app.ended).code, app.output], ["SIGTERM", "SIGTERM\nSIGTERM\n"]);
 }
 
-/** Node 20 is told which version it needs. */
+/** On Node 20, the error names the required version. */
 export async function oldNode(project: Project): Promise<void> {
   const node = "node_modules/node20/bin/node";
   project.write("app.mjs", PROGRAM);

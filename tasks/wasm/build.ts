@@ -1,6 +1,7 @@
 /**
- * Rebuilds `shard/hash/_engine_bytes.ts` from `engine.as.txt` and `text.wat`: `deno run -A tasks/wasm/build.ts`, or with `--check` only tells
- * whether the committed bytes are what the source gives. Needs the npm registry (assemblyscript 0.28.20, binaryen).
+ * `deno run -A tasks/wasm/build.ts` rebuilds `shard/hash/_engine_bytes.ts` from `engine.as.txt` and
+ * `text.wat`. `--check` only verifies that the committed bytes match the source. Needs the npm
+ * registry (assemblyscript 0.28.20, binaryen).
  */
 import { encodeHex } from "@std/encoding";
 
@@ -9,7 +10,7 @@ function literal(bytes: Uint8Array): string {
   return lines.map((line) => `  "${line}"`).join(" +\n");
 }
 
-/** A bit of binaryen's feature set that its JavaScript binding has no name for. */
+/** A binaryen feature flag that its JavaScript binding does not name. */
 const CUSTOM_DESCRIPTORS = 1 << 21;
 
 const root = new URL("../../", import.meta.url);

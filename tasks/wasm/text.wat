@@ -1,6 +1,6 @@
-;; Goes into the module that engine.as.txt compiles to, behind its import of the memory. Rebuild with `deno run -A tasks/wasm/build.ts`.
+;; Inserted into the compiled engine.as.txt, after its memory import. Rebuild with `deno run -A tasks/wasm/build.ts`.
 ;;
-;; Hashes a JavaScript string without crossing the border once a character: the js-string builtins copy its UTF-16 units into a GC
+;; Hashes a JavaScript string without a host call per character: the js-string builtins copy its UTF-16 units into a GC
 ;; array, and from there they go through XXH64 eight at a time. To read them one by one with charCodeAt is as fast on V8 13.6 and takes
 ;; twice as long on V8 15 (measured).
 (import "wasm:js-string" "length" (func $text_length (param externref) (result i32)))
@@ -10,8 +10,8 @@
 (global $scratch (ref $units) (array.new_default $units (i32.const 10928)))
 
 ;; High word of the XXH64 of an ASCII text, whose low word goes to RESULT; -1 if the text is not ASCII or too long (or, once in 2^32,
-;; by chance). Between calls $scratch holds ASCII only, so that reading on to a multiple of eight finds nothing that is not.
-;; Written out apart from xxh64 of the engine: through memory, and in three calls, it takes 4 ns of 57 longer (measured on V8 15).
+;; by chance). Between calls $scratch holds only ASCII, so reading ahead to a multiple of eight is harmless.
+;; It duplicates the engine's xxh64, because three calls through memory add 4 ns to 57 (measured on V8 15).
 (func (export "hashAscii") (param $text externref) (result i32)
   (local $n i32) (local $whole i32) (local $i i32) (local $from (ref $units))
   (local $even i64) (local $odd i64) (local $all i64) (local $word i64)
@@ -26,7 +26,7 @@
   (local.set $hash (i64.add (i64.const 0x27D4EB2F165667C5) (i64.extend_i32_u (local.get $n)))) ;; P5
   (local.set $whole (i32.and (local.get $n) (i32.const -32)))
   (loop $words
-    ;; Units at even places and units at odd ones, each in 16 bits; put together when all of them turn out to have seven bits.
+    ;; Even and odd code units in 16-bit lanes, merged if all are ASCII.
     (local.set $even (i64.or
       (i64.or
         (i64.extend_i32_u (array.get_u $units (local.get $from) (local.get $i)))
@@ -45,7 +45,7 @@
     (local.set $word (i64.or (local.get $even) (i64.shl (local.get $odd) (i64.const 8))))
     (if (i32.lt_u (local.get $i) (local.get $whole))
       (then
-        ;; The lanes take turns; after every four words they are where they were.
+        ;; The lanes rotate, and are back in order after four words.
         (local.set $word (i64.mul
           (i64.rotl (i64.add (local.get $a) (i64.mul (local.get $word) (i64.const 0xC2B2AE3D27D4EB4F))) (i64.const 31))
           (i64.const 0x9E3779B185EBCA87)))
@@ -96,7 +96,7 @@
     (then
       (array.fill $units (local.get $from) (i32.const 0) (i32.const 0) (local.get $n))
       (return (i32.const -1))))
-  ;; What is left of the text, less than eight bytes, lies low in $word.
+  ;; The remaining bytes, fewer than eight, are in the low bits of $word.
   (if (i32.and (local.get $n) (i32.const 4))
     (then
       (local.set $hash (i64.add

@@ -1,5 +1,6 @@
 /**
- * A network that can be split: a Linux network namespace for each member, and two bridges in one more. Needs root and `ip`.
+ * A network that can be partitioned: a Linux network namespace for each member, and another with
+ * two bridges. Needs root and `ip`.
  *
  * @module
  */

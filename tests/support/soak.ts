@@ -30,13 +30,13 @@ export type Event =
 /** Options of {@link Soak}. */
 export interface SoakOptions {
   readonly seed: number;
-  /** How to run programs; members take turns. */
+  /** Runtime commands, assigned to members round-robin. */
   readonly commands: readonly (readonly string[])[];
-  /** Holds the members' directories; `undefined`: they have none. */
+  /** The parent of the members' data directories; `undefined` disables persistence. */
   readonly directory: string | undefined;
   readonly members: number;
   readonly leaseMs: number;
-  /** Where members run, for `split`. @default {on loopback} */
+  /** Required for `split`. Without it, members use loopback. */
   readonly network?: SplitNetwork | undefined;
 }
 
@@ -44,7 +44,7 @@ type Member = Remote<typeof member>;
 
 const CLIENTS = 6;
 
-/** One run. */
+/** A cluster under load, with the history of its clients. */
 export class Soak implements AsyncDisposable {
   readonly #options: SoakOptions;
   readonly #random: Prng;

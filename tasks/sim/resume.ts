@@ -10,45 +10,45 @@ import { appendFile, readdir, readFile } from "node:fs/promises";
 import { deserialize, serialize } from "node:v8";
 import { sourceFolders } from "../../sim/planted/load.ts";
 import type { Job } from "./jobs.ts";
-import { doAll, type DoAllOptions, type Timed } from "./pool.ts";
+import { runJobs, type RunJobsOptions, type TimedResult } from "./pool.ts";
 
-/** Options of {@link doRest}. */
-export interface DoRestOptions extends DoAllOptions {
-  /** Where results are kept. @default {nowhere: all jobs are done} */
+/** Options of {@link resumeJobs}. */
+export interface ResumeJobsOptions extends RunJobsOptions {
+  /** The results file. Without it, all jobs run. */
   readonly file?: string | undefined;
 }
 
 /** Runs the jobs that have no saved result, appending each result as it arrives. */
-export async function doRest(
+export async function resumeJobs(
   jobs: readonly Job[],
-  { file, ...options }: DoRestOptions,
-): Promise<readonly Timed[]> {
-  if (file === undefined) return await doAll(jobs, options);
+  { file, ...options }: ResumeJobsOptions,
+): Promise<readonly TimedResult[]> {
+  if (file === undefined) return await runJobs(jobs, options);
   const sources = await digestOf(await sourceFolders());
   const keyOf = (job: Job): string => `${sources} ${JSON.stringify(job)}`;
-  const kept = new Map<string, Timed>();
+  const saved = new Map<string, TimedResult>();
   for (const line of (await readFile(file, "utf8").catch(() => "")).split("\n")) {
     const end = line.lastIndexOf(" ");
     // An interrupted write may have left a partial line.
     if (!line.endsWith(".")) continue;
-    kept.set(line.slice(0, end), deserialize(Buffer.from(line.slice(end + 1, -1), "base64")));
+    saved.set(line.slice(0, end), deserialize(Buffer.from(line.slice(end + 1, -1), "base64")));
   }
-  const rest = jobs.filter((job) => !kept.has(keyOf(job)));
+  const rest = jobs.filter((job) => !saved.has(keyOf(job)));
   if (rest.length < jobs.length) {
-    options.say?.(`kept from before: ${jobs.length - rest.length} of ${jobs.length} jobs`);
+    options.say?.(`resumed: ${jobs.length - rest.length} of ${jobs.length} jobs`);
   }
   let written = Promise.resolve();
-  await doAll(rest, {
+  await runJobs(rest, {
     ...options,
     done: (job, result) => {
-      kept.set(keyOf(job), result);
+      saved.set(keyOf(job), result);
       // The leading newline terminates any partial line.
       const line = `\n${keyOf(job)} ${serialize(result).toString("base64")}.`;
       written = written.then(() => appendFile(file, line));
     },
   });
   await written;
-  return jobs.map((job) => kept.get(keyOf(job))!);
+  return jobs.map((job) => saved.get(keyOf(job))!);
 }
 
 async function digestOf(folders: readonly string[]): Promise<string> {
