@@ -1,6 +1,6 @@
 import { chance, oneOf } from "../draw.ts";
 import type { WorldProtocol } from "../protocol.ts";
-import { raftFaults } from "./raft/faults.ts";
+import { raftFaults } from "./raft/faults/faults.ts";
 import { playRaft } from "./raft/play_raft.ts";
 import { drawSettings } from "./raft/settings.ts";
 import { RAFT_SITUATIONS } from "./raft/situations.ts";

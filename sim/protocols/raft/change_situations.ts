@@ -1,8 +1,8 @@
 import { isMember } from "../../../raft/core/group/config.ts";
 import type { ClusterConfig, Index, NodeId } from "../../../raft/core/entry.ts";
 import type { RaftStatus } from "../../../raft/core/status.ts";
-import type { Surroundings } from "./machine.ts";
-import type { RaftProcess } from "./raft_process.ts";
+import type { Surroundings } from "./process/machine.ts";
+import type { RaftProcess } from "./process/raft_process.ts";
 
 /** A change that a leader has appended. */
 interface AppendedChange {

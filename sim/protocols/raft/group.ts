@@ -7,14 +7,14 @@ import type { Plan } from "../../campaign/plan.ts";
 import { Simulation } from "../../simulation.ts";
 import { ViolationError } from "../../violation.ts";
 import { Ledger } from "./ledger.ts";
-import { drawRates, MachineClock } from "./machine_clock.ts";
+import { drawRates, MachineClock } from "./process/machine_clock.ts";
 import { Mail, slotOf } from "./mail.ts";
-import type { Machine, Surroundings } from "./machine.ts";
-import { RaftProcess } from "./raft_process.ts";
+import type { Machine, Surroundings } from "./process/machine.ts";
+import { RaftProcess } from "./process/raft_process.ts";
 import { isQuorum } from "./overlap.ts";
-import { rot } from "./rot.ts";
+import { rot } from "./faults/rot.ts";
 import { Rules } from "./rules.ts";
-import { foundingEntry, storagesAmong, Stray } from "./strays.ts";
+import { foundingEntry, storagesAmong, Stray } from "./faults/strays.ts";
 import { coreOptionsOf, leaseDriftOf, numberIn, withTiming, worldOptionsOf } from "./settings.ts";
 
 /** Machines that wait to be taken into the group. */

@@ -7,8 +7,8 @@ import { between } from "../../draw.ts";
 import type { Plan } from "../../campaign/plan.ts";
 import type { Simulation } from "../../simulation.ts";
 import { Skies } from "../../network/conditions.ts";
-import type { StoredSnapshot, Surroundings } from "./machine.ts";
-import type { RaftProcess } from "./raft_process.ts";
+import type { StoredSnapshot, Surroundings } from "./process/machine.ts";
+import type { RaftProcess } from "./process/raft_process.ts";
 import { numberIn } from "./settings.ts";
 import { corrupted, overTheWire } from "./wire.ts";
 

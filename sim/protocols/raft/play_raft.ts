@@ -7,10 +7,10 @@ import type { Plan } from "../../campaign/plan.ts";
 import type { Outcome } from "../../campaign/play.ts";
 import { ViolationError } from "../../violation.ts";
 import { Clients } from "./clients.ts";
-import { raftFaults } from "./faults.ts";
+import { raftFaults } from "./faults/faults.ts";
 import { Group } from "./group.ts";
-import type { GroupSite } from "./group_site.ts";
-import { LastingFault } from "./lasting.ts";
+import type { GroupSite } from "./faults/group_site.ts";
+import { LastingFault } from "./faults/lasting.ts";
 import { leaseDriftOf, numberIn } from "./settings.ts";
 
 /** One in this many seeds also gets a linearizability search that ignores the commit order. */

@@ -7,7 +7,7 @@ import type { RaftStatus } from "../../../raft/core/status.ts";
 import type { RaftSettings } from "../../../raft/core/options.ts";
 import { ViolationError } from "../../violation.ts";
 import type { Ledger } from "./ledger.ts";
-import type { LogModel } from "./log_model.ts";
+import type { LogModel } from "./process/log_model.ts";
 import { isQuorum } from "./overlap.ts";
 
 /** Size of the largest entry in a run, in bytes. An append may always carry one entry. */

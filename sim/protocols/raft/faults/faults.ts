@@ -1,19 +1,19 @@
-import type { MemberChange } from "../../../raft/core/contract.ts";
-import { isMember, membersOf } from "../../../raft/core/group/config.ts";
-import { between, chance, oneOf } from "../../draw.ts";
-import { listOf, numberOf } from "../../fault.ts";
-import { bridge } from "../../faults/bridge.ts";
-import { clogging } from "../../faults/clogging.ts";
-import { corruption } from "../../faults/corruption.ts";
-import { duplication } from "../../faults/duplication.ts";
-import { flapping } from "../../faults/flapping.ts";
-import { heavyTail } from "../../faults/heavy_tail.ts";
-import { latePackets } from "../../faults/late_packets.ts";
-import { loss } from "../../faults/loss.ts";
-import { oneWayCut } from "../../faults/one_way_cut.ts";
-import { partition } from "../../faults/partition.ts";
-import { reordering } from "../../faults/reordering.ts";
-import { slowLink } from "../../faults/slow_link.ts";
+import type { MemberChange } from "../../../../raft/core/contract.ts";
+import { isMember, membersOf } from "../../../../raft/core/group/config.ts";
+import { between, chance, oneOf } from "../../../draw.ts";
+import { listOf, numberOf } from "../../../fault.ts";
+import { bridge } from "../../../faults/bridge.ts";
+import { clogging } from "../../../faults/clogging.ts";
+import { corruption } from "../../../faults/corruption.ts";
+import { duplication } from "../../../faults/duplication.ts";
+import { flapping } from "../../../faults/flapping.ts";
+import { heavyTail } from "../../../faults/heavy_tail.ts";
+import { latePackets } from "../../../faults/late_packets.ts";
+import { loss } from "../../../faults/loss.ts";
+import { oneWayCut } from "../../../faults/one_way_cut.ts";
+import { partition } from "../../../faults/partition.ts";
+import { reordering } from "../../../faults/reordering.ts";
+import { slowLink } from "../../../faults/slow_link.ts";
 import { type GroupFault, type GroupSite, repeated } from "./group_site.ts";
 import { isolatedLeaders } from "./isolated_leaders.ts";
 import { diskLoss } from "./disk_loss.ts";
@@ -21,7 +21,7 @@ import { cancellations, oldMessages } from "./old_news.ts";
 import { replacements } from "./replacements.ts";
 import { rollingRestart } from "./rolling_restart.ts";
 import { slowCpu } from "./slow_cpu.ts";
-import { clockRates } from "./machine_clock.ts";
+import { clockRates } from "../process/machine_clock.ts";
 
 const crash: GroupFault = {
   name: "crash",

@@ -1,6 +1,6 @@
-import type { Prng } from "../../../kit/pure/prng.ts";
-import type { Fault, WeatherSite } from "../../fault.ts";
-import type { Group } from "./group.ts";
+import type { Prng } from "../../../../kit/pure/prng.ts";
+import type { Fault, WeatherSite } from "../../../fault.ts";
+import type { Group } from "../group.ts";
 
 /** Where a fault of a group strikes. */
 export interface GroupSite extends WeatherSite {

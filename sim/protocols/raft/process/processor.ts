@@ -1,4 +1,4 @@
-import type { Simulation } from "../../simulation.ts";
+import type { Simulation } from "../../../simulation.ts";
 
 /** Messages that wait for a process, about; more are lost. */
 const BACKLOG = 2000;

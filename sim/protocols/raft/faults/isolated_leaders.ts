@@ -1,7 +1,7 @@
-import { between, chance, oneOf } from "../../draw.ts";
-import { numberOf } from "../../fault.ts";
+import { between, chance, oneOf } from "../../../draw.ts";
+import { numberOf } from "../../../fault.ts";
 import { type GroupFault, type GroupSite, repeated } from "./group_site.ts";
-import { clockRates } from "./machine_clock.ts";
+import { clockRates } from "../process/machine_clock.ts";
 
 /** Isolates successive leaders, which keep receiving requests while they still act as leader. */
 export const isolatedLeaders: GroupFault = {

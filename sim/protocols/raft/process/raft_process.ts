@@ -1,20 +1,20 @@
-import type { RaftEffect, RaftInput } from "../../../raft/core/contract.ts";
-import { decodeConfig } from "../../../raft/core/group/config.ts";
-import { RaftCore } from "../../../raft/core/core.ts";
-import type { Entry, Index, NodeId, SnapshotMeta, Term } from "../../../raft/core/entry.ts";
-import type { Message, SnapshotMessage } from "../../../raft/core/message.ts";
-import { type RaftSettings, raftSettings } from "../../../raft/core/options.ts";
-import type { RaftStatus } from "../../../raft/core/status.ts";
-import { ViolationError } from "../../violation.ts";
+import type { RaftEffect, RaftInput } from "../../../../raft/core/contract.ts";
+import { decodeConfig } from "../../../../raft/core/group/config.ts";
+import { RaftCore } from "../../../../raft/core/core.ts";
+import type { Entry, Index, NodeId, SnapshotMeta, Term } from "../../../../raft/core/entry.ts";
+import type { Message, SnapshotMessage } from "../../../../raft/core/message.ts";
+import { type RaftSettings, raftSettings } from "../../../../raft/core/options.ts";
+import type { RaftStatus } from "../../../../raft/core/status.ts";
+import { ViolationError } from "../../../violation.ts";
 import { Alarm } from "./alarm.ts";
-import { Callers, type Reply } from "./callers.ts";
-import { Changes } from "./change_situations.ts";
-import { KeyValue } from "./key_value.ts";
+import { Callers, type Reply } from "../callers.ts";
+import { Changes } from "../change_situations.ts";
+import { KeyValue } from "../key_value.ts";
 import type { LogModel } from "./log_model.ts";
 import { type Machine, noteCut, type Surroundings } from "./machine.ts";
 import { ProcessDisk } from "./process_disk.ts";
 import { Processor } from "./processor.ts";
-import type { Seen, WatchedLife } from "./rules.ts";
+import type { Seen, WatchedLife } from "../rules.ts";
 
 /** One life of a node: the shipped core over the shipped log on a simulated disk, with registers above. */
 export class RaftProcess implements WatchedLife {

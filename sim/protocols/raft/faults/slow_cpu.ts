@@ -1,5 +1,5 @@
-import { between, oneOf } from "../../draw.ts";
-import { numberOf } from "../../fault.ts";
+import { between, oneOf } from "../../../draw.ts";
+import { numberOf } from "../../../fault.ts";
 import type { GroupFault } from "./group_site.ts";
 
 /** A machine whose every step takes long: what its process does is done late, its inbox grows, its timers are late. */

@@ -1,5 +1,5 @@
-import type { Scheduled } from "../../../kit/pure/event_heap.ts";
-import type { Simulation } from "../../simulation.ts";
+import type { Scheduled } from "../../../../kit/pure/event_heap.ts";
+import type { Simulation } from "../../../simulation.ts";
 import type { MachineClock } from "./machine_clock.ts";
 
 /** The one timer of a process, by the clock of its machine. */

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { Simulation } from "../../simulation.ts";
+import { Simulation } from "../../../simulation.ts";
 import { Processor } from "./processor.ts";
 
 /** A processor, and what it did: which task, when, and when it had looked at the clock, milliseconds. */

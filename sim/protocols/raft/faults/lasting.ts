@@ -1,8 +1,8 @@
-import type { NodeId } from "../../../raft/core/entry.ts";
-import type { Plan } from "../../campaign/plan.ts";
-import type { Group } from "./group.ts";
-import { isQuorum } from "./overlap.ts";
-import { numberIn } from "./settings.ts";
+import type { NodeId } from "../../../../raft/core/entry.ts";
+import type { Plan } from "../../../campaign/plan.ts";
+import type { Group } from "../group.ts";
+import { isQuorum } from "../overlap.ts";
+import { numberIn } from "../settings.ts";
 
 /**
  * A fault that remains after the others end: a slow disk, a crashed member or a one-way link

@@ -1,13 +1,13 @@
-import { bootstrapState } from "../../../raft/core/bootstrap.ts";
-import { decodeConfig } from "../../../raft/core/group/config.ts";
-import type { ClusterConfig, Entry, NodeId } from "../../../raft/core/entry.ts";
-import type { Message } from "../../../raft/core/message.ts";
-import { MemberStorages } from "../../../raft/driver/member_storages.ts";
-import { SimDisk } from "../../disk/disk.ts";
-import { Ledger } from "./ledger.ts";
-import type { Machine, Surroundings } from "./machine.ts";
-import { RaftProcess } from "./raft_process.ts";
-import { Rules } from "./rules.ts";
+import { bootstrapState } from "../../../../raft/core/bootstrap.ts";
+import { decodeConfig } from "../../../../raft/core/group/config.ts";
+import type { ClusterConfig, Entry, NodeId } from "../../../../raft/core/entry.ts";
+import type { Message } from "../../../../raft/core/message.ts";
+import { MemberStorages } from "../../../../raft/driver/member_storages.ts";
+import { SimDisk } from "../../../disk/disk.ts";
+import { Ledger } from "../ledger.ts";
+import type { Machine, Surroundings } from "../process/machine.ts";
+import { RaftProcess } from "../process/raft_process.ts";
+import { Rules } from "../rules.ts";
 
 /** Returns the bootstrap entry for the given initial voters. */
 export function foundingEntry(founders: readonly NodeId[]): Entry {

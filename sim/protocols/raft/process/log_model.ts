@@ -1,5 +1,5 @@
-import type { Persist } from "../../../raft/log_store.ts";
-import { decodeConfig } from "../../../raft/core/group/config.ts";
+import type { Persist } from "../../../../raft/log_store.ts";
+import { decodeConfig } from "../../../../raft/core/group/config.ts";
 import type {
   ClusterConfig,
   Entry,
@@ -7,8 +7,8 @@ import type {
   Index,
   SnapshotMeta,
   Term,
-} from "../../../raft/core/entry.ts";
-import type { Recovered } from "../../../raft/core/contract.ts";
+} from "../../../../raft/core/entry.ts";
+import type { Recovered } from "../../../../raft/core/contract.ts";
 
 /**
  * An in-memory model of a log, kept for both issued and durable writes. Shares entries with the

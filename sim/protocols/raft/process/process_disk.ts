@@ -1,11 +1,11 @@
-import { bootstrapState } from "../../../raft/core/bootstrap.ts";
-import type { RaftEffect, Recovered } from "../../../raft/core/contract.ts";
-import type { Index } from "../../../raft/core/entry.ts";
-import type { Persist } from "../../../raft/log_store.ts";
-import { ieee } from "../../../raft/wal/core/checksum.ts";
-import type { WalOptions } from "../../../raft/wal/core/wal_contract.ts";
-import { LogOnDisk } from "../../disk/log_on_disk.ts";
-import { ViolationError } from "../../violation.ts";
+import { bootstrapState } from "../../../../raft/core/bootstrap.ts";
+import type { RaftEffect, Recovered } from "../../../../raft/core/contract.ts";
+import type { Index } from "../../../../raft/core/entry.ts";
+import type { Persist } from "../../../../raft/log_store.ts";
+import { ieee } from "../../../../raft/wal/core/checksum.ts";
+import type { WalOptions } from "../../../../raft/wal/core/wal_contract.ts";
+import { LogOnDisk } from "../../../disk/log_on_disk.ts";
+import { ViolationError } from "../../../violation.ts";
 import { LogModel } from "./log_model.ts";
 import type { Machine, StoredSnapshot, Surroundings } from "./machine.ts";
 

@@ -1,15 +1,15 @@
-import { castagnoli, ieee } from "../../../raft/wal/core/checksum.ts";
-import { openSegment } from "../../../raft/wal/core/open_segment.ts";
-import { recoverWal, type WalRecovery } from "../../../raft/wal/core/recover.ts";
-import { parseSegmentName } from "../../../raft/wal/core/segment.ts";
-import type { WalOptions } from "../../../raft/wal/core/wal_contract.ts";
-import { WalCorruptError } from "../../../raft/storage_error.ts";
-import type { Prng } from "../../../kit/pure/prng.ts";
-import type { SimDisk } from "../../disk/disk.ts";
-import { between, oneOf } from "../../draw.ts";
-import { ViolationError } from "../../violation.ts";
-import type { Machine } from "./machine.ts";
-import { walOptionsOf } from "./process_disk.ts";
+import { castagnoli, ieee } from "../../../../raft/wal/core/checksum.ts";
+import { openSegment } from "../../../../raft/wal/core/open_segment.ts";
+import { recoverWal, type WalRecovery } from "../../../../raft/wal/core/recover.ts";
+import { parseSegmentName } from "../../../../raft/wal/core/segment.ts";
+import type { WalOptions } from "../../../../raft/wal/core/wal_contract.ts";
+import { WalCorruptError } from "../../../../raft/storage_error.ts";
+import type { Prng } from "../../../../kit/pure/prng.ts";
+import type { SimDisk } from "../../../disk/disk.ts";
+import { between, oneOf } from "../../../draw.ts";
+import { ViolationError } from "../../../violation.ts";
+import type { Machine } from "../process/machine.ts";
+import { walOptionsOf } from "../process/process_disk.ts";
 
 const CHECKSUMS = [ieee, castagnoli];
 /** Bits that are tried: most of a segment is empty, and what is turned there changes nothing. */

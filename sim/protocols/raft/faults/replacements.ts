@@ -1,9 +1,9 @@
-import { isMember, membersOf } from "../../../raft/core/group/config.ts";
-import type { MemberChange } from "../../../raft/core/contract.ts";
-import { between, chance, oneOf } from "../../draw.ts";
-import { numberOf } from "../../fault.ts";
+import { isMember, membersOf } from "../../../../raft/core/group/config.ts";
+import type { MemberChange } from "../../../../raft/core/contract.ts";
+import { between, chance, oneOf } from "../../../draw.ts";
+import { numberOf } from "../../../fault.ts";
 import { type GroupFault, type GroupSite, repeated } from "./group_site.ts";
-import type { RaftProcess } from "./raft_process.ts";
+import type { RaftProcess } from "../process/raft_process.ts";
 
 /** Voters are demoted, promoted and replaced, the leader as often as not, with the network cut and with leaders that die in mid-change. */
 export const replacements: GroupFault = {

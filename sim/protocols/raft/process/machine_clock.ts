@@ -1,5 +1,5 @@
-import type { Prng } from "../../../kit/pure/prng.ts";
-import { oneOf } from "../../draw.ts";
+import type { Prng } from "../../../../kit/pure/prng.ts";
+import { oneOf } from "../../../draw.ts";
 
 /** The clock of a machine: it goes on whatever becomes of the processes, faster or slower than true time. */
 export class MachineClock {

@@ -1,15 +1,15 @@
-import type { Index, NodeId, SnapshotMeta, Term } from "../../../raft/core/entry.ts";
-import type { Persist } from "../../../raft/log_store.ts";
-import type { Message } from "../../../raft/core/message.ts";
-import type { Prng } from "../../../kit/pure/prng.ts";
-import type { SimDisk } from "../../disk/disk.ts";
-import type { Simulation } from "../../simulation.ts";
-import type { MemberStorages } from "../../../raft/driver/member_storages.ts";
-import type { Ledger } from "./ledger.ts";
+import type { Index, NodeId, SnapshotMeta, Term } from "../../../../raft/core/entry.ts";
+import type { Persist } from "../../../../raft/log_store.ts";
+import type { Message } from "../../../../raft/core/message.ts";
+import type { Prng } from "../../../../kit/pure/prng.ts";
+import type { SimDisk } from "../../../disk/disk.ts";
+import type { Simulation } from "../../../simulation.ts";
+import type { MemberStorages } from "../../../../raft/driver/member_storages.ts";
+import type { Ledger } from "../ledger.ts";
 import type { LogModel } from "./log_model.ts";
 import type { MachineClock } from "./machine_clock.ts";
 import type { RaftProcess } from "./raft_process.ts";
-import type { Rules } from "./rules.ts";
+import type { Rules } from "../rules.ts";
 
 /** A snapshot in a node's store, durable. */
 export interface StoredSnapshot {

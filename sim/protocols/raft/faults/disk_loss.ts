@@ -1,7 +1,7 @@
-import { membersOf } from "../../../raft/core/group/config.ts";
-import { between, oneOf } from "../../draw.ts";
-import { numberOf } from "../../fault.ts";
-import type { Group } from "./group.ts";
+import { membersOf } from "../../../../raft/core/group/config.ts";
+import { between, oneOf } from "../../../draw.ts";
+import { numberOf } from "../../../fault.ts";
+import type { Group } from "../group.ts";
 import { type GroupFault, repeated } from "./group_site.ts";
 
 /**

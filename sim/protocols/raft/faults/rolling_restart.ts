@@ -1,5 +1,5 @@
-import { between, chance, oneOf } from "../../draw.ts";
-import { listOf, numberOf } from "../../fault.ts";
+import { between, chance, oneOf } from "../../../draw.ts";
+import { listOf, numberOf } from "../../../fault.ts";
 import type { GroupFault } from "./group_site.ts";
 
 /** All nodes restart, one after the other, each with other timing: they are as patient as before or more, and no leader is more silent. */

@@ -1,5 +1,5 @@
-import { between, oneOf } from "../../draw.ts";
-import { numberOf } from "../../fault.ts";
+import { between, oneOf } from "../../../draw.ts";
+import { numberOf } from "../../../fault.ts";
 import { type GroupFault, repeated } from "./group_site.ts";
 import { isolatedLeaders } from "./isolated_leaders.ts";
 
