@@ -6,7 +6,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { describe, it } from "node:test";
-import { exponential } from "./_weighted.ts";
+import { exponential } from "./internal/_weighted.ts";
 import { jump, maglev, multiprobe, rendezvous, ring } from "./mod.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `node-${i}`);

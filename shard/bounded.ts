@@ -1,7 +1,7 @@
-import { RosterPlacement } from "./_base.ts";
+import { RosterPlacement } from "./internal/_base.ts";
 import { misuse, settle } from "../kit/pure/options.ts";
 import { compareNames } from "../kit/pure/names.ts";
-import { Roster } from "./_roster.ts";
+import { Roster } from "./internal/_roster.ts";
 import { NotEnoughNodesError } from "./errors.ts";
 import { type Key, stringKey } from "./key.ts";
 import type { Node } from "./node.ts";

@@ -1,9 +1,9 @@
-import { RosterPlacement } from "./_base.ts";
+import { RosterPlacement } from "./internal/_base.ts";
 import { compareNumbered } from "../kit/pure/names.ts";
 import { misuse, settle } from "../kit/pure/options.ts";
-import { KeySpace } from "./_key_space.ts";
-import { RankedLocator } from "./_ranked.ts";
-import { Roster } from "./_roster.ts";
+import { KeySpace } from "./internal/_key_space.ts";
+import { RankedLocator } from "./internal/_ranked.ts";
+import { Roster } from "./internal/_roster.ts";
 import type { Key } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, Placement } from "./placement.ts";

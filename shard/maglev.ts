@@ -1,8 +1,8 @@
-import { RosterPlacement } from "./_base.ts";
-import { KeySpace } from "./_key_space.ts";
+import { RosterPlacement } from "./internal/_base.ts";
+import { KeySpace } from "./internal/_key_space.ts";
 import { misuse, settle } from "../kit/pure/options.ts";
-import { RankedLocator } from "./_ranked.ts";
-import { Roster } from "./_roster.ts";
+import { RankedLocator } from "./internal/_ranked.ts";
+import { Roster } from "./internal/_roster.ts";
 import { xxh64 } from "./hash/xxh64.ts";
 import type { Key } from "./key.ts";
 import type { Node } from "./node.ts";

@@ -1,5 +1,5 @@
 import { assertInteger, settle } from "../kit/pure/options.ts";
-import { Ring } from "./_ring.ts";
+import { Ring } from "./internal/_ring.ts";
 import { compareNames } from "../kit/pure/names.ts";
 import { engine } from "./hash/_engine.ts";
 import type { Placement } from "./placement.ts";

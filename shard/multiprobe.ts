@@ -1,7 +1,7 @@
-import { RosterPlacement } from "./_base.ts";
-import { hashOption, type KeySpace, ownerCount } from "./_key_space.ts";
-import { OwnerLists } from "./_owner_lists.ts";
-import { Roster, spread } from "./_roster.ts";
+import { RosterPlacement } from "./internal/_base.ts";
+import { hashOption, type KeySpace, ownerCount } from "./internal/_key_space.ts";
+import { OwnerLists } from "./internal/_owner_lists.ts";
+import { Roster, spread } from "./internal/_roster.ts";
 import { RESIDENT } from "./hash/_engine.ts";
 import type { Key } from "./key.ts";
 import type { Node } from "./node.ts";

@@ -1,8 +1,8 @@
-import { RosterPlacement } from "./_base.ts";
-import { hashOption, type KeySpace } from "./_key_space.ts";
-import { RankedLocator } from "./_ranked.ts";
-import { Roster } from "./_roster.ts";
-import { rankWeighted } from "./_weighted.ts";
+import { RosterPlacement } from "./internal/_base.ts";
+import { hashOption, type KeySpace } from "./internal/_key_space.ts";
+import { RankedLocator } from "./internal/_ranked.ts";
+import { Roster } from "./internal/_roster.ts";
+import { rankWeighted } from "./internal/_weighted.ts";
 import { RESIDENT } from "./hash/_engine.ts";
 import type { HashFamily } from "./hash/family.ts";
 import type { Key } from "./key.ts";

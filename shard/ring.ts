@@ -1,7 +1,7 @@
-import { assertFamily, KeySpace } from "./_key_space.ts";
+import { assertFamily, KeySpace } from "./internal/_key_space.ts";
 import { assertInteger, settle } from "../kit/pure/options.ts";
-import { Ring, type RingPlacement } from "./_ring.ts";
-import { Roster } from "./_roster.ts";
+import { Ring, type RingPlacement } from "./internal/_ring.ts";
+import { Roster } from "./internal/_roster.ts";
 import type { HashFamily } from "./hash/family.ts";
 import { xxh64 } from "./hash/xxh64.ts";
 import type { Node } from "./node.ts";

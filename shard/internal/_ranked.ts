@@ -1,7 +1,7 @@
 import { type KeySpace, ownerCount } from "./_key_space.ts";
 import { type Roster, spread } from "./_roster.ts";
-import type { Key } from "./key.ts";
-import type { Locator, LookupOptions } from "./placement.ts";
+import type { Key } from "../key.ts";
+import type { Locator, LookupOptions } from "../placement.ts";
 
 /** Numbers of the best `count` nodes of a roster for a key, the best first; `count` is 1 … number of nodes. */
 export type Rank = (key: Key | string, count: number) => ArrayLike<number>;

@@ -1,10 +1,10 @@
-import { misuse, settle } from "../kit/pure/options.ts";
-import { type Engine, engine } from "./hash/_engine.ts";
-import type { HashFamily } from "./hash/family.ts";
-import { xxh64 } from "./hash/xxh64.ts";
-import { NotEnoughNodesError } from "./errors.ts";
-import type { Key } from "./key.ts";
-import type { LookupOptions } from "./placement.ts";
+import { misuse, settle } from "../../kit/pure/options.ts";
+import { type Engine, engine } from "../hash/_engine.ts";
+import type { HashFamily } from "../hash/family.ts";
+import { xxh64 } from "../hash/xxh64.ts";
+import { NotEnoughNodesError } from "../errors.ts";
+import type { Key } from "../key.ts";
+import type { LookupOptions } from "../placement.ts";
 
 /**
  * Converts keys, strings and names to word pairs with one hash family. The low word is stored in

@@ -1,6 +1,6 @@
-import { compareNames } from "../kit/pure/names.ts";
-import { misuse } from "../kit/pure/options.ts";
-import type { Node, NodeSpec } from "./node.ts";
+import { compareNames } from "../../kit/pure/names.ts";
+import { misuse } from "../../kit/pure/options.ts";
+import type { Node, NodeSpec } from "../node.ts";
 
 /** Nodes as every algorithm wants them: one for each name, sorted by name, with their weights and zones. */
 export class Roster {

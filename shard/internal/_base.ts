@@ -1,8 +1,8 @@
 import { Roster } from "./_roster.ts";
-import type { HashFamily } from "./hash/family.ts";
-import type { Key } from "./key.ts";
-import type { Node } from "./node.ts";
-import type { Locator, LookupOptions, Placement } from "./placement.ts";
+import type { HashFamily } from "../hash/family.ts";
+import type { Key } from "../key.ts";
+import type { Node } from "../node.ts";
+import type { Locator, LookupOptions, Placement } from "../placement.ts";
 
 /** Base class of placements: node names and derivation. Subclasses freeze themselves. */
 export abstract class RosterPlacement<P extends Placement = Placement> implements Placement {

@@ -2,13 +2,13 @@ import { RosterPlacement } from "./_base.ts";
 import { type KeySpace, ownerCount } from "./_key_space.ts";
 import { OwnerLists } from "./_owner_lists.ts";
 import { filterTokens, mergeTokens, RingTable, sortTokens } from "./_ring_table.ts";
-import { compareNames } from "../kit/pure/names.ts";
+import { compareNames } from "../../kit/pure/names.ts";
 import { type Roster, spread } from "./_roster.ts";
 import { makeTokens, tokenCount, tokenCounts } from "./_tokens.ts";
-import type { Engine } from "./hash/_engine.ts";
-import type { Key } from "./key.ts";
-import type { Node } from "./node.ts";
-import type { Locator, LookupOptions, Placement } from "./placement.ts";
+import type { Engine } from "../hash/_engine.ts";
+import type { Key } from "../key.ts";
+import type { Node } from "../node.ts";
+import type { Locator, LookupOptions, Placement } from "../placement.ts";
 
 /** Nodes on a ring of tokens. */
 export interface RingPlacement extends Placement {
