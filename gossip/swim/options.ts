@@ -1,5 +1,5 @@
 import { defaultWireLimits, type WireLimits, wireLimits } from "./wire/limits.ts";
-import { Keyring } from "./wire/keyring.ts";
+import { Keyring } from "./wire/transforms/keyring.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 

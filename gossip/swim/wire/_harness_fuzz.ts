@@ -13,13 +13,13 @@ import {
   encodeStateMessage,
 } from "./ckit.ts";
 import { decodeCompound } from "./compound.ts";
-import { decodeCompressed, encodeCompressed } from "./compress.ts";
+import { decodeCompressed, encodeCompressed } from "./transforms/compress.ts";
 import { DecodeError } from "./decode_error.ts";
-import { decrypt } from "./encryption.ts";
-import { Keyring } from "./keyring.ts";
+import { decrypt } from "./transforms/encryption.ts";
+import { Keyring } from "./transforms/keyring.ts";
 import { labelBytes, splitLabel } from "./label.ts";
 import { wireLimits } from "./limits.ts";
-import { lzwDecode, lzwEncode } from "./lzw.ts";
+import { lzwDecode, lzwEncode } from "./transforms/lzw.ts";
 import { decodeMessage, encodeMessage } from "./messages_codec.ts";
 import { MsgpackReader } from "./msgpack_reader.ts";
 import { PacketCodec } from "./packet.ts";

@@ -1,5 +1,5 @@
 import type { Prng } from "../../../kit/pure/prng.ts";
-import type { Keyring } from "./keyring.ts";
+import type { Keyring } from "./transforms/keyring.ts";
 import type { WireLimits } from "./limits.ts";
 
 /** Options shared by the packet and stream codecs. */

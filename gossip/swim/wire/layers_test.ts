@@ -5,8 +5,13 @@ import { describe, it } from "node:test";
 import { vector, vectorBytes } from "./_harness_vectors.ts";
 import { decodeCompound, encodeCompound } from "./compound.ts";
 import { DecodeError } from "./decode_error.ts";
-import { decrypt, encrypt, encryptedLength, type EncryptionVersion } from "./encryption.ts";
-import { Keyring } from "./keyring.ts";
+import {
+  decrypt,
+  encrypt,
+  encryptedLength,
+  type EncryptionVersion,
+} from "./transforms/encryption.ts";
+import { Keyring } from "./transforms/keyring.ts";
 import { addLabel, labelBytes, removeLabel, splitLabel } from "./label.ts";
 
 const SEED = 20_260_226;

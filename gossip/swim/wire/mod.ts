@@ -12,7 +12,7 @@ export {
 export type { CodecOptions } from "./codec_options.ts";
 export { COMPOUND_HEADER_BYTES, COMPOUND_PART_OVERHEAD_BYTES } from "./compound.ts";
 export { DecodeError, type DecodeErrorOptions, type DecodeReason } from "./decode_error.ts";
-export { Keyring } from "./keyring.ts";
+export { Keyring } from "./transforms/keyring.ts";
 export { defaultWireLimits, type WireLimits } from "./limits.ts";
 export { decodeMessage, encodeMessage } from "./messages_codec.ts";
 export {

@@ -10,9 +10,9 @@ import {
   MAX_COMPOUND_PART_BYTES,
   MAX_COMPOUND_PARTS,
 } from "./compound.ts";
-import { compressIfShorter, decodeCompressed } from "./compress.ts";
+import { compressIfShorter, decodeCompressed } from "./transforms/compress.ts";
 import { DecodeError } from "./decode_error.ts";
-import { decrypt, encrypt, ENCRYPTION_OVERHEAD_BYTES } from "./encryption.ts";
+import { decrypt, encrypt, ENCRYPTION_OVERHEAD_BYTES } from "./transforms/encryption.ts";
 import { addLabel, labelBytes, labelHeaderBytes, removeLabel } from "./label.ts";
 import { type WireLimits, wireLimits } from "./limits.ts";
 import { MessageType } from "./message_type.ts";

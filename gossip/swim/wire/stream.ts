@@ -1,9 +1,9 @@
 import type { MessageReader } from "../../strategy.ts";
 import type { StreamMessage } from "../messages.ts";
 import type { CodecOptions } from "./codec_options.ts";
-import { decodeCompressed, encodeCompressed } from "./compress.ts";
+import { decodeCompressed, encodeCompressed } from "./transforms/compress.ts";
 import { DecodeError } from "./decode_error.ts";
-import { decrypt, encrypt, encryptedLength } from "./encryption.ts";
+import { decrypt, encrypt, encryptedLength } from "./transforms/encryption.ts";
 import { addLabel, labelBytes, removeLabel } from "./label.ts";
 import { type WireLimits, wireLimits } from "./limits.ts";
 import { MessageType } from "./message_type.ts";

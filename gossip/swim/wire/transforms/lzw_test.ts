@@ -2,10 +2,10 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { lcgBytes, vector } from "./_harness_vectors.ts";
+import { lcgBytes, vector } from "../_harness_vectors.ts";
 import { compressIfShorter, decodeCompressed, encodeCompressed } from "./compress.ts";
-import { crc32 } from "../../../kit/pure/crc32.ts";
-import { DecodeError } from "./decode_error.ts";
+import { crc32 } from "../../../../kit/pure/crc32.ts";
+import { DecodeError } from "../decode_error.ts";
 import { lzwDecode, lzwEncode } from "./lzw.ts";
 
 const SEED = 20_260_226;

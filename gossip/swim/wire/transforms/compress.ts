@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { DecodeError } from "./decode_error.ts";
+import { DecodeError } from "../decode_error.ts";
 import { lzwDecode, lzwEncode, lzwEncodeWithin } from "./lzw.ts";
-import { MessageType } from "./message_type.ts";
-import { msgpackKey, MsgpackWriter } from "./msgpack_writer.ts";
-import { MsgpackReader, NO_BYTES, structFields } from "./msgpack_reader.ts";
+import { MessageType } from "../message_type.ts";
+import { msgpackKey, MsgpackWriter } from "../msgpack_writer.ts";
+import { MsgpackReader, NO_BYTES, structFields } from "../msgpack_reader.ts";
 
 const ALGO = msgpackKey("Algo");
 const BUF = msgpackKey("Buf");

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DecodeError } from "./decode_error.ts";
+import { DecodeError } from "../decode_error.ts";
 
 const CLEAR = 256;
 const END = 257;

@@ -5,9 +5,9 @@
  * @module
  */
 // deno-lint-ignore purity/core -- the bytes depend on nothing but the input, and a script would cost every program 7 MB
-import { open, seal } from "../../../kit/machine_gcm.ts";
-import type { Prng } from "../../../kit/pure/prng.ts";
-import { DecodeError } from "./decode_error.ts";
+import { open, seal } from "../../../../kit/machine_gcm.ts";
+import type { Prng } from "../../../../kit/pure/prng.ts";
+import { DecodeError } from "../decode_error.ts";
 
 /** 0: padded, for protocol version 1. 1: what current nodes send. */
 export type EncryptionVersion = 0 | 1;
