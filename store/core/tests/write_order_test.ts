@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { RETENTION_MS } from "./deduplication.ts";
-import { WriteOrder } from "./write_order.ts";
+import { RETENTION_MS } from "../deduplication.ts";
+import { WriteOrder } from "../write_order.ts";
 
 const stamp = (fields) => ({
   client: "a",

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { newReplica, TestLeader } from "./_harness.ts";
-import { RETENTION_MS } from "./deduplication.ts";
-import { operation } from "./operation.ts";
+import { newReplica, TestLeader } from "../_harness.ts";
+import { RETENTION_MS } from "../deduplication.ts";
+import { operation } from "../operation.ts";
 
 const ALONE = { inSync: ["a"], minInSync: 1 };
 const PAIR = { inSync: ["a", "b"] };

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { newReplica } from "./_harness.ts";
-import { namedRequest, RETENTION_MS } from "./deduplication.ts";
+import { newReplica } from "../_harness.ts";
+import { namedRequest, RETENTION_MS } from "../deduplication.ts";
 
 describe("the deduplication table", () => {
   it("abandons the requests below a client's oldest, even after a late request", () => {

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { newReplica, TestLeader } from "./_harness.ts";
-import { ABSENT, operation, REFUSED } from "./operation.ts";
+import { newReplica, TestLeader } from "../_harness.ts";
+import { ABSENT, operation, REFUSED } from "../operation.ts";
 
 const KEY = "s\0key";
 const PAIR = { inSync: ["a", "b"] };

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { newReplica } from "./_harness.ts";
-import { chunksOf } from "./snapshot.ts";
+import { newReplica } from "../_harness.ts";
+import { chunksOf } from "../snapshot.ts";
 
 const START = { position: 0, epoch: 0 };
 const change = (position, epoch = 1) => ({ position, epoch, timeMs: 0, writes: [] });

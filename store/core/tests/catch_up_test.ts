@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { newReplica, TestLeader } from "./_harness.ts";
+import { newReplica, TestLeader } from "../_harness.ts";
 
 /** A sole in-sync replica that appends `count` changes of 100 kB during each round trip to b. */
 function flooded(count) {

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { newReplica, TestLeader } from "./_harness.ts";
-import { END_CURSOR } from "./entries.ts";
-import { isRead, operation, OPERATIONS } from "./operation.ts";
+import { newReplica, TestLeader } from "../_harness.ts";
+import { END_CURSOR } from "../entries.ts";
+import { isRead, operation, OPERATIONS } from "../operation.ts";
 
 /** Returns a function that runs an operation on a lone leader. Its list receives the result. */
 function start() {

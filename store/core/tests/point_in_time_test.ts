@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { it } from "node:test";
-import { keyHash } from "../table/hash.ts";
-import { KEEP_VALUE, writeOf } from "./change.ts";
-import { Entries } from "./entries.ts";
-import { Usage } from "./usage.ts";
+import { keyHash } from "../../table/hash.ts";
+import { KEEP_VALUE, writeOf } from "../change.ts";
+import { Entries } from "../entries.ts";
+import { Usage } from "../usage.ts";
 
 const key = fc.tuple(fc.constantFrom("a", "b", "c"), fc.nat(30)).map((parts) => parts.join("\0"));
 const text = fc.constantFrom(null, null, KEEP_VALUE, "1", "22");
