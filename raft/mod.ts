@@ -33,7 +33,7 @@ export {
 } from "./core/group/config.ts";
 export { changedConfig, type ConfigResult } from "./core/group/config_change.ts";
 export { RecoveredStateError } from "./core/recovery.ts";
-export type { AnswerTimes } from "./core/group/answer_timer.ts";
+export type { AnswerTimes } from "./core/group/round_trip_timer.ts";
 export type { PreVoteRefusal, RaftCoreCounts } from "./core/core_counts.ts";
 export { type MemberProgress, type RaftStatus } from "./core/status.ts";
 export { type ProgressState } from "./core/group/progress.ts";

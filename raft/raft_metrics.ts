@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { AnswerTimes } from "./core/group/answer_timer.ts";
+import type { AnswerTimes } from "./core/group/round_trip_timer.ts";
 import type { RaftNodeDurations, RaftNodeStats, RaftNodeStatus } from "./node/node_status.ts";
 import { FailedReads, type ReadFailed } from "../metrics/_failed_reads.ts";
 import { OwnRegistry } from "../metrics/_own_registry.ts";

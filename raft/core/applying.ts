@@ -12,7 +12,7 @@ const entryOverheadBytes = 16;
  * Emits committed, locally durable entries, so a durable state machine is never ahead of its log.
  * Pauses during a snapshot restore, and at `maxApplyingBytes` to bound memory.
  */
-export function handOut(s: RaftState): void {
+export function emitCommitted(s: RaftState): void {
   if (s.restoring !== undefined) return;
   const limit = Math.min(s.commit, s.log.durable);
   const first = s.applying + 1;

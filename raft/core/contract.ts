@@ -33,18 +33,19 @@ export type MemberChange =
   /** Removes a member. Removing a non-member has no effect. */
   | { readonly type: "remove"; readonly id: NodeId };
 
-/** A change of the configuration. */
+/** A configuration change. */
 export type ConfigChange =
   | {
     readonly type: "change";
     readonly changes: readonly MemberChange[];
     /**
-     * `auto`: simple when at most one voter changes, joint otherwise, and the joint phase ends by itself. `joint`: always joint, ends by
-     * itself. `explicit`: always joint, ended by `leaveJoint`.
+     * `auto` uses joint consensus only if more than one voter changes, and `joint` always does.
+     * Both leave the joint configuration automatically. `explicit` always uses it and requires
+     * `leaveJoint`.
      */
     readonly transition: "auto" | "joint" | "explicit";
   }
-  /** Ends a joint phase. */
+  /** Leaves a joint configuration. */
   | { readonly type: "leaveJoint" };
 
 /** An input to the core. The caller chooses request IDs, which must be unique while pending. */
@@ -53,7 +54,7 @@ export type RaftInput =
   | { readonly type: "timeout" }
   /** A message from a peer. `snapshot` messages arrive as `snapshotReceived` instead. */
   | { readonly type: "message"; readonly message: Message }
-  /** Appends commands, in order, as one batch. Answered by `proposed` or `rejected`. */
+  /** Appends commands in order as one batch. Results in `proposed` or `rejected`. */
   | {
     readonly type: "propose";
     readonly proposal: number;
@@ -72,23 +73,25 @@ export type RaftInput =
     readonly expectedConfigIndex?: Index;
   }
   /**
-   * Asks for an index at which a linearizable read may be served. Answered by `readReady` or `readFailed`. `byRound`: a leader has a quorum
-   * confirm it even if it holds a lease.
+   * Requests the index at which a linearizable read may be served. Results in `readReady` or
+   * `readFailed`. `byRound` forces a heartbeat round even under a lease.
    */
   | { readonly type: "readIndex"; readonly read: number; readonly byRound?: boolean }
-  /** Hands leadership to a voter, or to the most caught-up one. Answered by `transferEnded`. */
+  /**
+   * Transfers leadership to a voter, by default the most up-to-date. Results in `transferEnded`.
+   */
   | { readonly type: "transferLeadership"; readonly to?: NodeId }
-  /** Begins an election now, as if the election timeout had passed. */
+  /** Starts an election as if the election timeout had elapsed. */
   | { readonly type: "campaign" }
   /** A failure detector reports the leader as down, so pre-votes may be granted early. */
   | { readonly type: "forgetLeader" }
-  /** A `persist` and all before it are durable. */
+  /** This `persist` and all earlier ones are durable. */
   | { readonly type: "persisted"; readonly token: number }
-  /** The state machine holds all entries up to `index`. */
+  /** The state machine has applied all entries through `index`. */
   | { readonly type: "applied"; readonly index: Index }
-  /** A whole snapshot was received and is durable in the store, under `message.meta.id`. */
+  /** A received snapshot is complete and durable under `message.meta.id`. */
   | { readonly type: "snapshotReceived"; readonly message: SnapshotMessage }
-  /** The state machine was replaced by the snapshot of a `restore`. */
+  /** A `restore` effect has completed. */
   | { readonly type: "restored"; readonly index: Index }
   /** A snapshot of the local state machine is durable in the store. */
   | { readonly type: "snapshotTaken"; readonly meta: SnapshotMeta }
@@ -101,24 +104,27 @@ export type RaftInput =
 export type RejectReason =
   | "notLeader"
   | "transferring"
-  /** Too much is appended and not yet applied. */
+  /** Unapplied commands would exceed `maxUncommittedBytes`. */
   | "overloaded"
   /** A command exceeds `maxEntryBytes`. */
   | "tooLarge"
   /** Another change is not committed, or the leader has not committed in its own term. */
   | "configPending"
-  /** The change is illegal now; `detail` says why. */
+  /** The change is invalid for the current configuration; see `detail`. */
   | "configIllegal"
   /** `expectedConfigIndex` does not match. */
   | "configChanged"
   | "halted";
 
-/** Roles of §5. A `preCandidate` asks whether it would win, without a new term. */
+/** The roles of §5.1, plus `preCandidate`, which runs PreVote without incrementing its term. */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
 /** An action that the driver must perform, in order. */
 export type RaftEffect =
-  /** Send; loss is fine. `append`s to one member may be merged or dropped, never reordered on purpose. */
+  /**
+   * Send with best-effort delivery. Appends to one member may be merged or dropped, but should not
+   * be reordered.
+   */
   | { readonly type: "send"; readonly message: Message }
   /**
    * Write atomically, in this order: truncate the log from `truncateFrom`, append `entries`, set
@@ -136,11 +142,17 @@ export type RaftEffect =
     readonly resetLog?: boolean;
     readonly sync: boolean;
   }
-  /** Apply, in order; committed and locally durable, without gaps. `config` and `noop` entries are among them. Answer with `applied`. */
+  /**
+   * Apply these contiguous, committed and locally durable entries in order. They include `config`
+   * and `noop` entries. Respond with `applied`.
+   */
   | { readonly type: "apply"; readonly entries: readonly Entry[] }
-  /** Replace the state machine by this snapshot, atomically to readers. Answer with `restored`. */
+  /** Restore the state machine from this snapshot atomically. Respond with `restored`. */
   | { readonly type: "restore"; readonly meta: SnapshotMeta }
-  /** Send the store's latest snapshot at or after `atLeast` on a stream of its own. Answer with `snapshotSent`. */
+  /**
+   * Send the latest snapshot at or after `atLeast` on a dedicated stream. Respond with
+   * `snapshotSent`.
+   */
   | {
     readonly type: "sendSnapshot";
     readonly to: NodeId;
@@ -167,7 +179,7 @@ export type RaftEffect =
     readonly detail: string;
     readonly leader: NodeId | undefined;
   }
-  /** Serve the read once applied reaches `index`. */
+  /** Serve the read once `index` is applied. */
   | { readonly type: "readReady"; readonly read: number; readonly index: Index }
   /** The read may be retried: leadership changed, or too many reads are pending. */
   | {
@@ -204,7 +216,7 @@ export type RaftEffect =
 export interface Recovered {
   /** Term, vote and commit index. */
   readonly hardState: HardState;
-  /** The latest snapshot that the log connects to. */
+  /** The latest snapshot that the log continues from. */
   readonly snapshot: SnapshotMeta | undefined;
   /** Contiguous entries, starting no later than the index after the snapshot. */
   readonly entries: readonly Entry[];
@@ -212,7 +224,10 @@ export interface Recovered {
 
 /** The interface between a core and its driver. */
 export interface RaftCoreContract {
-  /** Instant, in monotonic milliseconds, at which to step with `timeout`. `Infinity` when there is none. Re-read after every step. */
+  /**
+   * The monotonic time, in milliseconds, at which to step with `timeout`, or `Infinity`. Any step
+   * may change it.
+   */
   readonly deadline: number;
   /** Processes one input. `now` must be monotonic. */
   step(input: RaftInput, now: number): readonly RaftEffect[];

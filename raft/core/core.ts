@@ -1,34 +1,34 @@
-import { applied, handOut } from "./applying.ts";
-import { idFault } from "./group/config.ts";
+import { applied, emitCommitted } from "./applying.ts";
+import { idProblem } from "./group/config.ts";
 import type { RaftCoreContract, RaftEffect, RaftInput, Recovered } from "./contract.ts";
 import { CoreCounts, type RaftCoreCounts } from "./core_counts.ts";
 import {
-  answerVote,
   campaign,
   candidacyDurable,
   isInLease,
   isPromotable,
   isVoteWithheld,
   receiveTimeoutNow,
-  receiveVote,
+  receiveVoteReply,
+  receiveVoteRequest,
 } from "./election.ts";
 import type { Index, NodeId, SnapshotMeta } from "./entry.ts";
 import { acknowledge, receiveAppend, receiveHeartbeat } from "./following.ts";
 import { Tracker } from "./group/tracker.ts";
 import { propose } from "./leader/proposing.ts";
-import { askToRead, receiveReadIndex } from "./leader/read_index.ts";
+import { receiveReadIndex, requestRead } from "./leader/read_index.ts";
 import { changeConfig } from "./leader/reconfiguration.ts";
 import {
   checkQuorum,
   leaderHeartbeat,
-  ownLogDurable,
+  localLogDurable,
   receiveAppendReply,
   receiveHeartbeatReply,
   snapshotSent,
   unreachable,
 } from "./leader/replication.ts";
 import { beginTransfer, expireTransfer } from "./leader/transfer.ts";
-import { messageFault } from "./message_check.ts";
+import { messageProblem } from "./message_check.ts";
 import type { Message } from "./message.ts";
 import { type Prng, type RaftOptions, raftSettings } from "./options.ts";
 import { Outbox } from "./outbox.ts";
@@ -50,7 +50,8 @@ export interface RaftCoreInit extends RaftOptions {
    */
   readonly recovered: Recovered;
   /**
-   * The last index that the state machine holds: for one that is itself durable. From the snapshot's index to the commit index.
+   * The last index applied to a durable state machine, between the snapshot's index and the commit
+   * index.
    *
    * @default {the snapshot's index, or 0}
    */
@@ -69,9 +70,9 @@ export interface RaftCoreInit extends RaftOptions {
  * effects. See {@link RaftCoreContract} for effect order.
  *
  * Only lease reads depend on `now` for safety. A peer's message never causes an exception: it is
- * answered, ignored or `refused`.
+ * handled, ignored or `refused`.
  *
- * @example A group of one
+ * @example A single-node group
  * ```ts
  * import { bootstrapState, RaftCore } from "@ck/cluster/raft";
  * import { assertEquals } from "@std/assert";
@@ -87,27 +88,27 @@ export interface RaftCoreInit extends RaftOptions {
  */
 export class RaftCore implements RaftCoreContract {
   readonly #state: RaftState;
-  // Entries that were committed before the start are handed out at the first step.
+  // Entries committed before a restart are applied on the first step.
   #startAt: number;
 
   /**
-   * Begins as a follower that knows no leader.
+   * Starts as a follower with no known leader.
    *
    * @throws {RecoveredStateError} When the recovered state is inconsistent.
    * @throws {TypeError | RangeError} When the id or a setting is out of its range.
    */
   constructor(init: RaftCoreInit) {
-    const fault = idFault(init.id);
-    if (fault !== undefined) throw new TypeError(`Cannot be a member as ${fault}`);
+    const problem = idProblem(init.id);
+    if (problem !== undefined) throw new TypeError(`Cannot create a Raft core as ${problem}`);
     const settings = raftSettings(init);
     const { log, configs } = recoverLog(init.recovered);
     const { hardState: hard, snapshot } = init.recovered;
-    const begin = snapshot?.index ?? 0;
-    const commit = Math.max(hard.commit, begin);
-    const at = init.applied ?? begin;
-    if (!(Number.isSafeInteger(at) && at >= begin && at <= commit)) {
+    const snapshotIndex = snapshot?.index ?? 0;
+    const commit = Math.max(hard.commit, snapshotIndex);
+    const at = init.applied ?? snapshotIndex;
+    if (!(Number.isSafeInteger(at) && at >= snapshotIndex && at <= commit)) {
       throw new RangeError(
-        `Cannot start as 'applied' must be ${begin} to ${commit}: current value is ${at}`,
+        `Cannot start as 'applied' must be ${snapshotIndex} to ${commit}: current value is ${at}`,
       );
     }
     this.#state = {
@@ -142,17 +143,20 @@ export class RaftCore implements RaftCoreContract {
       applying: at,
       pages: [],
       applyingBytes: 0,
-      toldRole: "follower",
-      toldTerm: hard.term,
-      toldLeader: undefined,
-      toldConfig: configs.latest,
-      toldConfigCommitted: configs.latest.index <= commit,
+      reportedRole: "follower",
+      reportedTerm: hard.term,
+      reportedLeader: undefined,
+      reportedConfig: configs.latest,
+      reportedConfigCommitted: configs.latest.index <= commit,
     };
     this.#startAt = at < commit ? init.now : Infinity;
     resetElectionTimer(this.#state);
   }
 
-  /** Instant, in monotonic milliseconds, at which to step with `timeout`. `Infinity` when there is none. Re-read after every step. */
+  /**
+   * The monotonic time, in milliseconds, at which to step with `timeout`, or `Infinity`. Any step
+   * may change it.
+   */
   get deadline(): number {
     const s = this.#state;
     if (s.halted) return Infinity;
@@ -179,14 +183,14 @@ export class RaftCore implements RaftCoreContract {
    * Returns the metadata for snapshot `id` at `index`. It contains the configuration as of that
    * index, which may not be the latest.
    *
-   * @throws {RangeError} When the index is not applied, or compacted away.
+   * @throws {RangeError} When the index is unapplied or compacted.
    */
   snapshotMeta(index: Index, id: string): SnapshotMeta {
     const { log, configs, applied, snapshot } = this.#state;
     const term = log.term(index);
     if (index > applied || index < (snapshot?.index ?? 1) || term === undefined) {
       throw new RangeError(
-        `Cannot describe a snapshot as its index must be applied and held: current value is ${index}`,
+        `Cannot describe a snapshot as its index must be applied and not compacted: current value is ${index}`,
       );
     }
     const { config, index: configIndex } = configs.at(index);
@@ -213,7 +217,10 @@ export class RaftCore implements RaftCoreContract {
         break;
       case "message":
         if (input.message.type === "snapshot") {
-          s.outbox.refuse("notReceived", "a snapshot is announced once it is durable");
+          s.outbox.refuse(
+            "notReceived",
+            "a snapshot must be durable and passed as 'snapshotReceived'",
+          );
         } else this.#receive(input.message);
         break;
       case "persisted":
@@ -226,7 +233,7 @@ export class RaftCore implements RaftCoreContract {
         this.#expire();
         break;
       case "readIndex":
-        askToRead(s, input.read, input.byRound ?? false);
+        requestRead(s, input.read, input.byRound ?? false);
         break;
       case "changeConfig":
         changeConfig(s, input.proposal, input.change, input.expectedConfigIndex);
@@ -259,8 +266,8 @@ export class RaftCore implements RaftCoreContract {
       default:
         input satisfies never;
     }
-    if (!s.halted) handOut(s);
-    this.#tell();
+    if (!s.halted) emitCommitted(s);
+    this.#reportChanges();
     return s.outbox.take(s.log, hardState(s));
   }
 
@@ -268,12 +275,12 @@ export class RaftCore implements RaftCoreContract {
     const s = this.#state;
     if (!(token <= s.log.token)) {
       throw new RangeError(
-        `Cannot take a write as durable as it must have begun: current value is ${token}`,
+        `Cannot acknowledge a write as its token must have been issued: current value is ${token}`,
       );
     }
     s.log.acknowledge(token);
     candidacyDurable(s, token);
-    ownLogDurable(s);
+    localLogDurable(s);
   }
 
   #expire(): void {
@@ -294,9 +301,9 @@ export class RaftCore implements RaftCoreContract {
 
   #receive(m: Message): void {
     const s = this.#state;
-    const fault = messageFault(m, s.id);
-    if (fault !== undefined) {
-      s.outbox.refuse("malformed", `${m.type} of ${m.from}: ${fault}`);
+    const problem = messageProblem(m, s.id);
+    if (problem !== undefined) {
+      s.outbox.refuse("malformed", `${m.type} of ${m.from}: ${problem}`);
       return;
     }
     if (m.type === "readIndex") return receiveReadIndex(s, m);
@@ -356,9 +363,9 @@ export class RaftCore implements RaftCoreContract {
         s.electionSince = s.now;
         return receiveSnapshot(s, m);
       case "vote":
-        return answerVote(s, m);
+        return receiveVoteRequest(s, m);
       case "voteReply":
-        return receiveVote(s, m);
+        return receiveVoteReply(s, m);
       case "timeoutNow":
         return receiveTimeoutNow(s, m);
       case "appendReply":
@@ -370,19 +377,19 @@ export class RaftCore implements RaftCoreContract {
   }
 
   /** Emits role and configuration changes. */
-  #tell(): void {
+  #reportChanges(): void {
     const s = this.#state;
-    if (s.role !== s.toldRole || s.term !== s.toldTerm || s.leader !== s.toldLeader) {
-      s.toldRole = s.role;
-      s.toldTerm = s.term;
-      s.toldLeader = s.leader;
+    if (s.role !== s.reportedRole || s.term !== s.reportedTerm || s.leader !== s.reportedLeader) {
+      s.reportedRole = s.role;
+      s.reportedTerm = s.term;
+      s.reportedLeader = s.leader;
       s.outbox.push({ type: "role", role: s.role, term: s.term, leader: s.leader });
     }
     const { latest } = s.configs;
     const committed = latest.index <= s.commit;
-    if (latest === s.toldConfig && committed === s.toldConfigCommitted) return;
-    s.toldConfig = latest;
-    s.toldConfigCommitted = committed;
+    if (latest === s.reportedConfig && committed === s.reportedConfigCommitted) return;
+    s.reportedConfig = latest;
+    s.reportedConfigCommitted = committed;
     s.outbox.push({ type: "config", config: latest.config, index: latest.index, committed });
   }
 

@@ -39,7 +39,7 @@ export function isInLease(s: RaftState): boolean {
 export function campaign(s: RaftState): void {
   if (s.role === "leader" || !isPromotable(s)) return;
   if (s.settings.preVote) preCampaign(s);
-  else runForLeader(s, false);
+  else becomeCandidate(s, false);
 }
 
 function preCampaign(s: RaftState): void {
@@ -48,7 +48,7 @@ function preCampaign(s: RaftState): void {
   followLeader(s, undefined);
   resetElectionTimer(s);
   s.votes = new Map();
-  askForVotes(s, true, false);
+  requestVotes(s, true, false);
   // A pre-vote is not binding, so the local one needs no write.
   countVote(s, s.id, true);
 }
@@ -60,11 +60,11 @@ export function receiveTimeoutNow(s: RaftState, m: TimeoutNowMessage): void {
     s.outbox.refuse("notLeader", `${m.from} does not lead term ${s.term}`);
     return;
   }
-  runForLeader(s, true);
+  becomeCandidate(s, true);
 }
 
 /** Starts a term as candidate. `transfer` tells voters to disregard leases. */
-function runForLeader(s: RaftState, transfer: boolean): void {
+function becomeCandidate(s: RaftState, transfer: boolean): void {
   s.role = "candidate";
   s.term = nextTerm(s);
   s.votedFor = s.id;
@@ -73,14 +73,14 @@ function runForLeader(s: RaftState, transfer: boolean): void {
   s.votes = new Map();
   // The local vote counts only once this step's write is durable.
   s.candidacyToken = s.log.token + 1;
-  askForVotes(s, false, transfer);
+  requestVotes(s, false, transfer);
 }
 
 function nextTerm(s: RaftState): number {
   return Math.max(s.term + 1, s.settings.minTerm);
 }
 
-function askForVotes(s: RaftState, preVote: boolean, transfer: boolean): void {
+function requestVotes(s: RaftState, preVote: boolean, transfer: boolean): void {
   const { voters, votersOutgoing } = s.configs.latest.config;
   const all = votersOutgoing.length === 0
     ? voters
@@ -125,7 +125,7 @@ export function isVoteWithheld(s: RaftState, m: VoteMessage): boolean {
 }
 
 /** Responds to a vote request whose term has already been checked. */
-export function answerVote(s: RaftState, m: VoteMessage): void {
+export function receiveVoteRequest(s: RaftState, m: VoteMessage): void {
   // A pre-vote for a future term is not binding, so any up-to-date candidate may have it.
   const free = (m.preVote && m.term > s.term) || s.votedFor === m.from ||
     (s.votedFor === undefined && s.leader === undefined);
@@ -153,11 +153,11 @@ export function answerVote(s: RaftState, m: VoteMessage): void {
  * competing voter.
  */
 function campaignSooner(s: RaftState): void {
-  const silentMs = s.now - s.electionSince;
-  if (s.role !== "follower" || silentMs < s.settings.electionTimeoutMs) return;
+  const elapsedMs = s.now - s.electionSince;
+  if (s.role !== "follower" || elapsedMs < s.settings.electionTimeoutMs) return;
   // Excludes the lost leader, the candidate and this node.
   const others = Math.max(0, s.configs.latest.config.voters.length - 3);
-  const afterMs = silentMs + s.random() * others * s.settings.heartbeatMs;
+  const afterMs = elapsedMs + s.random() * others * s.settings.heartbeatMs;
   s.electionAfterMs = Math.min(s.electionAfterMs, afterMs);
 }
 
@@ -166,7 +166,7 @@ function campaignSooner(s: RaftState): void {
  * number, so an earlier grant for the same term also counts. Each such grant costs at most one
  * failed candidacy, since only real votes elect a leader.
  */
-export function receiveVote(s: RaftState, m: VoteReplyMessage): void {
+export function receiveVoteReply(s: RaftState, m: VoteReplyMessage): void {
   if (m.preVote) {
     if (s.role !== "preCandidate" || (m.granted && m.term !== nextTerm(s))) return;
   } else if (s.role !== "candidate") return;
@@ -179,7 +179,7 @@ function countVote(s: RaftState, from: NodeId, granted: boolean): void {
   const { voters, votersOutgoing } = s.configs.latest.config;
   const result = jointVote(voters, votersOutgoing, s.votes);
   if (result === "won") {
-    if (s.role === "preCandidate") runForLeader(s, false);
+    if (s.role === "preCandidate") becomeCandidate(s, false);
     else becomeLeader(s);
   } else if (result === "lost") becomeFollower(s, s.term, undefined);
 }
@@ -195,14 +195,14 @@ function becomeLeader(s: RaftState): void {
   s.quorumCheckAt = s.now + s.settings.electionTimeoutMs;
   s.tracker.begin(s.configs.latest.config, s.log.last + 1, s.now);
   s.reads.lease.beginTerm(s.reads.round);
-  const own = s.tracker.of(s.id);
-  if (own !== undefined) {
-    own.becomeReplicate();
-    own.match = s.log.durable;
-    own.next = s.log.last + 1;
+  const self = s.tracker.of(s.id);
+  if (self !== undefined) {
+    self.becomeReplicate();
+    self.match = s.log.durable;
+    self.next = s.log.last + 1;
     // The leader is always in contact with itself.
-    own.ackedRound = Infinity;
-    own.contactAt = Infinity;
+    self.ackedRound = Infinity;
+    self.contactAt = Infinity;
   }
   // A no-op in the new term commits the entries of earlier terms (§8).
   appendToLog(s, [{ index: s.log.last + 1, term: s.term, kind: "noop", data: noData }]);

@@ -1,5 +1,5 @@
 /**
- * Names, numbers and entries of the replicated log.
+ * The basic types of the replicated log.
  *
  * @module
  */
@@ -13,13 +13,15 @@ export type NodeId = string;
 /** A Raft term: a safe integer starting at 1. Zero precedes the first term. */
 export type Term = number;
 
-/** A position in the log, counted from 1; 0 is "before the log". A safe integer. */
+/** A log index: a safe integer starting at 1. Zero precedes the first entry. */
 export type Index = number;
 
 /** The entry type: a state machine `command`, a new leader's `noop`, or a `config`. */
 export type EntryKind = "command" | "noop" | "config";
 
-/** One position of the log. Immutable, and so are its bytes: the log, the disk and the network share them. */
+/**
+ * A log entry. It and its bytes are immutable, because the log, storage and transport share them.
+ */
 export interface Entry {
   /** The log index. */
   readonly index: Index;
@@ -27,7 +29,7 @@ export interface Entry {
   readonly term: Term;
   /** The type of `data`. */
   readonly kind: EntryKind;
-  /** A command as proposed, an encoded {@link ClusterConfig}, or nothing. */
+  /** The proposed command or an encoded {@link ClusterConfig}. Empty for a `noop`. */
   readonly data: Uint8Array;
 }
 
@@ -35,38 +37,41 @@ export interface Entry {
 export interface HardState {
   /** The highest term seen. Never decreases. */
   readonly term: Term;
-  /** Whom this node voted for in `term`. Cleared only when the term grows (§5.2). */
+  /** The candidate that this node voted for in `term`. Only a higher term clears it (§5.2). */
   readonly votedFor: NodeId | undefined;
-  /** A lower bound of the commit index; a hint, checked against the log at start. */
+  /** A lower bound on the commit index, validated against the log at startup. */
   readonly commit: Index;
 }
 
 /** The group's membership. All lists are sorted by code unit and have no duplicates. */
 export interface ClusterConfig {
-  /** Members with a vote. While joint: those of the incoming half. */
+  /** The voters, or the incoming voters of a joint configuration. */
   readonly voters: readonly NodeId[];
-  /** Members of the outgoing half while joint; empty otherwise. Decisions then need a majority of each half. */
+  /**
+   * The outgoing voters of a joint configuration, otherwise empty. Joint decisions need a majority
+   * of both sets.
+   */
   readonly votersOutgoing: readonly NodeId[];
-  /** Members that replicate without a vote. Never in `voters` or `votersOutgoing`. */
+  /** Non-voting members. Disjoint from `voters` and `votersOutgoing`. */
   readonly learners: readonly NodeId[];
-  /** Voters of the outgoing half that become learners when the joint phase ends. */
+  /** Outgoing voters that become learners on leaving the joint configuration. */
   readonly learnersNext: readonly NodeId[];
   /** Whether the leader leaves the joint configuration automatically once it is committed. */
   readonly autoLeave: boolean;
-  /** Where each member is reached (`host:port`), sorted by id. */
+  /** Each member's `host:port`, sorted by ID. */
   readonly addresses: readonly (readonly [id: NodeId, address: string])[];
 }
 
 /** Snapshot metadata. The snapshot's data never passes through the core. */
 export interface SnapshotMeta {
-  /** The last index that the state includes. */
+  /** The last index included in the snapshot. */
   readonly index: Index;
   /** The term of that entry. */
   readonly term: Term;
   /** The configuration as of `index`, which may not be the latest. */
   readonly config: ClusterConfig;
-  /** The index of the entry that made `config`; 0 for a bootstrap. */
+  /** The log index of `config`, or 0 if it was bootstrapped from a snapshot. */
   readonly configIndex: Index;
-  /** Names the snapshot in its store: lower-case letters, digits and `-`. */
+  /** The snapshot's ID in its store: lower-case letters, digits and `-`. */
   readonly id: string;
 }

@@ -67,10 +67,10 @@ export function receiveAppend(s: RaftState, m: AppendMessage): void {
  */
 function contradictsCommitted(s: RaftState, m: AppendMessage): boolean {
   const differs = (index: Index, term: Term) => {
-    // Terms never fall along a log, so that of the commit index bounds those that were compacted.
-    const own = s.log.term(index) ?? Math.min(term, s.log.term(s.commit) ?? term);
-    if (own === term || index > s.commit) return false;
-    halt(s, `${m.from} has term ${term} at ${index}, which is committed in term ${own}`);
+    // Terms never decrease, so the term at the commit index bounds those of compacted entries.
+    const localTerm = s.log.term(index) ?? Math.min(term, s.log.term(s.commit) ?? term);
+    if (localTerm === term || index > s.commit) return false;
+    halt(s, `${m.from} has term ${term} at ${index}, which is committed in term ${localTerm}`);
     return true;
   };
   if (differs(m.prevIndex, m.prevTerm)) return true;

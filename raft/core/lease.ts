@@ -12,38 +12,38 @@ import { leaseMs, type RaftSettings } from "./options.ts";
  * linearization point.
  */
 export class Lease {
-  readonly #isUsed: boolean;
-  readonly #lastsMs: number;
-  /** When the rounds from `#firstRound` on began. */
-  #beganAt: number[] = [];
+  readonly #isEnabled: boolean;
+  readonly #durationMs: number;
+  /** The start time of each round from `#firstRound` on. */
+  #startedAt: number[] = [];
   #firstRound = 1;
   /** The start time of the latest round acknowledged by a quorum. */
   #from = -Infinity;
   #isEnded = false;
 
   constructor(settings: RaftSettings) {
-    this.#isUsed = settings.leaseReads;
-    this.#lastsMs = leaseMs(settings);
+    this.#isEnabled = settings.leaseReads;
+    this.#durationMs = leaseMs(settings);
   }
 
   /** Resets for a new term. @param round The last round of earlier terms. */
   beginTerm(round: number): void {
     this.#from = -Infinity;
     this.#isEnded = false;
-    this.#beganAt = [];
+    this.#startedAt = [];
     this.#firstRound = round + 1;
   }
 
-  /** The next round begins. */
+  /** Records the start of the next round. */
   began(now: number): void {
-    if (this.#isUsed) this.#beganAt.push(now);
+    if (this.#isEnabled) this.#startedAt.push(now);
   }
 
-  /** A quorum answered this round. */
+  /** Extends the lease after a quorum acknowledges `round`. */
   confirmed(round: number): void {
-    if (!this.#isUsed || round < this.#firstRound) return;
-    this.#from = this.#beganAt[round - this.#firstRound]!;
-    this.#beganAt.splice(0, round - this.#firstRound + 1);
+    if (!this.#isEnabled || round < this.#firstRound) return;
+    this.#from = this.#startedAt[round - this.#firstRound]!;
+    this.#startedAt.splice(0, round - this.#firstRound + 1);
     this.#firstRound = round + 1;
   }
 
@@ -59,6 +59,6 @@ export class Lease {
 
   /** Whether the lease is valid. */
   holds(now: number): boolean {
-    return this.#isUsed && !this.#isEnded && now < this.#from + this.#lastsMs;
+    return this.#isEnabled && !this.#isEnded && now < this.#from + this.#durationMs;
   }
 }

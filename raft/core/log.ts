@@ -1,17 +1,17 @@
 import type { Entry, Index, Term } from "./entry.ts";
 
-/** A write of the log that the disk has not acknowledged. */
+/** An in-flight log write. */
 interface Write {
   readonly token: number;
   readonly sync: boolean;
-  /** The last index that it makes durable. Falls when a later write overwrites what it wrote. */
+  /** The last index that this write makes durable. Truncation lowers it. */
   last: Index;
 }
 
-/** A position with its term. */
+/** An entry's index and term. */
 export interface EntryId {
   readonly index: Index;
-  /** 0 when compacted away: unknown. */
+  /** Zero if the entry was compacted and its term is unknown. */
   readonly term: Term;
 }
 
@@ -26,16 +26,16 @@ export class RaftLog {
   #entries: Entry[];
   /** The index before the first entry. */
   #offset: Index;
-  /** Its term. */
+  /** The term at `#offset`. */
   #offsetTerm: Term;
   #durable: Index;
   #writes: Write[] = [];
   #token = 0;
-  // The last slice: a leader sends the same one to each follower.
+  // Caches the last slice, since a leader sends the same one to each follower.
   #slice: readonly Entry[] = [];
   #sliceBytes = 0;
 
-  /** A log after `offset` whose `entries`, contiguous, are durable. The array is the log's from then on. */
+  /** Takes ownership of `entries`, which must be durable and contiguous after `offset`. */
   constructor(offset: EntryId, entries: Entry[]) {
     this.#offset = offset.index;
     this.#offsetTerm = offset.term;
@@ -43,7 +43,7 @@ export class RaftLog {
     this.#durable = offset.index + entries.length;
   }
 
-  /** The index before the first entry that is held. */
+  /** The index before the first retained entry. */
   get offset(): Index {
     return this.#offset;
   }
@@ -59,7 +59,7 @@ export class RaftLog {
     return length === 0 ? this.#offsetTerm : this.#entries[length - 1]!.term;
   }
 
-  /** All up to this index is on the disk, and equal to this log. */
+  /** The index through which storage matches this log. */
   get durable(): Index {
     return this.#durable;
   }
@@ -74,14 +74,13 @@ export class RaftLog {
     return this.#writes.some((write) => write.sync);
   }
 
-  /** The term at an index; `undefined` when it is compacted away or beyond the end. */
+  /** Returns the term at `index`, or `undefined` if it is compacted or past the end. */
   term(index: Index): Term | undefined {
     const at = index - this.#offset;
     if (at === 0) return this.#offsetTerm;
     return at < 0 ? undefined : this.#entries[at - 1]?.term;
   }
 
-  /** The entry at an index. */
   entry(index: Index): Entry | undefined {
     return this.#entries[index - this.#offset - 1];
   }
@@ -91,10 +90,10 @@ export class RaftLog {
     this.#entries.push(entry);
   }
 
-  /** Drops the entries from an index on. */
+  /** Drops the entries at and after `from`. */
   truncate(from: Index): void {
     this.#entries.length = Math.max(0, from - this.#offset - 1);
-    this.#forget(from - 1);
+    this.#capDurable(from - 1);
     this.#slice = [];
   }
 
@@ -103,11 +102,11 @@ export class RaftLog {
     this.#entries = [];
     this.#offset = snapshot.index;
     this.#offsetTerm = snapshot.term;
-    this.#forget(kept);
+    this.#capDurable(kept);
     this.#slice = [];
   }
 
-  /** Drops the entries up to and including an index that is held. */
+  /** Drops the entries through `through`, if the log has that index. */
   compact(through: Index): void {
     const term = this.term(through);
     if (through <= this.#offset || term === undefined) return;
@@ -117,7 +116,10 @@ export class RaftLog {
     this.#slice = [];
   }
 
-  /** Entries from an index on, up to `maxBytes` of data and `maxCount`, but one at least. Not to be changed. */
+  /**
+   * Returns entries starting at `from`, limited by `maxBytes` and `maxCount`. The first may exceed
+   * `maxBytes`. The array is shared and must not be modified.
+   */
   slice(from: Index, maxBytes: number, maxCount: number): readonly Entry[] {
     const begin = from - this.#offset - 1;
     const { length } = this.#entries;
@@ -140,12 +142,12 @@ export class RaftLog {
     return this.#slice;
   }
 
-  /** Bytes of data of the latest {@link slice}. */
+  /** The payload size of the latest {@link slice}. */
   get sliceBytes(): number {
     return this.#sliceBytes;
   }
 
-  /** Entries from `from` to `to`, both included. */
+  /** Returns the entries from `from` through `to`. */
   range(from: Index, to: Index): readonly Entry[] {
     return this.#entries.slice(from - this.#offset - 1, to - this.#offset);
   }
@@ -168,19 +170,19 @@ export class RaftLog {
     return { index: low, term: this.term(low)! };
   }
 
-  /** Whether a log that ends there is at least as up to date as this one (§5.4.1). */
+  /** Whether a candidate's log is at least as up to date as this one (§5.4.1). */
   isUpToDate(lastIndex: Index, lastTerm: Term): boolean {
-    const own = this.lastTerm;
-    return lastTerm > own || (lastTerm === own && lastIndex >= this.last);
+    const localTerm = this.lastTerm;
+    return lastTerm > localTerm || (lastTerm === localTerm && lastIndex >= this.last);
   }
 
-  /** Begins a write of all that is not yet written. @returns Its token. */
+  /** Starts a write of all unwritten entries. @returns The write's token. */
   write(sync: boolean): number {
     this.#writes.push({ token: ++this.#token, sync, last: this.last });
     return this.#token;
   }
 
-  /** Notes that the write with this token and all before it are durable. */
+  /** Records that this write and all earlier ones are durable. */
   acknowledge(token: number): void {
     let count = 0;
     for (; count < this.#writes.length; count++) {
@@ -192,7 +194,7 @@ export class RaftLog {
     else if (count > 0) this.#writes.splice(0, count);
   }
 
-  #forget(kept: Index): void {
+  #capDurable(kept: Index): void {
     if (this.#durable > kept) this.#durable = kept;
     for (const write of this.#writes) {
       if (write.last > kept) write.last = kept;

@@ -6,31 +6,35 @@
  *           ◄─ voteReply ─                       ◄─ appendReply ──
  *                                         leader ── heartbeat ───► each member
  *                                                ◄─ heartbeatReply
- * leader ── timeoutNow ──► the successor  leader ── snapshot (a stream of its own) ──► a member too far behind
- * any ── readIndex ──► leader ── readIndexReply ──► it
+ * leader ── timeoutNow ──► transfer target
+ * leader ── snapshot (dedicated stream) ──► lagging member
+ * member ── readIndex ──► leader ── readIndexReply ──► member
  * ```
  *
  * @module
  */
 import type { Entry, Index, NodeId, SnapshotMeta, Term } from "./entry.ts";
 
-/** Fields of every message. `term` is the sender's; 0 in those that outlive a change of leader (`readIndex`, `readIndexReply`). */
+/**
+ * Fields common to all messages. `term` is 0 in `readIndex` and `readIndexReply`, which stay valid
+ * across leader changes.
+ */
 export interface Envelope {
-  /** The sender. A claim until the transport has checked it. */
+  /** The sender's ID, which is only as trustworthy as the transport. */
   readonly from: NodeId;
   /** The receiver. */
   readonly to: NodeId;
-  /** The sender's term; in a `vote` with `preVote` and its granted reply, the term that the candidate would begin. */
+  /** The sender's term. A pre-vote request and its grant carry the candidate's next term. */
   readonly term: Term;
 }
 
-/** Entries, or a probe when there are none (§5.3). */
+/** The AppendEntries request (§5.3). Without entries it serves as a probe. */
 export interface AppendMessage extends Envelope {
   /** Always `"append"`. */
   readonly type: "append";
-  /** The entry before the first of `entries`. */
+  /** The index immediately before `entries`. */
   readonly prevIndex: Index;
-  /** Its term. */
+  /** The term at `prevIndex`. */
   readonly prevTerm: Term;
   /** The leader's commit index. The receiver caps it at the last index this message verifies. */
   readonly commit: Index;
@@ -44,7 +48,10 @@ export interface AppendReplyMessage extends Envelope {
   readonly type: "appendReply";
   /** Whether the logs did not match at `prevIndex`. */
   readonly rejected: boolean;
-  /** Accepted: the last index known to match, durable there. Rejected: the `prevIndex` that did not match. */
+  /**
+   * On success, the last matching index, which is durable on the follower. On rejection, the
+   * `prevIndex` that did not match.
+   */
   readonly index: Index;
   /**
    * On rejection, the follower's highest index at or below `index` whose term is at most
@@ -59,13 +66,13 @@ export interface AppendReplyMessage extends Envelope {
 export interface HeartbeatMessage extends Envelope {
   /** Always `"heartbeat"`. */
   readonly type: "heartbeat";
-  /** `min(match of the receiver, commit)`: may be applied without looking at the log. */
+  /** The commit index capped at the receiver's match index, so no consistency check is needed. */
   readonly commit: Index;
   /** Increases with each heartbeat broadcast. The response echoes it. */
   readonly round: number;
 }
 
-/** Answers a heartbeat. */
+/** The response to a heartbeat. */
 export interface HeartbeatReplyMessage extends Envelope {
   /** Always `"heartbeatReply"`. */
   readonly type: "heartbeatReply";
@@ -73,7 +80,7 @@ export interface HeartbeatReplyMessage extends Envelope {
   readonly round: number;
 }
 
-/** Asks for a vote, or whether one would be given (`preVote`). */
+/** The RequestVote request (§5.2), or its PreVote form (thesis §9.6). */
 export interface VoteMessage extends Envelope {
   /** Always `"vote"`. */
   readonly type: "vote";
@@ -81,29 +88,32 @@ export interface VoteMessage extends Envelope {
   readonly lastIndex: Index;
   /** The term of the candidate's last entry. */
   readonly lastTerm: Term;
-  /** Whether it only asks if it would win. */
+  /** Whether this is a pre-vote, which changes no term or vote. */
   readonly preVote: boolean;
   /** Whether this election is a leadership transfer, which bypasses leases. */
   readonly transfer: boolean;
 }
 
-/** Answers a vote request. */
+/** The response to a vote request. */
 export interface VoteReplyMessage extends Envelope {
   /** Always `"voteReply"`. */
   readonly type: "voteReply";
-  /** Whether a pre-vote was asked for. */
+  /** Whether the request was a pre-vote. */
   readonly preVote: boolean;
-  /** Whether it was given. */
+  /** Whether the vote was granted. */
   readonly granted: boolean;
 }
 
-/** Tells the successor to campaign at once. */
+/** Makes the target of a leadership transfer campaign immediately (thesis §3.10). */
 export interface TimeoutNowMessage extends Envelope {
   /** Always `"timeoutNow"`. */
   readonly type: "timeoutNow";
 }
 
-/** Announces a snapshot. The receiver's core sees it once the whole state was received and is durable in the snapshot store. */
+/**
+ * The InstallSnapshot request (§7). It reaches the receiver's core only after the data is durable
+ * in its snapshot store.
+ */
 export interface SnapshotMessage extends Envelope {
   /** Always `"snapshot"`. */
   readonly type: "snapshot";
@@ -111,7 +121,7 @@ export interface SnapshotMessage extends Envelope {
   readonly meta: SnapshotMeta;
 }
 
-/** A member asks the leader for an index that a read may be served at. */
+/** Requests a read index from the leader (thesis §6.4). */
 export interface ReadIndexMessage extends Envelope {
   /** Always `"readIndex"`. */
   readonly type: "readIndex";
@@ -125,11 +135,11 @@ export interface ReadIndexReplyMessage extends Envelope {
   readonly type: "readIndexReply";
   /** The request ID. */
   readonly read: number;
-  /** Where the read may be served, or 0. */
+  /** The index to apply before serving the read, or 0. */
   readonly index: Index;
 }
 
-/** Everything that travels between cores. */
+/** Any Raft protocol message. */
 export type Message =
   | AppendMessage
   | AppendReplyMessage

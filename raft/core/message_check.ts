@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { configFault, decodeConfig, idFault } from "./group/config.ts";
+import { configProblem, decodeConfig, idProblem } from "./group/config.ts";
 import type { Entry, NodeId, SnapshotMeta } from "./entry.ts";
 import type { AppendMessage, Message } from "./message.ts";
 import { hardMaxEntryBytes } from "./options.ts";
@@ -12,15 +12,15 @@ import { hardMaxEntryBytes } from "./options.ts";
 export const maxTerm = 2 ** 52;
 
 /** Returns the reason a message to `self` is invalid, or `undefined`. Never throws. */
-export function messageFault(m: Message, self: NodeId): string | undefined {
+export function messageProblem(m: Message, self: NodeId): string | undefined {
   if (m.to !== self) return `it is for ${m.to}`;
-  if (idFault(m.from) !== undefined || m.from === self) return "its sender is impossible";
+  if (idProblem(m.from) !== undefined || m.from === self) return "its sender is invalid";
   if (!isCount(m.term) || m.term > maxTerm) return "its term is out of range";
   const outlivesTerms = m.type === "readIndex" || m.type === "readIndexReply";
   if (outlivesTerms ? m.term !== 0 : m.term === 0) return "its term is out of range";
   switch (m.type) {
     case "append":
-      return appendFault(m);
+      return appendProblem(m);
     case "appendReply":
       return isBoolean(m.rejected) && isCount(m.index) && isCount(m.hintIndex) &&
           isCount(m.hintTerm)
@@ -40,7 +40,7 @@ export function messageFault(m: Message, self: NodeId): string | undefined {
     case "timeoutNow":
       return undefined;
     case "snapshot":
-      return snapshotFault(m.meta, m.term);
+      return snapshotProblem(m.meta, m.term);
     case "readIndex":
       return isCount(m.read) ? undefined : "a number is out of range";
     case "readIndexReply":
@@ -52,36 +52,36 @@ export function messageFault(m: Message, self: NodeId): string | undefined {
 }
 
 /** Returns the reason a snapshot from the leader of `term` is invalid, or `undefined`. */
-export function snapshotFault(meta: SnapshotMeta, term: number): string | undefined {
+export function snapshotProblem(meta: SnapshotMeta, term: number): string | undefined {
   if (typeof meta !== "object" || meta === null) return "it has no snapshot";
   if (!isCount(meta.index) || meta.index === 0) return "the snapshot's index is out of range";
   if (!isCount(meta.term) || meta.term === 0 || meta.term > term) {
     return "the snapshot's term is out of range";
   }
   if (!isCount(meta.configIndex) || meta.configIndex > meta.index) {
-    return "the snapshot's configuration stands after it";
+    return "the snapshot's configuration index exceeds its index";
   }
   if (typeof meta.id !== "string" || !/^[a-z0-9-]{1,255}$/.test(meta.id)) {
     return "the snapshot's id is malformed";
   }
-  const fault = configFault(meta.config);
-  return fault === undefined ? undefined : `the snapshot's configuration is illegal: ${fault}`;
+  const problem = configProblem(meta.config);
+  return problem === undefined ? undefined : `the snapshot's configuration is illegal: ${problem}`;
 }
 
-function appendFault(m: AppendMessage): string | undefined {
+function appendProblem(m: AppendMessage): string | undefined {
   if (!isCount(m.prevIndex) || !isCount(m.prevTerm) || !isCount(m.commit)) {
     return "a number is out of range";
   }
   if (m.prevTerm > m.term || (m.prevIndex === 0) !== (m.prevTerm === 0)) {
-    return "the term before its entries is out of range";
+    return "its 'prevTerm' is out of range";
   }
   if (!Array.isArray(m.entries)) return "it has no entries";
-  if (m.prevIndex + m.entries.length > Number.MAX_SAFE_INTEGER) return "its entries are too many";
-  return entriesFault(m.entries, m.prevIndex, m.prevTerm, m.term);
+  if (m.prevIndex + m.entries.length > Number.MAX_SAFE_INTEGER) return "it has too many entries";
+  return entriesProblem(m.entries, m.prevIndex, m.prevTerm, m.term);
 }
 
 /** Validates contiguity, kinds, sizes, and non-decreasing terms up to `lastTerm`. */
-export function entriesFault(
+export function entriesProblem(
   entries: readonly Entry[],
   prevIndex: number,
   prevTerm: number,
@@ -91,9 +91,9 @@ export function entriesFault(
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i]!;
     if (typeof entry !== "object" || entry === null) return "an entry is missing";
-    if (entry.index !== prevIndex + 1 + i) return `entry ${entry.index} is out of place`;
+    if (entry.index !== prevIndex + 1 + i) return `entry ${entry.index} is out of order`;
     if (!Number.isSafeInteger(entry.term) || entry.term < term || entry.term > lastTerm) {
-      return `the term of entry ${entry.index} is out of place`;
+      return `the term of entry ${entry.index} is out of order`;
     }
     term = entry.term;
     if (!(entry.data instanceof Uint8Array) || entry.data.length > hardMaxEntryBytes) {

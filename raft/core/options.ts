@@ -17,7 +17,12 @@ export interface RaftOptions {
   readonly minTerm?: number;
   /** Enables PreVote (thesis §9.6), so a rejoining node deposes no leader. @default {true} */
   readonly preVote?: boolean;
-  /** Whether a leader without a quorum steps down, and voters that hear a leader refuse to vote (thesis §6.2). @default {true} */
+  /**
+   * Enables CheckQuorum: a leader without quorum contact steps down (thesis §6.2), and voters in
+   * contact with a leader grant no votes.
+   *
+   * @default {true}
+   */
   readonly checkQuorum?: boolean;
   /**
    * Whether the leader serves reads under a lease, without a heartbeat round (thesis §6.4.1).
@@ -68,7 +73,7 @@ export interface RaftOptions {
   readonly trailingBytes?: number;
 }
 
-/** Complete, checked settings. */
+/** Validated settings with defaults applied. */
 export type RaftSettings = Required<RaftOptions>;
 
 /** The largest entry accepted from a peer, regardless of `maxEntryBytes`: 64 MiB. */
@@ -108,9 +113,9 @@ const counts = [
 ] as const;
 
 /**
- * Completes and checks settings.
+ * Applies defaults and validates the settings.
  *
- * @throws {RangeError} When one is out of its range.
+ * @throws {RangeError} When a setting is out of range.
  */
 export function raftSettings(options: RaftOptions = {}): RaftSettings {
   const settings: RaftSettings = { ...defaultRaftSettings };

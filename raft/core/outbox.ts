@@ -44,7 +44,7 @@ export class Outbox {
     this.#after.push(effect);
   }
 
-  /** Answers a proposal that was not appended. */
+  /** Rejects a proposal. */
   reject(
     proposal: number,
     reason: RejectReason,
@@ -54,12 +54,12 @@ export class Outbox {
     this.#now.push({ type: "rejected", proposal, reason, detail, leader });
   }
 
-  /** Says that a peer's input was refused. */
+  /** Reports a rejected peer message. */
   refuse(reason: string, detail: string): void {
     this.#now.push({ type: "refused", reason, detail });
   }
 
-  /** Writes the entries, which were put at the log's end. */
+  /** Adds newly appended entries to this step's write. */
   write(entries: readonly Entry[]): void {
     this.#entries = this.#entries.length === 0 ? entries : [...this.#entries, ...entries];
   }
@@ -75,12 +75,12 @@ export class Outbox {
     this.#resetLog ||= resetLog;
   }
 
-  /** Writes the commit index if it is newer than on the disk, though nothing else is written. */
+  /** Persists a changed commit index even if the step writes nothing else. */
   hintCommit(): void {
     this.#hint = true;
   }
 
-  /** The step's effects. Begins the write, if any, in `log`. */
+  /** Returns the step's effects, and registers its write, if any, with `log`. */
   take(log: RaftLog, hard: HardState): readonly RaftEffect[] {
     const effects = this.#now;
     const known = this.#hard;
@@ -92,18 +92,18 @@ export class Outbox {
     const hint = this.#hint && commitChanged;
     if (writes || barrier || hint) {
       const sync = writes || barrier;
-      const told = hardChanged || commitChanged;
+      const includesHardState = hardChanged || commitChanged;
       effects.push({
         type: "persist",
         token: log.write(sync),
         ...(this.#truncateFrom > 0 && { truncateFrom: this.#truncateFrom }),
         entries: this.#entries,
-        ...(told && { hardState: hard }),
+        ...(includesHardState && { hardState: hard }),
         ...(this.#snapshot !== undefined && { snapshot: this.#snapshot }),
         ...(this.#resetLog && { resetLog: true }),
         sync,
       });
-      if (told) this.#hard = hard;
+      if (includesHardState) this.#hard = hard;
       this.#entries = [];
       this.#truncateFrom = 0;
       this.#snapshot = undefined;

@@ -6,9 +6,9 @@ import type { RaftSettings } from "./options.ts";
 export interface ReadBatch {
   /** 0 until the round begins. */
   round: number;
-  /** The commit index when the last of them came. */
+  /** The commit index when the batch's last read arrived. */
   index: Index;
-  readonly own: number[];
+  readonly local: number[];
   readonly remote: { readonly to: NodeId; readonly read: number }[];
 }
 
@@ -22,10 +22,10 @@ export interface ForwardedReads {
 }
 
 export function emptyBatch(): ReadBatch {
-  return { round: 0, index: 0, own: [], remote: [] };
+  return { round: 0, index: 0, local: [], remote: [] };
 }
 
-/** The reads that wait at one node. The rules are in `leader/read_index.ts` and `reads.ts`. */
+/** One node's pending reads. The protocol is in `leader/read_index.ts` and `reads.ts`. */
 export class PendingReads {
   /** Leader: the latest round started. */
   round = 0;
@@ -52,12 +52,12 @@ export class PendingReads {
     this.lease = new Lease(settings);
   }
 
-  /** Reads that wait. */
+  /** The number of pending reads. */
   get total(): number {
     return this.count + this.waiting.length + (this.forwarded?.reads.length ?? 0);
   }
 
-  /** When to ask the leader again, or to give up. */
+  /** The time at which the forwarded request is retried or fails. */
   get deadline(): number {
     const { retryAt = Infinity, failAt = Infinity } = this.forwarded ?? {};
     return Math.min(retryAt, failAt);

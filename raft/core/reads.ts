@@ -17,7 +17,7 @@ export function failRead(s: RaftState, read: number, reason: FailReason): void {
   s.outbox.push({ type: "readFailed", read, reason });
 }
 
-/** Answers a member's read; with index 0 it can be asked again. */
+/** Responds to a forwarded read. Index 0 is a retryable rejection. */
 export function replyToRead(s: RaftState, to: NodeId, read: number, index: Index): void {
   s.outbox.send({ type: "readIndexReply", from: s.id, to, term: 0, read, index });
 }
@@ -26,7 +26,7 @@ export function replyToRead(s: RaftState, to: NodeId, read: number, index: Index
 export function failUnconfirmed(s: RaftState): void {
   const { reads } = s;
   for (const batch of [...reads.sent, reads.open]) {
-    for (const read of batch.own) failRead(s, read, "lostLeadership");
+    for (const read of batch.local) failRead(s, read, "lostLeadership");
     for (const { to, read } of batch.remote) replyToRead(s, to, read, 0);
   }
   reads.sent = [];

@@ -3,7 +3,7 @@ import { ConfigHistory } from "./group/config_change.ts";
 import type { Recovered } from "./contract.ts";
 import type { EntryId } from "./log.ts";
 import { RaftLog } from "./log.ts";
-import { entriesFault, maxTerm, snapshotFault } from "./message_check.ts";
+import { entriesProblem, maxTerm, snapshotProblem } from "./message_check.ts";
 
 /**
  * The recovered state is inconsistent: acknowledged entries are missing or altered. The node must
@@ -22,14 +22,14 @@ export class RecoveredStateError extends Error {
  */
 export function recoverLog(recovered: Recovered): { log: RaftLog; configs: ConfigHistory } {
   const { hardState, snapshot } = recovered;
-  const fail = (fault: string): never => {
-    throw new RecoveredStateError(`Cannot start from the recovered state as ${fault}`);
+  const fail = (problem: string): never => {
+    throw new RecoveredStateError(`Cannot start from the recovered state as ${problem}`);
   };
   const { term, commit } = hardState;
   if (!Number.isSafeInteger(term) || term < 0 || term > maxTerm) fail(`its term is ${term}`);
   if (snapshot !== undefined) {
-    const fault = snapshotFault(snapshot, term);
-    if (fault !== undefined) fail(fault);
+    const problem = snapshotProblem(snapshot, term);
+    if (problem !== undefined) fail(problem);
   }
   const first = recovered.entries[0];
   const base: EntryId = snapshot ?? { index: 0, term: 0 };
@@ -39,8 +39,8 @@ export function recoverLog(recovered: Recovered): { log: RaftLog; configs: Confi
   let offset = base;
   let entries = [...recovered.entries];
   if (first !== undefined) {
-    const fault = entriesFault(entries, first.index - 1, 0, term);
-    if (fault !== undefined) fail(fault);
+    const problem = entriesProblem(entries, first.index - 1, 0, term);
+    if (problem !== undefined) fail(problem);
     if (first.index === 1) offset = { index: 0, term: 0 };
     else if (first.index <= base.index) {
       // The preceding term is unknown, so the first entry becomes the log's offset.

@@ -8,7 +8,7 @@ import type { NodeId, Term } from "./entry.ts";
 import { failForwarded, failUnconfirmed } from "./reads.ts";
 import type { RaftState } from "./state.ts";
 
-/** Why a transfer ended. */
+/** The reason a leadership transfer ended. */
 export type TransferEndReason = Extract<RaftEffect, { type: "transferEnded" }>["reason"];
 
 /** Restarts the election timer with a new random timeout. */
@@ -24,7 +24,7 @@ export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefi
     s.term = term;
     s.votedFor = undefined;
   }
-  if (wasLeader && s.transfer !== undefined && leader === undefined && !s.transfer.told) {
+  if (wasLeader && s.transfer !== undefined && leader === undefined && !s.transfer.timeoutNowSent) {
     endTransfer(s, false, "steppedDown");
   }
   // A higher term alone does not reset a follower's timer. Otherwise an unelectable candidate with
@@ -36,7 +36,7 @@ export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefi
   if (wasLeader) failUnconfirmed(s);
 }
 
-/** Notes who leads this term. */
+/** Records the current term's leader. */
 export function followLeader(s: RaftState, leader: NodeId | undefined): void {
   if (leader !== s.leader) failForwarded(s, "lostLeadership");
   s.leader = leader;
@@ -45,7 +45,7 @@ export function followLeader(s: RaftState, leader: NodeId | undefined): void {
   }
 }
 
-/** Ends a transfer, one way or the other. */
+/** Ends a leadership transfer and reports its outcome. */
 export function endTransfer(s: RaftState, ok: boolean, reason: TransferEndReason): void {
   s.transfer = undefined;
   s.outbox.push({ type: "transferEnded", ok, reason });

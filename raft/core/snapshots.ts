@@ -39,7 +39,7 @@ export function receiveSnapshot(s: RaftState, m: SnapshotMessage): void {
   acknowledge(s, m.from, meta.index);
 }
 
-/** The state machine holds a snapshot. */
+/** Records that the state machine has restored a snapshot. */
 export function restored(s: RaftState, index: Index): void {
   if (s.restoring?.index !== index) return;
   s.restoring = undefined;
@@ -49,14 +49,14 @@ export function restored(s: RaftState, index: Index): void {
 /**
  * Compacts the log behind a durable local snapshot, keeping trailing entries for slow followers.
  *
- * @throws {RangeError} When it covers what is not applied, or names another term. Nothing changed.
+ * @throws {RangeError} When its index is unapplied or its term differs. The state is unchanged.
  */
 export function snapshotTaken(s: RaftState, meta: SnapshotMeta): void {
   const { log, settings } = s;
   if (meta.index <= (s.snapshot?.index ?? 0) || s.restoring !== undefined) return;
   if (meta.index > s.applied || log.term(meta.index) !== meta.term) {
     throw new RangeError(
-      `Cannot take a snapshot as it must be of an applied index and its term: current value is ${meta.index}`,
+      `Cannot take a snapshot as its index and term must match an applied entry: current value is ${meta.index}`,
     );
   }
   s.snapshot = meta;

@@ -1,4 +1,4 @@
-import type { ConfigHistory, PlacedConfig } from "./group/config_change.ts";
+import type { ConfigHistory, IndexedConfig } from "./group/config_change.ts";
 import type { Role } from "./contract.ts";
 import type { CoreCounts } from "./core_counts.ts";
 import type { Entry, HardState, Index, NodeId, SnapshotMeta, Term } from "./entry.ts";
@@ -23,12 +23,13 @@ export interface Transfer {
   readonly to: NodeId;
   readonly deadline: number;
   /** Whether TimeoutNow was sent. */
-  told: boolean;
+  timeoutNowSent: boolean;
 }
 
 /**
- * All that one node knows. The rules are functions over it, in layers that import only those below them, `core.ts` on top: `state.ts`, then
- * `reads.ts`, `role.ts` and `following.ts`, then `leader/` (`sending.ts`, `read_index.ts`, `committing.ts`, the others), then `election.ts`.
+ * One node's protocol state. The protocol is a set of functions over it, in layers that import only
+ * lower ones. From the bottom: `state.ts`; `reads.ts`, `role.ts` and `following.ts`; `leader/`
+ * (`sending.ts`, `read_index.ts`, `committing.ts`, the rest); `election.ts`; `core.ts`.
  */
 export interface RaftState {
   readonly id: NodeId;
@@ -41,7 +42,7 @@ export interface RaftState {
   readonly reads: PendingReads;
   readonly counts: CoreCounts;
 
-  /** The instant of the step. */
+  /** The time of the current step. */
   now: number;
   halted: boolean;
 
@@ -70,22 +71,22 @@ export interface RaftState {
   uncommittedBytes: number;
   transfer: Transfer | undefined;
 
-  /** The latest snapshot that the log connects to. */
+  /** The latest snapshot that the log continues from. */
   snapshot: SnapshotMeta | undefined;
-  /** A snapshot that the state machine is being replaced by. */
+  /** The snapshot being restored. */
   restoring: SnapshotMeta | undefined;
   applied: Index;
-  /** The last index that was handed out to be applied. */
+  /** The last index emitted in an `apply` effect. */
   applying: Index;
   pages: ApplyingPage[];
   applyingBytes: number;
 
   /** The values last reported through effects. */
-  toldRole: Role;
-  toldTerm: Term;
-  toldLeader: NodeId | undefined;
-  toldConfig: PlacedConfig;
-  toldConfigCommitted: boolean;
+  reportedRole: Role;
+  reportedTerm: Term;
+  reportedLeader: NodeId | undefined;
+  reportedConfig: IndexedConfig;
+  reportedConfigCommitted: boolean;
 }
 
 export function hardState(s: RaftState): HardState {

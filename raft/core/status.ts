@@ -1,4 +1,4 @@
-import type { AnswerTimes } from "./group/answer_timer.ts";
+import type { AnswerTimes } from "./group/round_trip_timer.ts";
 import type { Role } from "./contract.ts";
 import type { ClusterConfig, Index, NodeId, Term } from "./entry.ts";
 import type { ProgressState } from "./group/progress.ts";
@@ -40,7 +40,7 @@ export interface RaftStatus {
   readonly leader: NodeId | undefined;
   /** The candidate that this node voted for in this term. */
   readonly votedFor: NodeId | undefined;
-  /** The first index that the log still holds. */
+  /** The first uncompacted index. */
   readonly firstIndex: Index;
   /** The last log index. */
   readonly lastIndex: Index;
@@ -54,15 +54,15 @@ export interface RaftStatus {
   readonly appliedIndex: Index;
   /** The index of the latest snapshot; 0 for none. */
   readonly snapshotIndex: Index;
-  /** The configuration in force. */
+  /** The active configuration. */
   readonly config: ClusterConfig;
   /** The log index of `config`. */
   readonly configIndex: Index;
-  /** Whether it is known to be committed. */
+  /** Whether `config` is known to be committed. */
   readonly isConfigCommitted: boolean;
   /** On the leader, the progress of every other member, in ID order. */
   readonly progress: readonly MemberProgress[];
-  /** Bytes of commands that this leader appended and has not seen applied. */
+  /** Bytes of commands that this leader has appended but not yet applied. */
   readonly uncommittedBytes: number;
   /** The number of pending reads. */
   readonly pendingReads: number;

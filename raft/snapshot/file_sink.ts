@@ -12,9 +12,8 @@ import {
 } from "./core/format.ts";
 import { crc32, runningSha256 } from "./snapshot_file.ts";
 
-/** Where a snapshot is written. */
-export interface SinkPlace {
-  /** The files. */
+/** Options of {@link UnfinishedFile}. */
+export interface UnfinishedFileOptions {
   readonly files: FileSystem;
   /** The store's directory. */
   readonly directory: string;
@@ -22,59 +21,63 @@ export interface SinkPlace {
   readonly name: string;
   /** Whether this is a resumable transfer from a leader. */
   readonly received: boolean;
-  /** Bytes of a chunk. */
   readonly chunkBytes: number;
-  /** Called once, when it is in place or gone. */
+  /** Called once, when the file is committed, deleted or closed. */
   readonly ended: (file: UnfinishedFile, committed: boolean) => void;
 }
 
-/** The unfinished file, which outlives the stream that fills it. */
+/** A partial snapshot file, which may outlive the stream that writes it. */
 export class UnfinishedFile {
   readonly meta: SnapshotMeta;
-  /** Bytes of state taken. */
+  /** Bytes of snapshot data accepted. */
   offset = 0;
-  /** Whether it can still grow. */
+  /** Whether the file accepts more writes. */
   open = true;
-  readonly #place: SinkPlace;
+  readonly #options: UnfinishedFileOptions;
   readonly #file: OpenFile;
   readonly #path: string;
   readonly #chunk: Uint8Array;
-  #held = 0;
+  #bufferedBytes = 0;
   #end: number;
   readonly #hash = runningSha256();
   #writing: Promise<void> = Promise.resolve();
 
-  private constructor(meta: SnapshotMeta, place: SinkPlace, file: OpenFile, end: number) {
+  private constructor(
+    meta: SnapshotMeta,
+    options: UnfinishedFileOptions,
+    file: OpenFile,
+    end: number,
+  ) {
     this.meta = meta;
-    this.#place = place;
+    this.#options = options;
     this.#file = file;
     this.#end = end;
-    this.#path = `${place.directory}/${place.name}`;
-    this.#chunk = new Uint8Array(place.chunkBytes);
+    this.#path = `${options.directory}/${options.name}`;
+    this.#chunk = new Uint8Array(options.chunkBytes);
   }
 
-  /** Makes the file. */
-  static async create(meta: SnapshotMeta, place: SinkPlace): Promise<UnfinishedFile> {
-    const head = encodeSnapshotHead(meta, place.chunkBytes, crc32);
-    const file = await place.files.open(`${place.directory}/${place.name}`, "create");
-    const unfinished = new UnfinishedFile(meta, place, file, head.length);
-    await unfinished.#orGone(() => file.write(head, 0));
+  /** Creates the file and writes its header. */
+  static async create(meta: SnapshotMeta, options: UnfinishedFileOptions): Promise<UnfinishedFile> {
+    const head = encodeSnapshotHead(meta, options.chunkBytes, crc32);
+    const file = await options.files.open(`${options.directory}/${options.name}`, "create");
+    const unfinished = new UnfinishedFile(meta, options, file, head.length);
+    await unfinished.#deleteOnError(() => file.write(head, 0));
     return unfinished;
   }
 
   /** Resumes an earlier process's file after its last complete chunk, or creates the file. */
-  static async resume(meta: SnapshotMeta, place: SinkPlace): Promise<UnfinishedFile> {
+  static async resume(meta: SnapshotMeta, options: UnfinishedFileOptions): Promise<UnfinishedFile> {
     let file: OpenFile;
     try {
-      file = await place.files.open(`${place.directory}/${place.name}`, "write");
+      file = await options.files.open(`${options.directory}/${options.name}`, "write");
     } catch (error) {
-      if (errorCode(error) === "ENOENT") return await UnfinishedFile.create(meta, place);
+      if (errorCode(error) === "ENOENT") return await UnfinishedFile.create(meta, options);
       throw error;
     }
-    const head = encodeSnapshotHead(meta, place.chunkBytes, crc32);
-    const unfinished = new UnfinishedFile(meta, place, file, head.length);
+    const head = encodeSnapshotHead(meta, options.chunkBytes, crc32);
+    const unfinished = new UnfinishedFile(meta, options, file, head.length);
     const found = new Uint8Array(head.length);
-    await unfinished.#orGone(async () => {
+    await unfinished.#deleteOnError(async () => {
       await file.read(found, 0);
       if (found.every((byte, i) => byte === head[i])) await unfinished.#readChunks();
       else await file.write(head, 0);
@@ -84,20 +87,20 @@ export class UnfinishedFile {
 
   /** Appends snapshot data. Any failure deletes the file. */
   write(bytes: Uint8Array): Promise<void> {
-    return this.#writing = this.#orGone(async () => {
+    return this.#writing = this.#deleteOnError(async () => {
       this.#hash.update(bytes);
       for (let at = 0; at < bytes.length;) {
-        const count = Math.min(bytes.length - at, this.#chunk.length - this.#held);
-        this.#chunk.set(bytes.subarray(at, at + count), this.#held);
-        this.#held += count;
+        const count = Math.min(bytes.length - at, this.#chunk.length - this.#bufferedBytes);
+        this.#chunk.set(bytes.subarray(at, at + count), this.#bufferedBytes);
+        this.#bufferedBytes += count;
         at += count;
         this.offset += count;
-        if (this.#held === this.#chunk.length) await this.#flush();
+        if (this.#bufferedBytes === this.#chunk.length) await this.#flush();
       }
     });
   }
 
-  /** Waits for the pending write or commit to settle. */
+  /** Waits for the pending write or commit to finish. */
   async idle(): Promise<void> {
     await this.#writing.catch(() => {});
   }
@@ -118,20 +121,20 @@ export class UnfinishedFile {
 
   /** Whether this is a resumable transfer from a leader. */
   get received(): boolean {
-    return this.#place.received;
+    return this.#options.received;
   }
 
   /** Closes the file at shutdown, keeping a partial transfer for resumption. */
-  async leave(): Promise<void> {
+  async close(): Promise<void> {
     if (!this.received) return await this.abort();
     await this.idle();
     if (!this.open) return;
     this.open = false;
     await this.#file.close();
-    this.#place.ended(this, false);
+    this.#options.ended(this, false);
   }
 
-  /** A power failure may have kept any part of what was written: only what verifies counts. */
+  /** Keeps the valid prefix of chunks, since a power failure may have torn any write. */
   async #readChunks(): Promise<void> {
     const bytes = new Uint8Array(CHUNK_HEADER_BYTES + this.#chunk.length);
     const data = bytes.subarray(CHUNK_HEADER_BYTES);
@@ -144,16 +147,16 @@ export class UnfinishedFile {
   }
 
   async #commit(expected: SnapshotDigest | undefined): Promise<void> {
-    const { files, directory } = this.#place;
-    await this.#orGone(async () => {
+    const { files, directory } = this.#options;
+    await this.#deleteOnError(async () => {
       await this.#flush();
       const digest = { sizeBytes: this.offset, sha256: this.#hash.digest() };
       if (expected !== undefined && !sameDigest(digest, expected)) {
-        throw new SnapshotCorruptError(this.meta.id, "it is not what the sender said");
+        throw new SnapshotCorruptError(this.meta.id, "its digest differs from the sender's");
       }
       await this.#file.write(encodeFooter(digest, crc32), this.#end);
       if (await this.#file.sizeBytes() !== this.#end + FOOTER_BYTES) {
-        throw new SnapshotCorruptError(this.meta.id, "an earlier try had left more of it");
+        throw new SnapshotCorruptError(this.meta.id, "an earlier transfer left trailing data");
       }
       await this.#file.sync();
       await this.#file.close();
@@ -161,28 +164,28 @@ export class UnfinishedFile {
       await files.syncDirectory(directory);
     });
     this.open = false;
-    this.#place.ended(this, true);
+    this.#options.ended(this, true);
   }
 
   async #drop(): Promise<void> {
     if (!this.open) return;
     this.open = false;
     await this.#file.close();
-    await this.#place.files.remove(this.#path);
-    this.#place.ended(this, false);
+    await this.#options.files.remove(this.#path);
+    this.#options.ended(this, false);
   }
 
   async #flush(): Promise<void> {
-    if (this.#held === 0) return;
-    const data = this.#chunk.subarray(0, this.#held);
+    if (this.#bufferedBytes === 0) return;
+    const data = this.#chunk.subarray(0, this.#bufferedBytes);
     const header = encodeChunkHeader(data, crc32);
     await this.#file.write(header, this.#end);
     await this.#file.write(data, this.#end + header.length);
     this.#end += header.length + data.length;
-    this.#held = 0;
+    this.#bufferedBytes = 0;
   }
 
-  async #orGone(work: () => Promise<void>): Promise<void> {
+  async #deleteOnError(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
@@ -192,10 +195,10 @@ export class UnfinishedFile {
   }
 }
 
-/** One stream's hold on an unfinished file. */
+/** One stream's revocable handle to a partial file. */
 export class FileSink implements SnapshotSink {
   readonly #file: UnfinishedFile;
-  #held = true;
+  #isValid = true;
 
   constructor(file: UnfinishedFile) {
     this.#file = file;
@@ -210,37 +213,36 @@ export class FileSink implements SnapshotSink {
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     await this.#file.write(chunk);
   }
 
   async commit(expected?: SnapshotDigest): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     await this.#file.commit(expected);
   }
 
   async abort(): Promise<void> {
-    if (this.#held) await this.#file.abort();
-    this.#held = false;
+    if (this.#isValid) await this.#file.abort();
+    this.#isValid = false;
   }
 
   async suspend(): Promise<void> {
-    if (this.#file.received) this.#held = false;
+    if (this.#file.received) this.#isValid = false;
     else await this.abort();
   }
 
   /** Invalidates this sink when another stream resumes the file. */
   revoke(): void {
-    this.#held = false;
+    this.#isValid = false;
   }
 
-  #use(): void {
-    if (this.#held && this.#file.open) return;
+  #assertOpen(): void {
+    if (this.#isValid && this.#file.open) return;
     throw new TypeError("Cannot write a snapshot as it must be open and not taken over");
   }
 }
 
-/** Whether two states are the same. */
 export function sameDigest(a: SnapshotDigest, b: SnapshotDigest): boolean {
   return a.sizeBytes === b.sizeBytes && a.sha256.length === b.sha256.length &&
     a.sha256.every((byte, i) => byte === b.sha256[i]);

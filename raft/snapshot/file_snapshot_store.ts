@@ -1,5 +1,5 @@
 /**
- * Snapshots in files.
+ * A file-backed snapshot store.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { SnapshotCorruptError, StorageUnusableError } from "../storage_error.ts"
 import { errorCode, type FileSystem } from "../../kit/files/file_system.ts";
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 import { hex } from "../wal/core/segment.ts";
-import { FileSink, type SinkPlace, UnfinishedFile } from "./file_sink.ts";
+import { FileSink, UnfinishedFile, type UnfinishedFileOptions } from "./file_sink.ts";
 import { isSnapshotFileName, snapshotFileName } from "./core/format.ts";
 import { SnapshotFile } from "./snapshot_file.ts";
 import { checkSnapshotId, compareNewestFirst, originKey } from "./core/snapshot_id.ts";
@@ -23,41 +23,41 @@ export interface FileSnapshotStoreOptions {
    * log's lock covers it.
    */
   readonly directory: string;
-  /** Bytes that are read, written and verified at once, 1 to 67108864. @default {262144} */
+  /** The unit of I/O and checksumming, 1 to 67108864 bytes. @default {262144} */
   readonly chunkBytes?: number;
   /** Called for each corrupt file at startup. The file is kept but not used. */
   readonly onCorrupt?: (file: string, error: SnapshotCorruptError) => void;
-  /** The files. @default {the machine's own, through `node:fs`} */
+  /** The file system. @default {`node:fs`} */
   readonly files?: FileSystem;
 }
 
 /** The suffix of a partially received snapshot. */
 const PART = ".part";
 
-/** A snapshot that a leader sends. */
+/** An incoming snapshot transfer. */
 interface Receiving {
   /** Identifies the sender and the snapshot. */
   readonly key: string;
   readonly file: UnfinishedFile;
-  /** The latest stream's. */
+  /** The latest stream's sink. */
   readonly sink: FileSink;
 }
 
 /**
- * Keeps snapshots in a directory: a file each, written beside its place, synced, and renamed.
+ * Stores each snapshot as a file, which is written under a temporary name, synced and renamed.
  *
- * A disk that is full fails the snapshot, and nothing else.
+ * A full disk fails only the snapshot being written.
  */
 export class FileSnapshotStore implements SnapshotStore {
   readonly #files: FileSystem;
   readonly #directory: string;
   readonly #chunkBytes: number;
   readonly #onCorrupt: FileSnapshotStoreOptions["onCorrupt"];
-  readonly #held = new Map<string, SnapshotMeta>();
+  readonly #stored = new Map<string, SnapshotMeta>();
   readonly #unfinished = new Set<UnfinishedFile>();
-  readonly #beginning = new Set<Promise<UnfinishedFile>>();
+  readonly #opening = new Set<Promise<UnfinishedFile>>();
   #receiving: Receiving | undefined;
-  /** Settles once the last call of `receive` has. */
+  /** Resolves when the last `receive` call has finished. */
   #receives: Promise<unknown> = Promise.resolve();
   #state: "new" | "open" | "closed" = "new";
 
@@ -121,7 +121,7 @@ export class FileSnapshotStore implements SnapshotStore {
 
   /** {@inheritDoc SnapshotStore.create} */
   async create(meta: SnapshotMeta): Promise<SnapshotSink> {
-    return new FileSink(await this.#begin(meta));
+    return new FileSink(await this.#openFile(meta));
   }
 
   /** {@inheritDoc SnapshotStore.receive} */
@@ -133,11 +133,11 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async #receive(meta: SnapshotMeta, origin: SnapshotOrigin): Promise<SnapshotSink> {
-    this.#use(meta.id);
+    this.#assertOpen(meta.id);
     const key = originKey(meta, origin);
     const before = this.#receiving;
     before?.sink.revoke();
-    await before?.file.idle(); // what a broken stream was still writing counts
+    await before?.file.idle(); // the resume offset must include the old stream's pending write
     if (before?.key === key && before.file.open) {
       const sink = new FileSink(before.file);
       this.#receiving = { ...before, sink };
@@ -147,7 +147,7 @@ export class FileSnapshotStore implements SnapshotStore {
     const sender = createHash("sha256").update(key).digest("hex").slice(0, 16);
     const part = `${snapshotFileName(meta)}.${sender}${PART}`;
     await this.#removeParts((name) => name === part);
-    const file = await this.#begin(meta, part);
+    const file = await this.#openFile(meta, part);
     const sink = new FileSink(file);
     this.#receiving = { key, file, sink };
     return sink;
@@ -156,10 +156,10 @@ export class FileSnapshotStore implements SnapshotStore {
   /** {@inheritDoc SnapshotStore.read} */
   async read(id: string, options: { readonly offset?: number } = {}): Promise<SnapshotSource> {
     const { offset = 0 } = options;
-    this.#use(id);
-    const held = this.#held.get(id);
-    if (held === undefined) throw new RangeError(`Cannot read snapshot ${id} as it must exist`);
-    const file = await SnapshotFile.open(this.#files, this.#path(held));
+    this.#assertOpen(id);
+    const stored = this.#stored.get(id);
+    if (stored === undefined) throw new RangeError(`Cannot read snapshot ${id} as it must exist`);
+    const file = await SnapshotFile.open(this.#files, this.#path(stored));
     const { meta, digest } = file;
     if (!Number.isSafeInteger(offset) || offset < 0 || offset > digest.sizeBytes) {
       await file.close();
@@ -189,9 +189,9 @@ export class FileSnapshotStore implements SnapshotStore {
 
   /** {@inheritDoc SnapshotStore.remove} */
   async remove(id: string): Promise<void> {
-    const meta = this.#held.get(id);
+    const meta = this.#stored.get(id);
     if (meta === undefined) return;
-    this.#held.delete(id);
+    this.#stored.delete(id);
     await this.#files.remove(this.#path(meta));
     await this.#files.syncDirectory(this.#directory);
   }
@@ -199,8 +199,8 @@ export class FileSnapshotStore implements SnapshotStore {
   /** {@inheritDoc SnapshotStore.close} */
   async close(): Promise<void> {
     this.#state = "closed";
-    await Promise.allSettled(this.#beginning);
-    for (const file of [...this.#unfinished]) await file.leave();
+    await Promise.allSettled(this.#opening);
+    for (const file of [...this.#unfinished]) await file.close();
   }
 
   /** The same as {@link FileSnapshotStore.close}. */
@@ -208,13 +208,13 @@ export class FileSnapshotStore implements SnapshotStore {
     return this.close();
   }
 
-  /** @param part The name of one that is received, of which there may be a beginning. */
-  async #begin(meta: SnapshotMeta, part?: string): Promise<UnfinishedFile> {
-    this.#use(meta.id);
+  /** @param part The file name of an incoming transfer, which is resumed if it exists. */
+  async #openFile(meta: SnapshotMeta, part?: string): Promise<UnfinishedFile> {
+    this.#assertOpen(meta.id);
     if ([...this.#unfinished].some((other) => other.meta.id === meta.id)) {
       throw new RangeError(`Cannot write snapshot ${meta.id} as it is being written`);
     }
-    const place: SinkPlace = {
+    const options: UnfinishedFileOptions = {
       files: this.#files,
       directory: this.#directory,
       name: part ?? `${snapshotFileName(meta)}.tmp`,
@@ -222,24 +222,24 @@ export class FileSnapshotStore implements SnapshotStore {
       chunkBytes: this.#chunkBytes,
       ended: (ended, committed) => {
         this.#unfinished.delete(ended);
-        if (committed) this.#held.set(meta.id, meta);
+        if (committed) this.#stored.set(meta.id, meta);
       },
     };
-    const beginning = place.received
-      ? UnfinishedFile.resume(meta, place)
-      : UnfinishedFile.create(meta, place);
-    this.#beginning.add(beginning);
+    const opening = options.received
+      ? UnfinishedFile.resume(meta, options)
+      : UnfinishedFile.create(meta, options);
+    this.#opening.add(opening);
     try {
-      const file = await beginning;
+      const file = await opening;
       this.#unfinished.add(file);
-      this.#use(meta.id); // closed in the meantime: `close` takes the file away
+      this.#assertOpen(meta.id); // if the store closed meanwhile, `close` cleans up the file
       return file;
     } finally {
-      this.#beginning.delete(beginning);
+      this.#opening.delete(opening);
     }
   }
 
-  /** Removes what earlier processes received in part, but for some. */
+  /** Deletes partial transfers, except those that `keep` accepts. */
   async #removeParts(keep: (name: string) => boolean): Promise<void> {
     for (const name of await this.#files.list(this.#directory)) {
       if (name.endsWith(PART) && !keep(name)) {
@@ -254,9 +254,9 @@ export class FileSnapshotStore implements SnapshotStore {
       try {
         await file.verify();
         if (snapshotFileName(file.meta) !== name) {
-          throw new SnapshotCorruptError(file.meta.id, "its name is that of another");
+          throw new SnapshotCorruptError(file.meta.id, "its file name does not match its metadata");
         }
-        this.#held.set(file.meta.id, file.meta);
+        this.#stored.set(file.meta.id, file.meta);
       } finally {
         await file.close();
       }
@@ -271,10 +271,10 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   #metas(): SnapshotMeta[] {
-    return [...this.#held.values()].sort(compareNewestFirst);
+    return [...this.#stored.values()].sort(compareNewestFirst);
   }
 
-  #use(id: string): void {
+  #assertOpen(id: string): void {
     if (this.#state !== "open") {
       throw new TypeError("Cannot use a snapshot store as it must be open");
     }

@@ -1,5 +1,5 @@
 /**
- * Snapshots in memory.
+ * An in-memory snapshot store.
  *
  * @module
  */
@@ -15,42 +15,42 @@ import type {
 import { SnapshotCorruptError } from "../storage_error.ts";
 import { checkSnapshotId, compareNewestFirst, originKey } from "./core/snapshot_id.ts";
 
-interface Held {
+interface Stored {
   readonly meta: SnapshotMeta;
   readonly chunks: readonly Uint8Array[];
   readonly digest: SnapshotDigest;
 }
 
-/** A snapshot that grows. */
+/** Collects a snapshot's chunks. */
 class MemorySink implements SnapshotSink {
   readonly meta: SnapshotMeta;
   offset = 0;
   readonly #chunks: Uint8Array[] = [];
   readonly #hash = sha256.create();
-  readonly #ended: (held: Held | undefined) => void;
+  readonly #ended: (stored: Stored | undefined) => void;
   readonly #resumable: boolean;
   #open = true;
 
   constructor(
     meta: SnapshotMeta,
     resumable: boolean,
-    ended: (held: Held | undefined) => void,
+    ended: (stored: Stored | undefined) => void,
   ) {
     this.meta = meta;
     this.#resumable = resumable;
     this.#ended = ended;
   }
 
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async write(chunk: Uint8Array): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     this.#chunks.push(chunk.slice());
     this.#hash.update(chunk);
     this.offset += chunk.length;
   }
 
   async commit(expected?: SnapshotDigest): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     const digest = { sizeBytes: this.offset, sha256: this.#hash.digest() };
     if (expected !== undefined && !sameDigest(digest, expected)) {
       await this.abort();
@@ -70,28 +70,27 @@ class MemorySink implements SnapshotSink {
     return this.#resumable ? Promise.resolve() : this.abort();
   }
 
-  #use(): void {
+  #assertOpen(): void {
     if (!this.#open) throw new TypeError("Cannot write a snapshot as it must be open");
   }
 }
 
-/** Whether two states are the same. */
 function sameDigest(a: SnapshotDigest, b: SnapshotDigest): boolean {
   return a.sizeBytes === b.sizeBytes && a.sha256.every((byte, i) => byte === b.sha256[i]);
 }
 
-/** Keeps snapshots for as long as the process lives. */
+/** Stores snapshots in memory, so they are lost when the process exits. */
 export class MemorySnapshotStore implements SnapshotStore {
-  readonly #held = new Map<string, Held>();
+  readonly #stored = new Map<string, Stored>();
   #receiving: { readonly key: string; readonly sink: MemorySink } | undefined;
 
   /**
-   * Begins empty, or where another ended.
+   * Creates a store that is empty unless `before` is given.
    *
-   * @param before A closed store, whose snapshots this one takes over, as a restart with a disk would.
+   * @param before A closed store to copy, which simulates a restart with persistence.
    */
   constructor(before?: MemorySnapshotStore) {
-    if (before !== undefined) this.#held = new Map(before.#held);
+    if (before !== undefined) this.#stored = new Map(before.#stored);
   }
 
   /** {@inheritDoc SnapshotStore.open} */
@@ -106,10 +105,10 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   /** {@inheritDoc SnapshotStore.create} */
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async create(meta: SnapshotMeta): Promise<SnapshotSink> {
     checkSnapshotId(meta.id);
-    return new MemorySink(meta, false, (held) => this.#keep(held));
+    return new MemorySink(meta, false, (stored) => this.#keep(stored));
   }
 
   /** {@inheritDoc SnapshotStore.receive} */
@@ -118,21 +117,21 @@ export class MemorySnapshotStore implements SnapshotStore {
     const key = originKey(meta, origin);
     if (this.#receiving?.key === key) return this.#receiving.sink;
     await this.#receiving?.sink.abort();
-    const sink = new MemorySink(meta, true, (held) => {
+    const sink = new MemorySink(meta, true, (stored) => {
       if (this.#receiving?.sink === sink) this.#receiving = undefined;
-      this.#keep(held);
+      this.#keep(stored);
     });
     this.#receiving = { key, sink };
     return sink;
   }
 
   /** {@inheritDoc SnapshotStore.read} */
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async read(id: string, options: { readonly offset?: number } = {}): Promise<SnapshotSource> {
     const { offset = 0 } = options;
-    const held = this.#held.get(id);
-    if (held === undefined) throw new RangeError(`Cannot read snapshot ${id} as it must exist`);
-    const { meta, chunks, digest } = held;
+    const stored = this.#stored.get(id);
+    if (stored === undefined) throw new RangeError(`Cannot read snapshot ${id} as it must exist`);
+    const { meta, chunks, digest } = stored;
     if (offset < 0 || offset > digest.sizeBytes) {
       throw new RangeError(
         `Cannot read snapshot ${id} as 'offset' must be 0 to ${digest.sizeBytes}: current value is ${offset}`,
@@ -155,13 +154,13 @@ export class MemorySnapshotStore implements SnapshotStore {
   /** {@inheritDoc SnapshotStore.retain} */
   retain(count: number, marked: Index): Promise<void> {
     const old = this.#metas().filter(({ index }) => index <= marked);
-    for (const { id } of old.slice(Math.max(1, count))) this.#held.delete(id);
+    for (const { id } of old.slice(Math.max(1, count))) this.#stored.delete(id);
     return Promise.resolve();
   }
 
   /** {@inheritDoc SnapshotStore.remove} */
   remove(id: string): Promise<void> {
-    this.#held.delete(id);
+    this.#stored.delete(id);
     return Promise.resolve();
   }
 
@@ -176,10 +175,10 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   #metas(): SnapshotMeta[] {
-    return [...this.#held.values()].map(({ meta }) => meta).sort(compareNewestFirst);
+    return [...this.#stored.values()].map(({ meta }) => meta).sort(compareNewestFirst);
   }
 
-  #keep(held: Held | undefined): void {
-    if (held !== undefined) this.#held.set(held.meta.id, held);
+  #keep(stored: Stored | undefined): void {
+    if (stored !== undefined) this.#stored.set(stored.meta.id, stored);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Where a member's snapshots live: in files, or in memory.
+ * File-backed and in-memory snapshot stores.
  *
  * @module
  */

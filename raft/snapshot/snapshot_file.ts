@@ -29,7 +29,7 @@ export function runningSha256(): RunningHash {
   return { update: (bytes) => hash.update(bytes), digest: () => new Uint8Array(hash.digest()) };
 }
 
-/** An open snapshot of which head and footer verify. */
+/** An open snapshot file whose header and footer are verified. */
 export class SnapshotFile {
   readonly meta: SnapshotMeta;
   /** The digest from the footer. */
@@ -49,25 +49,25 @@ export class SnapshotFile {
     this.#chunkBytes = head.chunkBytes;
   }
 
-  /** Opens one. @throws {SnapshotCorruptError} Head, footer or length do not verify. */
+  /** @throws {SnapshotCorruptError} When the header, footer or length is invalid. */
   static async open(files: FileSystem, path: string): Promise<SnapshotFile> {
     const file = await files.open(path, "read");
     try {
       const size = await file.sizeBytes();
       const prefix = decodeSnapshotPrefix(await readExactly(file, 0, SNAPSHOT_PREFIX_BYTES));
-      if (prefix === undefined) throw new SnapshotCorruptError(path, "it does not begin as one");
+      if (prefix === undefined) throw new SnapshotCorruptError(path, "it has no snapshot header");
       const { version, metaBytes, chunkBytes } = prefix;
       if (version !== SNAPSHOT_VERSION) {
         throw new SnapshotCorruptError(path, `its version is ${version}`);
       }
       const headBytes = SNAPSHOT_PREFIX_BYTES + metaBytes;
       const meta = decodeSnapshotHead(await readExactly(file, 0, headBytes), crc32);
-      if (meta === undefined) throw new SnapshotCorruptError(path, "its head does not verify");
+      if (meta === undefined) throw new SnapshotCorruptError(path, "its header is corrupt");
       const footer = await readExactly(file, Math.max(0, size - FOOTER_BYTES), FOOTER_BYTES);
       const digest = decodeFooter(footer, crc32);
-      if (digest === undefined) throw new SnapshotCorruptError(path, "its footer does not verify");
+      if (digest === undefined) throw new SnapshotCorruptError(path, "its footer is corrupt");
       if (size !== snapshotFileBytes(headBytes, digest.sizeBytes, chunkBytes)) {
-        throw new SnapshotCorruptError(path, "its length is not what the footer says");
+        throw new SnapshotCorruptError(path, "its length does not match its footer");
       }
       return new SnapshotFile(file, { meta, digest, headBytes, chunkBytes });
     } catch (error) {
@@ -76,7 +76,7 @@ export class SnapshotFile {
     }
   }
 
-  /** The state from `offset` on, chunk by chunk, each verified. @throws {SnapshotCorruptError} One is damaged. */
+  /** Yields verified chunks from `offset`. @throws {SnapshotCorruptError} On a corrupt chunk. */
   async *chunks(offset: number): AsyncGenerator<Uint8Array, void> {
     const stride = this.#chunkBytes + CHUNK_HEADER_BYTES;
     for (let at = offset - offset % this.#chunkBytes; at < this.digest.sizeBytes;) {
@@ -89,14 +89,14 @@ export class SnapshotFile {
         data.length !== length || view.getUint32(0, true) !== length ||
         crc32(data, 0) !== view.getUint32(4, true)
       ) {
-        throw new SnapshotCorruptError(this.meta.id, `the chunk at byte ${at} does not verify`);
+        throw new SnapshotCorruptError(this.meta.id, `the chunk at byte ${at} is corrupt`);
       }
       yield at < offset ? data.subarray(offset - at) : data;
       at += length;
     }
   }
 
-  /** Reads all of it. @throws {SnapshotCorruptError} Something is damaged. */
+  /** Verifies every chunk and the SHA-256. @throws {SnapshotCorruptError} On a mismatch. */
   async verify(): Promise<void> {
     const hash = runningSha256();
     for await (const chunk of this.chunks(0)) hash.update(chunk);
@@ -111,7 +111,7 @@ export class SnapshotFile {
   }
 }
 
-/** As many bytes as there are, up to `length`. */
+/** Reads `length` bytes, or fewer at the end of the file. */
 async function readExactly(file: OpenFile, offset: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length);
   return bytes.subarray(0, await file.read(bytes, offset));

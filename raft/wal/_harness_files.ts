@@ -6,7 +6,7 @@ import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 export function filesOn(disk: SimDisk): FileSystem {
   // Open files follow their file to its new name.
   const handles = new Set<{ name: string }>();
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   const act = async (step: Parameters<SimDisk["perform"]>[0]): Promise<void> => disk.perform(step);
   return {
     makeDirectory: () => Promise.resolve(),

@@ -2,13 +2,16 @@ import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 import { MAX_INLINE_BYTES } from "../../kit/files/inline_sync.ts";
 import type { DiskJob, DiskStep } from "./core/step.ts";
 
-/** Zeros are written this many at a time, so that a pool thread is never busy for long. */
+/** Preallocation writes blocks of this size, so that no pool thread is blocked for long. */
 const ZEROS = new Uint8Array(256 * 1024);
 
-/** The segment that is written, the one before it, the spare, and one more. Older ones are sealed and synced, and not written any more. */
+/**
+ * Covers the active segment, its predecessor, the spare and one more. Older segments are sealed and
+ * synced.
+ */
 const MAX_OPEN_FILES = 4;
 
-/** Performs steps in one directory, and keeps the files open that they touched last. */
+/** Performs disk steps in one directory, keeping recently used files open. */
 export class DiskDriver {
   readonly #files: FileSystem;
   readonly #directory: string;
@@ -17,22 +20,19 @@ export class DiskDriver {
   /** The number of `perform` calls in progress. */
   #performing = 0;
 
-  /**
-   * @param files Where.
-   * @param directory Must exist.
-   */
+  /** @param directory An existing directory. */
   constructor(files: FileSystem, directory: string) {
     this.#files = files;
     this.#directory = directory;
   }
 
-  /** Performs steps one after the other, and stops at the first that fails. */
+  /** Performs steps sequentially, stopping at the first failure. */
   async perform(steps: readonly DiskStep[]): Promise<void> {
     this.#performing++;
     try {
       for (const step of steps) {
         await this.#perform(step);
-        // Another call may be in the middle of a step with any of them.
+        // A concurrent call may be using any open file.
         if (this.#open.size > MAX_OPEN_FILES && this.#performing === 1) await this.#closeOldest();
       }
     } finally {
@@ -41,10 +41,11 @@ export class DiskDriver {
   }
 
   /**
-   * Performs steps before it returns, if they only write and sync files that are open and can do so in line.
+   * Performs steps synchronously, provided that they only write and sync open files that support
+   * it.
    *
-   * @returns Whether it did; otherwise nothing was done.
-   * @throws {Error} A step failed. Those after it were not begun.
+   * @returns `false`, without performing any step, if they are ineligible.
+   * @throws {Error} When a step fails. Later steps do not run.
    */
   performInline(steps: readonly DiskStep[]): boolean {
     for (const step of steps) {
@@ -62,7 +63,7 @@ export class DiskDriver {
 
   /** Closes all files. */
   async close(): Promise<void> {
-    for (const name of [...this.#open.keys()]) await this.#forget(name);
+    for (const name of [...this.#open.keys()]) await this.#closeFile(name);
   }
 
   async #perform(step: DiskStep): Promise<void> {
@@ -80,7 +81,7 @@ export class DiskDriver {
         await this.#rename(step.from, step.to);
         break;
       case "remove":
-        await this.#forget(step.file);
+        await this.#closeFile(step.file);
         await this.#files.remove(this.#path(step.file));
         break;
       case "syncDirectory":
@@ -93,7 +94,7 @@ export class DiskDriver {
 
   async #closeOldest(): Promise<void> {
     const oldest = [...this.#open].slice(0, -MAX_OPEN_FILES);
-    // All at once: while the first is closed, another call may begin.
+    // Evict all of them before awaiting, since another call may start during a close.
     for (const [name] of oldest) this.#open.delete(name);
     for (const [, file] of oldest) await file.close();
   }
@@ -110,7 +111,7 @@ export class DiskDriver {
   }
 
   async #create(name: string, sizeBytes: number): Promise<void> {
-    await this.#forget(name);
+    await this.#closeFile(name);
     const file = await this.#files.open(this.#path(name), "create");
     this.#open.set(name, file);
     for (let at = 0; at < sizeBytes; at += ZEROS.length) {
@@ -120,13 +121,13 @@ export class DiskDriver {
 
   async #rename(from: string, to: string): Promise<void> {
     await this.#files.rename(this.#path(from), this.#path(to));
-    await this.#forget(to);
+    await this.#closeFile(to);
     const file = this.#open.get(from);
     this.#open.delete(from);
     if (file !== undefined) this.#open.set(to, file);
   }
 
-  async #forget(name: string): Promise<void> {
+  async #closeFile(name: string): Promise<void> {
     const file = this.#open.get(name);
     this.#open.delete(name);
     await file?.close();

@@ -8,19 +8,25 @@ import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 export interface FileLogStoreOptions {
   /** A directory exclusive to this node, created if missing. */
   readonly directory: string;
-  /** The cluster's name; a directory of another is refused. */
+  /** The cluster's name. A directory of another cluster is rejected. */
   readonly cluster: string;
-  /** The member; a directory of another is refused. */
+  /** The member's ID. A directory of another member is rejected. */
   readonly nodeId: string;
   /** The segment size, 4 KiB to 1 GiB. Compaction frees whole segments. @default {16777216} */
   readonly segmentBytes?: number;
   /**
-   * Bytes of a file that is deleted when the disk is full, so that there is room to stop in order. 0 for none.
+   * The size of a reserve file, which is deleted when the disk fills to allow an orderly shutdown.
+   * Zero disables it.
    *
    * @default {1048576}
    */
   readonly reserveBytes?: number;
-  /** Pause after which the log says on disk that all of it is durable, which lets damage be told from a torn write. @default {1000} */
+  /**
+   * The idle time after which the log records that all batches are durable, so recovery can
+   * distinguish corruption from a torn write.
+   *
+   * @default {1000}
+   */
   readonly idleMs?: number;
   /**
    * The mean sync latency, in milliseconds, below which small writes run on the event loop instead
@@ -33,15 +39,18 @@ export interface FileLogStoreOptions {
   readonly inlineSyncBelowMs?: number;
   /** Called after each sync with its duration and the number of batches it made durable. */
   readonly onSync?: (ms: number, batches: number) => void;
-  /** Milliseconds of a monotonic clock, by which the disk is measured. @default {performance.now} */
+  /** A monotonic clock in milliseconds, used to measure disk latency. @default {performance.now} */
   readonly now?: () => number;
-  /** The files. @default {the machine's own, through `node:fs`} */
+  /** The file system. @default {`node:fs`} */
   readonly files?: FileSystem;
-  /** Whom a lock may belong to. @default {whoever shows a sign of life in the directory; with `files`, the machine's own} */
+  /**
+   * Checks whether a lock's owner is still running.
+   * @default {a liveness check through the directory; with `files`, the host's process table}
+   */
   readonly processes?: ProcessTable;
 }
 
-/** Options with their defaults. */
+/** Options with defaults applied. */
 export type ResolvedFileLogStoreOptions =
   & Required<Omit<FileLogStoreOptions, "onSync">>
   & Pick<FileLogStoreOptions, "onSync">;
@@ -61,10 +70,10 @@ const KNOWN: readonly string[] = [
 ];
 
 /**
- * Fills in the defaults.
+ * Validates options and applies defaults.
  *
  * @throws {RangeError} An option is out of range.
- * @throws {TypeError} An option is missing, or there is none of that name.
+ * @throws {TypeError} An option is missing or unknown.
  */
 export function resolveFileLogStoreOptions(
   options: FileLogStoreOptions,

@@ -1,5 +1,5 @@
 /**
- * The log in files: drives the log's state machine with a file system.
+ * A file-backed log store, which drives the WAL core with a file system.
  *
  * @module
  */
@@ -50,10 +50,10 @@ interface Running {
 }
 
 /**
- * Keeps the log in a directory, in checksummed segments, durable by `fdatasync`.
+ * Stores the log in a directory of checksummed segments, made durable with `fdatasync`.
  *
- * Batches that wait together share one sync. The event loop is blocked only by small ones, as long as the disk is fast; see
- * {@link FileLogStoreOptions.inlineSyncBelowMs}. Any error of the disk is final.
+ * Concurrent batches share one sync. Only small writes to a fast disk block the event loop; see
+ * {@link FileLogStoreOptions.inlineSyncBelowMs}. Any disk error is fatal.
  *
  * @example Usage
  * ```ts ignore
@@ -69,14 +69,14 @@ export class FileLogStore implements LogStore {
   #waiterHead = 0;
   #pendingBytes = 0;
   #running: Running | undefined;
-  /** Settles with `open`, without retaining its large result. */
+  /** Resolves when `open` finishes, without retaining its large result. */
   #opening: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #ended: (() => void) | undefined;
   #failure: StoragePoisonedError | undefined;
   #flushing = false;
   readonly #inline: InlineSync;
-  /** Whether a job may be done before `#begin` returns. */
+  /** Whether a job may run synchronously. */
   #mayBlock = false;
   #jobs = new Set<Promise<void>>();
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
@@ -104,7 +104,7 @@ export class FileLogStore implements LogStore {
    * {@inheritDoc LogStore.open}
    *
    * @throws {DirectoryLockedError} Another process uses the directory.
-   * @throws {ForeignStorageError} The directory is another member's, another cluster's or of a later version.
+   * @throws {ForeignStorageError} The directory has another node ID, cluster or format version.
    * @throws {StorageUnusableError} The directory cannot be written or read.
    */
   async open(snapshots: FoundSnapshots = []): Promise<OpenedLog> {
@@ -141,7 +141,7 @@ export class FileLogStore implements LogStore {
   }
 
   /** {@inheritDoc LogStore.compact} */
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async compact(through: Index): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     this.#step({ type: "compact", through });
@@ -150,7 +150,7 @@ export class FileLogStore implements LogStore {
   /**
    * {@inheritDoc LogStore.remember}
    *
-   * @throws {StorageUnusableError} The file cannot be written. The log goes on.
+   * @throws {StorageUnusableError} The file cannot be written. The log remains usable.
    */
   async remember(storages: readonly KnownStorage[]): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
@@ -159,7 +159,7 @@ export class FileLogStore implements LogStore {
     }
     const { files, directory } = this.#options;
     const bytes = encodeKnownStorages(storages);
-    const written = this.#usable(() =>
+    const written = this.#wrapIoErrors(() =>
       writeAtomically(files, directory, { name: KNOWN_STORAGES_FILE, bytes })
     );
     const job = written.catch(() => {}).then(() => {
@@ -179,7 +179,7 @@ export class FileLogStore implements LogStore {
     return this.close();
   }
 
-  /** Counts and sizes. */
+  /** Counters and sizes. */
   get stats(): LogStoreStats {
     const core = this.#running?.core;
     const oldest = core && parseSegmentName(core.segments[0]!.name);
@@ -195,12 +195,12 @@ export class FileLogStore implements LogStore {
 
   async #open(snapshots: FoundSnapshots): Promise<OpenedLog> {
     const { files, directory, processes } = this.#options;
-    return await this.#usable(async () => {
+    return await this.#wrapIoErrors(async () => {
       await files.makeDirectory(directory);
       const lock = await lockDirectory(directory, { files, processes });
       const disk = new DiskDriver(files, directory);
       try {
-        // From here on no other process changes anything below the directory.
+        // The lock also covers the snapshot directory, so it is now safe to read.
         const found = typeof snapshots === "function" ? await snapshots() : snapshots;
         const { recovery, wal, storageId, knownStorages } = await openLog(
           disk,
@@ -221,13 +221,13 @@ export class FileLogStore implements LogStore {
     });
   }
 
-  async #usable<T>(work: () => Promise<T>): Promise<T> {
+  async #wrapIoErrors<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
       const code = errorCode(error);
       if (code === undefined || error instanceof StoragePoisonedError) throw error;
-      if (error instanceof StorageUnusableError) throw error; // of the snapshots
+      if (error instanceof StorageUnusableError) throw error; // from the snapshot store
       throw new StorageUnusableError(this.#options.directory, error);
     }
   }
@@ -260,10 +260,10 @@ export class FileLogStore implements LogStore {
   #perform(effect: WalEffect, { disk }: Running): void {
     switch (effect.type) {
       case "job":
-        this.#begin(effect.job, disk);
+        this.#startJob(effect.job, disk);
         break;
       case "durable":
-        this.#answer(effect.token);
+        this.#resolveThrough(effect.token);
         break;
       case "poisoned":
         this.#poison(effect.error, disk);
@@ -276,24 +276,24 @@ export class FileLogStore implements LogStore {
     }
   }
 
-  #begin(job: DiskJob, disk: DiskDriver): void {
-    const begun = this.#options.now();
-    const waited = this.#counts.batches;
+  #startJob(job: DiskJob, disk: DiskDriver): void {
+    const startedAt = this.#options.now();
+    const batchesBefore = this.#counts.batches;
     const failed = (error: unknown) =>
       this.#step({ type: "failed", operation: job.operation, error });
     const bytes = smallWrite(job);
-    if (this.#mayBlock && bytes !== undefined && this.#inline.allows(bytes, begun)) {
+    if (this.#mayBlock && bytes !== undefined && this.#inline.allows(bytes, startedAt)) {
       let inline: boolean;
       try {
         inline = disk.performInline(job.steps);
       } catch (error) {
         return failed(error);
       }
-      if (inline) return this.#done(job, { begun, waited, inline, isSmall: true });
+      if (inline) return this.#done(job, { startedAt, batchesBefore, inline, isSmall: true });
     }
     const performed = disk.perform(job.steps).then(() => {
       this.#jobs.delete(performed);
-      this.#done(job, { begun, waited, inline: false, isSmall: bytes !== undefined });
+      this.#done(job, { startedAt, batchesBefore, inline: false, isSmall: bytes !== undefined });
     }, (error) => {
       this.#jobs.delete(performed);
       failed(error);
@@ -303,9 +303,9 @@ export class FileLogStore implements LogStore {
 
   #done(
     job: DiskJob,
-    { begun, waited, inline, isSmall }: {
-      begun: number;
-      waited: number;
+    { startedAt, batchesBefore, inline, isSmall }: {
+      startedAt: number;
+      batchesBefore: number;
       inline: boolean;
       isSmall: boolean;
     },
@@ -316,15 +316,15 @@ export class FileLogStore implements LogStore {
       const ended = now();
       this.#counts.syncs++;
       if (inline) this.#counts.inlineSyncs++;
-      this.#counts.lastSyncMs = ended - begun;
-      if (isSmall) this.#inline.took(ended - begun, inline, ended);
+      this.#counts.lastSyncMs = ended - startedAt;
+      if (isSmall) this.#inline.took(ended - startedAt, inline, ended);
     }
     this.#step({ type: "done", operation: job.operation });
     const { lastSyncMs, batches } = this.#counts;
-    if (syncs && onSync) notify("onSync", () => onSync(lastSyncMs, batches - waited));
+    if (syncs && onSync) notify("onSync", () => onSync(lastSyncMs, batches - batchesBefore));
   }
 
-  #answer(token: number): void {
+  #resolveThrough(token: number): void {
     for (;;) {
       const waiter = this.#waiters[this.#waiterHead];
       if (waiter === undefined) return;
@@ -364,7 +364,7 @@ export class FileLogStore implements LogStore {
   }
 
   async #close(): Promise<void> {
-    await this.#opening; // it has the lock, or may still take it
+    await this.#opening; // a pending `open` may hold or acquire the lock
     const running = this.#running;
     clearTimeout(this.#idleTimer);
     if (running === undefined) return;

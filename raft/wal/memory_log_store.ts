@@ -1,5 +1,5 @@
 /**
- * A log in memory.
+ * An in-memory log store.
  *
  * @module
  */
@@ -17,9 +17,10 @@ import { WalCorruptError } from "../storage_error.ts";
 import { LogImage, nextIndexAfter } from "./core/log_image.ts";
 
 /**
- * Keeps the log for as long as the process lives: for tests, and for groups that may forget all when most of their members stop at once.
+ * Stores the log in memory. Suitable for tests, and for groups that can afford to lose all data
+ * when a majority stops at once.
  *
- * A member that stopped must come back under a new id: it has forgotten whom it voted for.
+ * A restarted member has lost its votes, so it must rejoin under a new ID.
  */
 export class MemoryLogStore implements LogStore {
   readonly #image: LogImage;
@@ -31,9 +32,9 @@ export class MemoryLogStore implements LogStore {
   #entries = 0;
 
   /**
-   * Begins empty, or where another ended.
+   * Creates a store that is empty unless `before` is given.
    *
-   * @param before A closed store, whose log this one takes over, as a restart with a disk would.
+   * @param before A closed store to copy, which simulates a restart with persistence.
    */
   constructor(before?: MemoryLogStore) {
     this.#image = before === undefined ? new LogImage() : before.#image.copy();
@@ -70,9 +71,9 @@ export class MemoryLogStore implements LogStore {
   }
 
   /** {@inheritDoc LogStore.persist} */
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async persist(effect: Persist): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     nextIndexAfter(effect, this.#image.nextIndex);
     this.#image.persist(effect);
     this.#batches++;
@@ -80,16 +81,16 @@ export class MemoryLogStore implements LogStore {
   }
 
   /** {@inheritDoc LogStore.compact} */
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async compact(through: Index): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     this.#image.compact(Math.min(through, this.#image.marks.at(-1)?.index ?? 0));
   }
 
   /** {@inheritDoc LogStore.remember} */
-  // deno-lint-ignore require-await -- turns what it throws into a rejection
+  // deno-lint-ignore require-await -- converts exceptions to rejections
   async remember(storages: readonly KnownStorage[]): Promise<void> {
-    this.#use();
+    this.#assertOpen();
     this.#known = [...storages];
   }
 
@@ -104,7 +105,7 @@ export class MemoryLogStore implements LogStore {
     return this.close();
   }
 
-  /** Counts and sizes. */
+  /** Counters and sizes. */
   get stats(): LogStoreStats {
     return {
       batches: this.#batches,
@@ -121,7 +122,7 @@ export class MemoryLogStore implements LogStore {
     };
   }
 
-  #use(): void {
+  #assertOpen(): void {
     if (!this.#opened || this.#closed) {
       throw new TypeError("Cannot use a log store as it must be open");
     }

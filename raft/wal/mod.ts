@@ -1,5 +1,5 @@
 /**
- * Where a member's log lives: in files, or in memory.
+ * File-backed and in-memory log stores.
  *
  * @module
  */

@@ -30,23 +30,23 @@ import type { WalOptions } from "./core/wal_contract.ts";
 /** A reserve file, deleted to free space when the disk is full. */
 export const RESERVE_FILE = "reserve";
 
-/** A log's directory, and whose it must be. */
+/** A log's directory and its expected owner. */
 export interface LogDirectory {
-  /** The files. */
   readonly files: FileSystem;
-  /** Where. Exists, and is locked. */
+  /** The path, which must exist and be locked. */
   readonly directory: string;
-  /** The cluster. */
   readonly cluster: string;
-  /** The member. */
   readonly nodeId: string;
-  /** Bytes of new segments. */
+  /** The size of new segments. */
   readonly segmentBytes: number;
-  /** Bytes of the reserve; 0 for none. */
+  /** The size of the reserve file, or 0 for none. */
   readonly reserveBytes: number;
 }
 
-/** zlib's CRC-32 is forty times as fast as plain code (1 KiB: 66 ns against 2 to 3 µs); the code stands in where it is missing. */
+/**
+ * Prefers zlib's CRC-32, which is 40 times faster than JavaScript (66 ns against 2 to 3 µs per
+ * KiB).
+ */
 const native: Checksum = typeof zlib.crc32 !== "function" ? ieee : {
   id: 2,
   compute: (bytes, start, end, before) => zlib.crc32(bytes.subarray(start, end), before),
@@ -54,7 +54,6 @@ const native: Checksum = typeof zlib.crc32 !== "function" ? ieee : {
 
 /** The result of opening a log directory. */
 export interface OpenedDirectory {
-  /** The log. */
   readonly recovery: WalRecovery;
   /** Options for further writes. */
   readonly wal: WalOptions;
@@ -65,24 +64,24 @@ export interface OpenedDirectory {
 }
 
 /**
- * Reads a directory, repairs what a crash left, and writes what a first start needs.
+ * Recovers a log directory after a shutdown or crash, or initializes it on first use.
  *
- * @throws {WalCorruptError} The log must not be used. Nothing was changed.
- * @throws {ForeignStorageError} The directory is another's. Nothing was changed.
+ * @throws {WalCorruptError} When the log is corrupt. The files are unchanged.
+ * @throws {ForeignStorageError} When the directory has another owner. The files are unchanged.
  */
 export async function openLog(
   disk: DiskDriver,
-  place: LogDirectory,
+  options: LogDirectory,
   snapshots: readonly SnapshotMeta[],
 ): Promise<OpenedDirectory> {
-  const { files: fileSystem, directory, cluster, nodeId, segmentBytes, reserveBytes } = place;
+  const { files: fileSystem, directory, cluster, nodeId, segmentBytes, reserveBytes } = options;
   const names = await fileSystem.list(directory);
   const files = new Map<string, Uint8Array>();
   for (const name of names) {
-    const whole = parseSegmentName(name) !== undefined;
+    const isSegment = parseSegmentName(name) !== undefined;
     files.set(
       name,
-      whole ? await readWhole(fileSystem, `${directory}/${name}`) : new Uint8Array(),
+      isSegment ? await readWhole(fileSystem, `${directory}/${name}`) : new Uint8Array(),
     );
   }
   const identityBytes = await readIfPresent(fileSystem, `${directory}/${IDENTITY_FILE}`);
@@ -122,7 +121,7 @@ export async function openLog(
     try {
       await disk.perform([{ type: "create", file: RESERVE_FILE, sizeBytes: reserveBytes }]);
     } catch (error) {
-      // A part of it would fill the disk, and pass for the whole at the next start.
+      // A partial reserve would fill the disk and be mistaken for a complete one on restart.
       await disk.perform([{ type: "remove", file: RESERVE_FILE }]).catch(() => {});
       throw error;
     }
@@ -145,7 +144,7 @@ function fileDamaged(file: string, detail: string): WalCorruptError {
   return new WalCorruptError({ file, offset: 0, firstIndex: 1, lastIndex: 0, detail });
 }
 
-/** That of the first segment, for a store that died before it wrote its identity; a new one otherwise. */
+/** Returns a new storage ID, or the first segment's if a crash preceded the identity file. */
 function firstStorageId(files: ReadonlyMap<string, Uint8Array>): Uint8Array {
   for (const [name, bytes] of files) {
     if (parseSegmentName(name) === undefined) continue;

@@ -1,5 +1,6 @@
 /**
- * Entries as the body of a frame: `u32 count`, then for each `u8 kind, u64 term, u32 length, data`. The index of the first is in the head.
+ * Encodes entries as a frame body: `u32 count`, then `u8 kind, u64 term, u32 length, data` for
+ * each. Indexes follow from `prevIndex` in the frame's head.
  *
  * @module
  */
@@ -10,7 +11,6 @@ import { type Body, bodyOf, EMPTY_BODY } from "./frame.ts";
 
 const KINDS: readonly EntryKind[] = ["command", "noop", "config"];
 const COUNT_BYTES = 4;
-/** Bytes that an entry takes beside its data. */
 export const ENTRY_HEADER_BYTES = 13;
 
 function kindNumber(kind: EntryKind): number {
@@ -36,8 +36,9 @@ export function encodeEntries(entries: readonly Entry[]): Body {
 }
 
 /**
- * Encodes what goes to many members once. A leader hands the same entries to each; a log that holds the same first and the same last entry
- * object holds the same entries between them, as whatever replaces an entry replaces all that follow it.
+ * Caches the last encoding, since a leader sends the same entries to every follower. Comparing the
+ * first and last entry by identity suffices, because replacing an entry also replaces all later
+ * ones.
  */
 export class EntriesEncoder {
   #first: Entry | undefined;
@@ -66,20 +67,20 @@ export class EntriesEncoder {
 
 /** Constraints on decoded entries. */
 export interface EntriesBounds {
-  /** Index of the entry before the first. */
+  /** The index immediately before the entries. */
   readonly prevIndex: Index;
-  /** Its term: the terms do not fall below it. */
+  /** The term at `prevIndex`, a lower bound on the entries' terms. */
   readonly prevTerm: Term;
-  /** The sender's term: the terms do not exceed it. */
+  /** The sender's term, an upper bound on the entries' terms. */
   readonly maxTerm: Term;
-  /** Longest data of an entry. */
+  /** The maximum payload size of an entry. */
   readonly maxEntryBytes: number;
 }
 
 /**
  * Decodes entries, whose data are views into `body`.
  *
- * @throws {DecodeError} When they are malformed, or when their indexes or terms cannot be.
+ * @throws {DecodeError} When they are malformed, or when their indexes or terms are out of bounds.
  */
 export function decodeEntries(body: Uint8Array, bounds: EntriesBounds): readonly Entry[] {
   if (body.length === 0) return [];
@@ -87,7 +88,7 @@ export function decodeEntries(body: Uint8Array, bounds: EntriesBounds): readonly
   const count = readU32(body, 0);
   if (count === 0) throw new DecodeError("an empty list of entries has a body", 0);
   if (count * ENTRY_HEADER_BYTES > body.length - COUNT_BYTES) {
-    throw new DecodeError("it announces more entries than it holds", 0);
+    throw new DecodeError("its entry count exceeds its length", 0);
   }
   if (bounds.prevIndex + count > Number.MAX_SAFE_INTEGER) {
     throw new DecodeError("an index exceeds 2^53 - 1", 0, "limit");
@@ -99,7 +100,7 @@ export function decodeEntries(body: Uint8Array, bounds: EntriesBounds): readonly
     if (at + ENTRY_HEADER_BYTES > body.length) throw new DecodeError("an entry is truncated", at);
     const kind = KINDS[body[at]!];
     if (kind === undefined) {
-      throw new DecodeError(`there is no kind of entry ${body[at]}`, at, "type");
+      throw new DecodeError(`entry kind ${body[at]} is unknown`, at, "type");
     }
     const term = readU32(body, at + 1) + readU32(body, at + 5) * 0x1_0000_0000;
     if (term < before || term > bounds.maxTerm) {
@@ -124,6 +125,6 @@ export function decodeEntries(body: Uint8Array, bounds: EntriesBounds): readonly
     };
     at += length;
   }
-  if (at !== body.length) throw new DecodeError("it is longer than its entries", at);
+  if (at !== body.length) throw new DecodeError("it has trailing bytes after its entries", at);
   return entries;
 }

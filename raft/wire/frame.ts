@@ -5,7 +5,7 @@
  *  0  u8   magic 0xCE
  *  1  u8   wire version
  *  2  u8   type
- *  3  u8   flags of the type; unknown ones are refused
+ *  3  u8   type-specific flags; unknown ones are rejected
  *  4  u32  length of the head
  *  8  u32  length of the body
  * 12  u32  CRC-32 of the body
@@ -13,7 +13,7 @@
  * 20  head, then body
  * ```
  *
- * The body has a checksum of its own, so that a body which goes to many members is encoded and summed up once.
+ * The body has a separate checksum, so a broadcast body is encoded and checksummed only once.
  *
  * @module
  */
@@ -23,14 +23,13 @@ import { DecodeError } from "./decode_error.ts";
 
 /** First byte of every frame. */
 export const MAGIC = 0xce;
-/** Bytes before the head. */
 export const FRAME_HEADER_BYTES = 20;
-/** The oldest wire version understood. */
+/** The oldest supported wire version. */
 export const MIN_VERSION = 1;
-/** The newest. */
+/** The newest supported wire version. */
 export const MAX_VERSION = 1;
 
-/** Numbers of the frame types. Append-only. */
+/** Frame type codes. Never renumber them. */
 export const FrameType = {
   append: 1,
   appendReply: 2,
@@ -52,13 +51,12 @@ export const FrameType = {
   snapshotReply: 43,
 } as const;
 
-/** A body that is encoded once and sent to many. */
+/** An encoded body, which frames to several peers may share. */
 export interface Body {
   readonly bytes: Uint8Array;
   readonly crc: number;
 }
 
-/** No body. */
 export const EMPTY_BODY: Body = Object.freeze({ bytes: new Uint8Array(0), crc: 0 });
 
 /** Checksums a body. */
@@ -73,13 +71,13 @@ export interface FrameHead {
   readonly flags: number;
 }
 
-/** One whole frame whose checksums match. `head` and `body` lie in the memory of the chunk that brought them. */
+/** A complete, verified frame. `head` and `body` are views into the received chunk. */
 export interface Frame extends FrameHead {
   readonly head: Uint8Array;
   readonly body: Uint8Array;
 }
 
-/** Fills in the header of `bytes`, which hold header and head. The body is sent after them. */
+/** Writes the header at the start of `bytes`, before the head. The body is sent separately. */
 export function sealFrame(
   bytes: Uint8Array,
   { version, type, flags }: FrameHead,
@@ -95,7 +93,7 @@ export function sealFrame(
   writeU32(bytes, 16, headCrc(bytes, FRAME_HEADER_BYTES, bytes.length));
 }
 
-/** The CRC of a header and of its head, which lies at `bytes[start, end)`. */
+/** Returns the CRC of the header and the head at `bytes[start, end)`. */
 function headCrc(bytes: Uint8Array, start: number, end: number): number {
   const header = crc32(bytes.subarray(0, 16));
   return end === start ? header : crc32(bytes.subarray(start, end), header);
@@ -103,41 +101,43 @@ function headCrc(bytes: Uint8Array, start: number, end: number): number {
 
 /** Options of {@link FrameAssembler}. */
 export interface FrameAssemblerOptions {
-  /** Longest head accepted. @default {1048576} */
+  /** The maximum head size. @default {1048576} */
   readonly maxHeadBytes?: number;
-  /** Longest body accepted. @default {67108864} */
+  /** The maximum body size. @default {67108864} */
   readonly maxBodyBytes?: number;
 }
 
-/** First allocation for a frame that arrives in pieces: it grows with the bytes that arrive, so what a header announces costs nothing. */
+/**
+ * The initial buffer size for a fragmented frame. The buffer grows with the bytes received, so a
+ * forged length allocates nothing.
+ */
 const FIRST_CAPACITY_BYTES = 4096;
 
 /**
- * Cuts a byte stream into frames, whatever the chunk boundaries. Frames that lie in one chunk are not copied: the chunks belong to the
- * assembler. Takes time linear in the bytes.
+ * Splits a byte stream into frames in linear time, regardless of chunk boundaries. It takes
+ * ownership of the chunks, and does not copy a frame contained in one.
  */
 export class FrameAssembler {
   readonly #maxHeadBytes: number;
   readonly #maxBodyBytes: number;
-  /** The beginning of a frame that is not whole. */
+  /** The received prefix of an incomplete frame. */
   #partial = new Uint8Array(0);
   #filled = 0;
 
-  /** Creates an assembler for one stream. */
   constructor(options: FrameAssemblerOptions = {}) {
     this.#maxHeadBytes = options.maxHeadBytes ?? 1024 * 1024;
     this.#maxBodyBytes = options.maxBodyBytes ?? 64 * 1024 * 1024;
   }
 
-  /** Whether the stream may end here. */
+  /** Whether the stream is at a frame boundary. */
   get between(): boolean {
     return this.#filled === 0;
   }
 
   /**
-   * Takes the next bytes and returns the frames that they complete.
+   * Consumes a chunk and returns the frames that it completes.
    *
-   * @throws {DecodeError} When they are no frames; discard the assembler and the stream.
+   * @throws {DecodeError} When a frame is malformed. Discard the assembler and the stream.
    */
   push(chunk: Uint8Array): readonly Frame[] {
     const frames: Frame[] = [];
@@ -147,7 +147,7 @@ export class FrameAssembler {
         ? FRAME_HEADER_BYTES
         : this.#frameLength(this.#partial, 0);
       const end = Math.min(chunk.length, at + needed - this.#filled);
-      this.#fill(chunk.subarray(at, end), needed);
+      this.#buffer(chunk.subarray(at, end), needed);
       at = end;
       if (this.#filled < FRAME_HEADER_BYTES) break;
       if (this.#filled === this.#frameLength(this.#partial, 0)) {
@@ -159,8 +159,8 @@ export class FrameAssembler {
     while (at < chunk.length) {
       const left = chunk.length - at;
       if (left < FRAME_HEADER_BYTES || left < this.#frameLength(chunk, at)) {
-        if (chunk[at] !== MAGIC) throw new DecodeError("it begins with another magic", 0);
-        this.#fill(chunk.subarray(at), left);
+        if (chunk[at] !== MAGIC) throw new DecodeError("its magic byte is wrong", 0);
+        this.#buffer(chunk.subarray(at), left);
         break;
       }
       const frame = readFrame(chunk, at);
@@ -171,7 +171,7 @@ export class FrameAssembler {
   }
 
   #frameLength(bytes: Uint8Array, at: number): number {
-    if (bytes[at] !== MAGIC) throw new DecodeError("it begins with another magic", 0);
+    if (bytes[at] !== MAGIC) throw new DecodeError("its magic byte is wrong", 0);
     const head = readU32(bytes, at + 4);
     const body = readU32(bytes, at + 8);
     if (head > this.#maxHeadBytes) {
@@ -191,7 +191,7 @@ export class FrameAssembler {
     return FRAME_HEADER_BYTES + head + body;
   }
 
-  #fill(bytes: Uint8Array, needed: number): void {
+  #buffer(bytes: Uint8Array, needed: number): void {
     const filled = this.#filled + bytes.length;
     if (filled > this.#partial.length) {
       const capacity = Math.max(
@@ -207,7 +207,7 @@ export class FrameAssembler {
   }
 }
 
-/** Checks and cuts one whole frame. */
+/** Verifies and returns the complete frame at `at`. */
 function readFrame(bytes: Uint8Array, at: number): Frame {
   const start = at + FRAME_HEADER_BYTES;
   const middle = start + readU32(bytes, at + 4);

@@ -18,7 +18,7 @@ import {
 } from "./frame.ts";
 import { flagsOf } from "./messages_codec.ts";
 
-/** The version in the frames of a hello, whatever it offers. */
+/** The frame version of the handshake, regardless of the versions offered. */
 const HELLO_VERSION = 1;
 
 /**
@@ -30,17 +30,17 @@ const LANES: readonly Lane[] = ["control", "append", "snapshot"];
 
 /** The first frame on a stream. */
 export interface Hello {
-  /** Oldest and newest wire version that the sender speaks. */
+  /** The range of wire versions that the sender supports. */
   readonly versions: readonly [min: number, max: number];
   /** The stream's purpose. */
   readonly lane: Lane;
   /** The sender's cluster. */
   readonly cluster: string;
-  /** The sender. A claim, as far as TLS does not vouch for it. */
+  /** The sender's ID, which is unauthenticated without TLS. */
   readonly from: NodeId;
   /** The intended receiver. */
   readonly to: NodeId;
-  /** Where the sender is reached. */
+  /** The sender's advertised address. */
   readonly address: string;
   /** The sender's storage ID, or empty if it has none. */
   readonly storage: string;
@@ -50,10 +50,10 @@ export interface Hello {
   readonly memberAsOf: Index;
 }
 
-/** Longest id of a storage, in bytes. */
+/** The maximum size of a storage ID. */
 const MAX_STORAGE_BYTES = 64;
 
-/** Why a hello was refused. */
+/** The reason a handshake was rejected. */
 export type HelloRefusal = "version" | "cluster" | "wrongNode" | "busy" | "storage" | "removed";
 const CODES: readonly ("" | HelloRefusal)[] = [
   "",
@@ -67,7 +67,7 @@ const CODES: readonly ("" | HelloRefusal)[] = [
 
 /** The handshake response. */
 export type HelloReply =
-  /** The stream speaks this version; `storage` is the receiver's. */
+  /** The negotiated version and the receiver's storage ID. */
   | { readonly ok: true; readonly version: number; readonly storage: string }
   /** The stream is rejected. */
   | { readonly ok: false; readonly reason: HelloRefusal; readonly detail: string };
@@ -85,12 +85,12 @@ export function encodeHello(hello: Hello): Uint8Array {
   writer.string(hello.storage);
   writer.u32(hello.bootstrapChecksum);
   writer.u64(hello.memberAsOf);
-  return sealed(writer, FrameType.hello);
+  return finishFrame(writer, FrameType.hello);
 }
 
-/** Decodes a hello. @throws {DecodeError} When the frame is none. */
+/** Decodes a hello. @throws {DecodeError} When the frame is malformed. */
 export function decodeHello(frame: Frame): Hello {
-  const reader = opened(frame, FrameType.hello);
+  const reader = readerFor(frame, FrameType.hello);
   const min = reader.u8();
   const max = reader.u8();
   if (min > max) reader.fail("its version range is empty", "version");
@@ -117,25 +117,25 @@ export function decodeHello(frame: Frame): Hello {
   };
 }
 
-/** Encodes the answer to a hello. */
+/** Encodes a handshake response. */
 export function encodeHelloReply(reply: HelloReply): Uint8Array {
   const writer = new ByteWriter(128, FRAME_HEADER_BYTES);
   writer.u8(reply.ok ? 0 : CODES.indexOf(reply.reason));
   writer.u8(reply.ok ? reply.version : 0);
   writer.string(reply.ok ? reply.storage : reply.detail.slice(0, 500));
-  return sealed(writer, FrameType.helloReply);
+  return finishFrame(writer, FrameType.helloReply);
 }
 
-/** Decodes it. @throws {DecodeError} When the frame is none. */
+/** Decodes a handshake response. @throws {DecodeError} When the frame is malformed. */
 export function decodeHelloReply(frame: Frame): HelloReply {
-  const reader = opened(frame, FrameType.helloReply);
+  const reader = readerFor(frame, FrameType.helloReply);
   const reason = CODES[reader.u8()];
   const version = reader.u8();
   const detail = reader.string(2048);
   reader.done();
-  if (reason === undefined) return reader.fail("there is no such answer", "type");
+  if (reason === undefined) return reader.fail("its response code is unknown", "type");
   if (reason !== "") return { ok: false, reason, detail };
-  if (detail.length > MAX_STORAGE_BYTES) return reader.fail("its storage is too long", "limit");
+  if (detail.length > MAX_STORAGE_BYTES) return reader.fail("its storage ID is too long", "limit");
   if (version < MIN_VERSION || version > MAX_VERSION) {
     reader.fail(`its version was not offered: current value is ${version}`, "version");
   }
@@ -150,7 +150,7 @@ export interface HelloReceiver {
   readonly bootstrapChecksum: number;
 }
 
-/** Checks a hello, in this order: cluster, receiver, versions, founders. */
+/** Validates a hello's cluster, receiver, versions and bootstrap checksum, in that order. */
 export function replyToHello(hello: Hello, self: HelloReceiver): HelloReply {
   const refuse = (reason: HelloRefusal, detail: string): HelloReply => ({
     ok: false,
@@ -164,17 +164,17 @@ export function replyToHello(hello: Hello, self: HelloReceiver): HelloReply {
     return refuse("wrongNode", `This is node '${self.id}', not '${hello.to}'`);
   }
   if (hello.from === self.id) {
-    return refuse("wrongNode", `Another node calls itself '${self.id}'`);
+    return refuse("wrongNode", `Another node uses the ID '${self.id}'`);
   }
   const [min, max] = hello.versions;
   const version = Math.min(max, MAX_VERSION);
   if (version < min || version < MIN_VERSION) {
     return refuse(
       "version",
-      `Versions ${MIN_VERSION} to ${MAX_VERSION} are spoken here, not ${min} to ${max}`,
+      `Versions ${MIN_VERSION} to ${MAX_VERSION} are supported, not ${min} to ${max}`,
     );
   }
-  // Logs that begin differently may agree in every index and term after it.
+  // Separately bootstrapped logs may match in every index and term, so Raft cannot detect this.
   if (
     hello.bootstrapChecksum !== self.bootstrapChecksum && hello.bootstrapChecksum !== 0 &&
     self.bootstrapChecksum !== 0
@@ -187,13 +187,13 @@ export function replyToHello(hello: Hello, self: HelloReceiver): HelloReply {
   return { ok: true, version, storage: self.storage };
 }
 
-function sealed(writer: ByteWriter, type: number): Uint8Array {
+function finishFrame(writer: ByteWriter, type: number): Uint8Array {
   const bytes = writer.finish();
   sealFrame(bytes, { version: HELLO_VERSION, type, flags: 0 }, EMPTY_BODY);
   return bytes;
 }
 
-function opened(frame: Frame, type: number): ByteReader {
+function readerFor(frame: Frame, type: number): ByteReader {
   if (frame.type !== type) throw new DecodeError(`its type must be ${type}`, 2, "type");
   if (frame.version !== HELLO_VERSION) throw new DecodeError("its version is not 1", 1, "version");
   flagsOf(frame, 0);

@@ -1,5 +1,6 @@
 /**
- * Messages as frames. Sender and receiver are not in them: the hello of the stream said who they are.
+ * Encodes Raft messages as frames. Sender and receiver are omitted, since the handshake identifies
+ * them.
  *
  * @module
  */
@@ -20,7 +21,7 @@ import {
 } from "./frame.ts";
 import { readSnapshotMeta, writeSnapshotMeta } from "./meta_codec.ts";
 
-/** A frame to send: `head` is header and head, `body` follows it. */
+/** A frame to send. `head` includes the frame header, and `body` follows it. */
 export interface OutgoingFrame {
   readonly head: Uint8Array;
   readonly body: Body;
@@ -28,9 +29,9 @@ export interface OutgoingFrame {
 
 /** Options of {@link encodeMessage}. */
 export interface EncodeOptions {
-  /** The version that the stream agreed on. @default {MAX_VERSION} */
+  /** The negotiated wire version. @default {MAX_VERSION} */
   readonly version?: number;
-  /** Shared by all streams of a member, so that entries which go to many are encoded once. */
+  /** Shared by all of a node's streams, so broadcast entries are encoded once. */
   readonly entries?: EntriesEncoder;
 }
 
@@ -94,20 +95,20 @@ export function encodeMessage(message: Message, options: EncodeOptions = {}): Ou
 
 /** The stream's context for decoding. */
 export interface DecodeOptions {
-  /** The sender, by the stream's hello. */
+  /** The sender, as identified in the handshake. */
   readonly from: NodeId;
   /** The receiver. */
   readonly to: NodeId;
-  /** The version that the stream agreed on. @default {MAX_VERSION} */
+  /** The negotiated wire version. @default {MAX_VERSION} */
   readonly version?: number;
-  /** Longest data of an entry. @default {67108864} */
+  /** The maximum payload size of an entry. @default {67108864} */
   readonly maxEntryBytes?: number;
 }
 
 /**
  * Decodes one message.
  *
- * @throws {DecodeError} When the frame holds none.
+ * @throws {DecodeError} When the frame is not a valid message.
  */
 export function decodeMessage(frame: Frame, options: DecodeOptions): Message {
   const { from, to, version = MAX_VERSION } = options;
@@ -202,7 +203,7 @@ function read(frame: Frame, reader: ByteReader, options: DecodeOptions): Message
   }
 }
 
-/** The flags of a frame, of which only those in `known` may be set. */
+/** Returns a frame's flags, rejecting any outside `known`. */
 export function flagsOf(frame: Frame, known: number): number {
   if ((frame.flags & ~known) !== 0) {
     throw new DecodeError(`a flag is unknown: current value is ${frame.flags}`, 3);

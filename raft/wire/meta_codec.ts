@@ -1,5 +1,5 @@
 /**
- * Configurations and snapshot metadata as bytes.
+ * Encodes snapshot metadata.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { ByteWriter } from "./byte_writer.ts";
 
 const SNAPSHOT_ID = /^[0-9a-z-]{1,255}$/;
 
-/** Writes what a snapshot stands for. */
+/** Writes snapshot metadata, including its configuration. */
 export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void {
   writer.u64(meta.index);
   writer.u64(meta.term);
@@ -21,13 +21,15 @@ export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void 
   writer.raw(config);
 }
 
-/** Reads what a snapshot stands for. @throws {DecodeError} When it is malformed. */
+/** Reads snapshot metadata. @throws {DecodeError} When it is malformed. */
 export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   const index = reader.u64();
   const term = reader.u64();
   const configIndex = reader.u64();
   const id = reader.string(255);
-  if (!SNAPSHOT_ID.test(id)) reader.fail("a snapshot's id holds other than a-z, 0-9 and -");
+  if (!SNAPSHOT_ID.test(id)) {
+    reader.fail("a snapshot's id has characters other than a-z, 0-9 and -");
+  }
   if (configIndex > index) reader.fail("a snapshot's configuration is newer than the snapshot");
   const bytes = reader.raw(reader.u32());
   try {

@@ -1,5 +1,5 @@
 /**
- * The bytes that members of a group exchange.
+ * Raft's wire format.
  *
  * @module
  */

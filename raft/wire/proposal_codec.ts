@@ -23,11 +23,11 @@ export interface ForwardedProposal {
   readonly type: "propose";
   /** The sender's request ID. */
   readonly request: number;
-  /** The entry's data, as it will stand in the log. */
+  /** The entry's data in its log encoding. */
   readonly data: Uint8Array;
 }
 
-/** It was not appended. */
+/** Reports that a forwarded command was not appended. */
 export interface ForwardedRejection {
   readonly type: "proposeReply";
   readonly request: number;
@@ -36,7 +36,7 @@ export interface ForwardedRejection {
   readonly leader: string;
 }
 
-/** Between drivers, beside what passes between cores. */
+/** A message that drivers exchange without involving their cores. */
 export type Forwarded = ForwardedProposal | ForwardedRejection;
 
 const REASONS: readonly RejectReason[] = [
@@ -50,7 +50,7 @@ const REASONS: readonly RejectReason[] = [
   "halted",
 ];
 
-/** Encodes either. */
+/** Encodes a forwarded proposal or its rejection. */
 export function encodeForwarded(forwarded: Forwarded, version: number): OutgoingFrame {
   const writer = new ByteWriter(64, FRAME_HEADER_BYTES);
   writer.u64(forwarded.request);
@@ -66,12 +66,12 @@ export function encodeForwarded(forwarded: Forwarded, version: number): Outgoing
   return { head, body };
 }
 
-/** Whether a frame is one of these. */
+/** Whether a frame is a forwarded proposal or its rejection. */
 export function isForwarded(frame: Frame): boolean {
   return frame.type === FrameType.propose || frame.type === FrameType.proposeReply;
 }
 
-/** Decodes either. @throws {DecodeError} When the frame is neither. */
+/** Decodes a forwarded proposal or its rejection. @throws {DecodeError} When it is malformed. */
 export function decodeForwarded(frame: Frame, version: number): Forwarded {
   if (frame.version !== version) {
     throw new DecodeError(`its version is not ${version}`, 1, "version");

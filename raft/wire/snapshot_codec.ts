@@ -2,12 +2,12 @@
  * The snapshot transfer protocol.
  *
  * ```txt
- * sender ── begin ─────► receiver      what it is, how long, its SHA-256
- *        ◄─ goOn ──────                from which byte: an earlier try may have brought some
+ * sender ── begin ─────► receiver      metadata, size and SHA-256
+ *        ◄─ continue ──                the offset to start or resume from
  *        ── chunk … ───►
- *        ◄─ goOn … ────                how far it is: only so much is under way
+ *        ◄─ continue … ─               acknowledgements, which bound the bytes in flight
  *        ── end ───────►
- *        ◄─ installed ─                all of it is durable — or `refused`, at any time
+ *        ◄─ installed ─                the snapshot is durable; `refused` may come at any time
  * ```
  *
  * @module
@@ -31,7 +31,7 @@ import { flagsOf, type OutgoingFrame } from "./messages_codec.ts";
 /** Announces a snapshot. */
 export interface SnapshotBegin {
   readonly message: SnapshotMessage;
-  /** Bytes of state. */
+  /** The size of the snapshot data. */
   readonly sizeBytes: number;
   /** SHA-256 of the state, 32 bytes. */
   readonly sha256: Uint8Array;
@@ -48,22 +48,22 @@ export type SnapshotPart = { readonly type: "chunk"; readonly bytes: Uint8Array 
   readonly type: "end";
 };
 
-/** Encodes the announcement. */
+/** Encodes a `begin` frame. */
 export function encodeSnapshotBegin(begin: SnapshotBegin, version: number): Uint8Array {
   const writer = new ByteWriter(512, FRAME_HEADER_BYTES);
   writer.u64(begin.message.term);
   writer.u64(begin.sizeBytes);
   writer.raw(begin.sha256);
   writeSnapshotMeta(writer, begin.message.meta);
-  return sealed(writer, FrameType.snapshotBegin, version);
+  return finishFrame(writer, FrameType.snapshotBegin, version);
 }
 
-/** Decodes it. @throws {DecodeError} When the frame is none. */
+/** Decodes a `begin` frame. @throws {DecodeError} When the frame is malformed. */
 export function decodeSnapshotBegin(
   frame: Frame,
   { from, to, version }: { from: NodeId; to: NodeId; version: number },
 ): SnapshotBegin {
-  const reader = opened(frame, FrameType.snapshotBegin, version);
+  const reader = readerFor(frame, FrameType.snapshotBegin, version);
   const term = reader.u64();
   const sizeBytes = reader.u64();
   const sha256 = reader.raw(32).slice();
@@ -72,7 +72,7 @@ export function decodeSnapshotBegin(
   return { message: { type: "snapshot", from, to, term, meta }, sizeBytes, sha256 };
 }
 
-/** Encodes bytes of the state. */
+/** Encodes a `chunk` frame. */
 export function encodeSnapshotChunk(bytes: Uint8Array, version: number): OutgoingFrame {
   const head = new Uint8Array(FRAME_HEADER_BYTES);
   const body = bodyOf(bytes);
@@ -80,24 +80,24 @@ export function encodeSnapshotChunk(bytes: Uint8Array, version: number): Outgoin
   return { head, body };
 }
 
-/** Encodes the end of the state. */
+/** Encodes an `end` frame. */
 export function encodeSnapshotEnd(version: number): Uint8Array {
-  return sealed(
+  return finishFrame(
     new ByteWriter(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES),
     FrameType.snapshotEnd,
     version,
   );
 }
 
-/** Decodes what follows the announcement. @throws {DecodeError} When the frame is neither. */
+/** Decodes a `chunk` or `end` frame. @throws {DecodeError} When the frame is neither. */
 export function decodeSnapshotPart(frame: Frame, version: number): SnapshotPart {
   if (frame.type === FrameType.snapshotEnd) {
-    opened(frame, FrameType.snapshotEnd, version).done();
+    readerFor(frame, FrameType.snapshotEnd, version).done();
     return { type: "end" };
   }
   checkVersion(frame, version);
   if (frame.type !== FrameType.snapshotChunk || frame.head.length > 0 || frame.body.length === 0) {
-    throw new DecodeError("it is no part of a snapshot", 2, "type");
+    throw new DecodeError("it is not a snapshot chunk", 2, "type");
   }
   flagsOf(frame, 0);
   return { type: "chunk", bytes: frame.body };
@@ -105,18 +105,18 @@ export function decodeSnapshotPart(frame: Frame, version: number): SnapshotPart 
 
 const REPLIES = ["continue", "installed", "refused"] as const;
 
-/** Encodes an answer. */
+/** Encodes the receiver's response. */
 export function encodeSnapshotReply(reply: SnapshotReply, version: number): Uint8Array {
   const writer = new ByteWriter(64, FRAME_HEADER_BYTES);
   writer.u8(REPLIES.indexOf(reply.type));
   writer.u64(reply.type === "continue" ? reply.offset : 0);
   writer.string(reply.type === "refused" ? reply.detail.slice(0, 500) : "");
-  return sealed(writer, FrameType.snapshotReply, version);
+  return finishFrame(writer, FrameType.snapshotReply, version);
 }
 
-/** Decodes it. @throws {DecodeError} When the frame is none. */
+/** Decodes the receiver's response. @throws {DecodeError} When the frame is malformed. */
 export function decodeSnapshotReply(frame: Frame, version: number): SnapshotReply {
-  const reader = opened(frame, FrameType.snapshotReply, version);
+  const reader = readerFor(frame, FrameType.snapshotReply, version);
   const type = REPLIES[reader.u8()];
   const offset = reader.u64();
   const detail = reader.string(2048);
@@ -129,17 +129,17 @@ export function decodeSnapshotReply(frame: Frame, version: number): SnapshotRepl
     case "refused":
       return { type, detail };
     default:
-      return reader.fail("there is no such answer", "type");
+      return reader.fail("its response code is unknown", "type");
   }
 }
 
-function sealed(writer: ByteWriter, type: number, version: number): Uint8Array {
+function finishFrame(writer: ByteWriter, type: number, version: number): Uint8Array {
   const bytes = writer.finish();
   sealFrame(bytes, { version, type, flags: 0 }, EMPTY_BODY);
   return bytes;
 }
 
-function opened(frame: Frame, type: number, version: number): ByteReader {
+function readerFor(frame: Frame, type: number, version: number): ByteReader {
   checkVersion(frame, version);
   if (frame.type !== type) throw new DecodeError(`its type must be ${type}`, 2, "type");
   flagsOf(frame, 0);

@@ -73,8 +73,9 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/log.ts",
-      search: "return lastTerm > own || (lastTerm === own && lastIndex >= this.last);",
-      replace: "return lastIndex > this.last || (lastIndex === this.last && lastTerm >= own);",
+      search: "return lastTerm > localTerm || (lastTerm === localTerm && lastIndex >= this.last);",
+      replace:
+        "return lastIndex > this.last || (lastIndex === this.last && lastTerm >= localTerm);",
     }],
   },
   {
@@ -113,8 +114,8 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/leader/replication.ts",
-      search: "roundAnswered(s, p, m.round);",
-      replace: "roundAnswered(s, p, s.reads.round);",
+      search: "roundAcknowledged(s, p, m.round);",
+      replace: "roundAcknowledged(s, p, s.reads.round);",
     }],
   },
   {
@@ -133,8 +134,8 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/lease.ts",
-      search: "now < this.#from + this.#lastsMs;",
-      replace: "now < this.#from + 1000 * this.#lastsMs;",
+      search: "now < this.#from + this.#durationMs;",
+      replace: "now < this.#from + 1000 * this.#durationMs;",
     }],
   },
   {
@@ -143,8 +144,8 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/lease.ts",
-      search: "this.#lastsMs = leaseMs(settings);",
-      replace: "this.#lastsMs = settings.electionTimeoutMs;",
+      search: "this.#durationMs = leaseMs(settings);",
+      replace: "this.#durationMs = settings.electionTimeoutMs;",
     }],
   },
   {

@@ -1,7 +1,7 @@
 /**
- * Configurations as values and as bytes.
+ * Validates and encodes configurations.
  *
- * The bytes are canonical: equal configurations have equal bytes on every member.
+ * The encoding is canonical: equal configurations have equal bytes on every member.
  *
  * ```txt
  * u8 version = 1 · u8 flags (1: auto-leave) · u16 members
@@ -43,12 +43,12 @@ export const emptyConfig: ClusterConfig = Object.freeze({
   addresses: Object.freeze([]),
 });
 
-/** Whether decisions need two majorities now. */
+/** Whether the configuration is joint, so that decisions need two majorities. */
 export function isJoint(config: ClusterConfig): boolean {
   return config.votersOutgoing.length > 0;
 }
 
-/** Whether a node has a vote, in either half. */
+/** Whether a node is an incoming or outgoing voter. */
 export function isVoter(config: ClusterConfig, id: NodeId): boolean {
   return config.voters.includes(id) || config.votersOutgoing.includes(id);
 }
@@ -58,61 +58,61 @@ export function isMember(config: ClusterConfig, id: NodeId): boolean {
   return isVoter(config, id) || config.learners.includes(id);
 }
 
-/** All members, ascending by code unit. */
+/** Returns all members, sorted by code unit. */
 export function membersOf(config: ClusterConfig): readonly NodeId[] {
   return [...new Set([...config.voters, ...config.votersOutgoing, ...config.learners])].sort();
 }
 
 /** Returns the reason a node ID is invalid, or `undefined`. */
-export function idFault(id: unknown): string | undefined {
+export function idProblem(id: unknown): string | undefined {
   if (typeof id !== "string" || id.length === 0) return "an id must be a string of 1 to 255 bytes";
-  return textFault(id, maxIdBytes, "an id");
+  return stringProblem(id, maxIdBytes, "an id");
 }
 
 /** Returns the reason an address is invalid, or `undefined`. */
 export function addressProblem(address: unknown): string | undefined {
   if (typeof address !== "string") return "an address must be a string";
-  return textFault(address, maxAddressBytes, "an address");
+  return stringProblem(address, maxAddressBytes, "an address");
 }
 
 /** Returns the reason a configuration is invalid, or `undefined`. Never throws. */
-export function configFault(config: ClusterConfig): string | undefined {
+export function configProblem(config: ClusterConfig): string | undefined {
   if (typeof config !== "object" || config === null) return "it must be an object";
   const { voters, votersOutgoing, learners, learnersNext, addresses, autoLeave } = config;
   for (const list of [voters, votersOutgoing, learners, learnersNext]) {
     if (!Array.isArray(list)) return "a list is missing";
     for (let i = 0; i < list.length; i++) {
-      const fault = idFault(list[i]);
-      if (fault !== undefined) return fault;
-      if (i > 0 && !(list[i - 1] < list[i])) return "lists must ascend without duplicates";
+      const problem = idProblem(list[i]);
+      if (problem !== undefined) return problem;
+      if (i > 0 && !(list[i - 1] < list[i])) return "lists must be sorted and have no duplicates";
     }
   }
   for (const id of learners) {
     if (voters.includes(id) || votersOutgoing.includes(id)) {
-      return `learner ${id} has a vote as well`;
+      return `learner ${id} is also a voter`;
     }
   }
   for (const id of learnersNext) {
     if (!votersOutgoing.includes(id) || voters.includes(id)) {
-      return `${id} can become a learner only from a voter that leaves`;
+      return `${id} is in 'learnersNext' but is not a demoted outgoing voter`;
     }
   }
   if (typeof autoLeave !== "boolean") return "'autoLeave' must be a boolean";
-  if (autoLeave && votersOutgoing.length === 0) return "only a joint configuration leaves";
+  if (autoLeave && votersOutgoing.length === 0) return "'autoLeave' requires a joint configuration";
   if (voters.length === 0 && (votersOutgoing.length > 0 || learners.length > 0)) {
     return "at least one voter is required";
   }
   if (!Array.isArray(addresses)) return "'addresses' must be a list";
   const members = membersOf(config);
-  if (members.length > maxMembers) return `there can be ${maxMembers} members`;
+  if (members.length > maxMembers) return `there can be at most ${maxMembers} members`;
   if (addresses.length !== members.length) return "each member must have one address";
   for (let i = 0; i < members.length; i++) {
     const pair: unknown = addresses[i];
     if (!Array.isArray(pair) || pair.length !== 2 || pair[0] !== members[i]) {
-      return "'addresses' must list the members, ascending";
+      return "'addresses' must list the members in ID order";
     }
-    const fault = addressProblem(pair[1]);
-    if (fault !== undefined) return fault;
+    const problem = addressProblem(pair[1]);
+    if (problem !== undefined) return problem;
   }
   return undefined;
 }
@@ -123,13 +123,13 @@ export function configFault(config: ClusterConfig): string | undefined {
  * @throws {TypeError} When it breaks a rule of {@link ClusterConfig}.
  */
 export function encodeConfig(config: ClusterConfig): Uint8Array {
-  const fault = configFault(config);
-  if (fault !== undefined) throw new TypeError(`Cannot encode the configuration as ${fault}`);
-  const texts = config.addresses.map(([id, address]) =>
+  const problem = configProblem(config);
+  if (problem !== undefined) throw new TypeError(`Cannot encode the configuration as ${problem}`);
+  const encoded = config.addresses.map(([id, address]) =>
     [encoder.encode(id), encoder.encode(address)] as const
   );
   const bytes = new Uint8Array(
-    texts.reduce((sum, [id, address]) => sum + 4 + id.length + address.length, 4),
+    encoded.reduce((sum, [id, address]) => sum + 4 + id.length + address.length, 4),
   );
   let at = 0;
   const u16 = (value: number) => {
@@ -138,13 +138,13 @@ export function encodeConfig(config: ClusterConfig): Uint8Array {
   };
   bytes[at++] = VERSION;
   bytes[at++] = config.autoLeave ? AUTO_LEAVE : 0;
-  u16(texts.length);
+  u16(encoded.length);
   const voters = new Set(config.voters);
   const outgoing = new Set(config.votersOutgoing);
   const learners = new Set(config.learners);
   const next = new Set(config.learnersNext);
-  for (let i = 0; i < texts.length; i++) {
-    const [id, address] = texts[i]!;
+  for (let i = 0; i < encoded.length; i++) {
+    const [id, address] = encoded[i]!;
     const name = config.addresses[i]![0];
     bytes[at++] = id.length;
     bytes.set(id, at);
@@ -159,7 +159,7 @@ export function encodeConfig(config: ClusterConfig): Uint8Array {
 }
 
 /**
- * Decodes a configuration, strictly: whatever decodes would encode to the same bytes.
+ * Decodes a configuration, accepting only the canonical encoding.
  *
  * @throws {ConfigDecodeError} When the bytes are not a valid configuration.
  */
@@ -167,7 +167,7 @@ export function decodeConfig(bytes: Uint8Array): ClusterConfig {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   let at = 0;
   const need = (count: number) => {
-    if (at + count > bytes.length) throw new ConfigDecodeError("The configuration is cut off");
+    if (at + count > bytes.length) throw new ConfigDecodeError("The configuration is truncated");
   };
   const u8 = () => {
     need(1);
@@ -179,7 +179,7 @@ export function decodeConfig(bytes: Uint8Array): ClusterConfig {
     try {
       return decoder.decode(bytes.subarray(at, at += length));
     } catch (cause) {
-      throw new ConfigDecodeError("The configuration holds bytes that are not UTF-8", { cause });
+      throw new ConfigDecodeError("The configuration contains invalid UTF-8", { cause });
     }
   };
   const version = u8();
@@ -203,7 +203,7 @@ export function decodeConfig(bytes: Uint8Array): ClusterConfig {
     if (roles & LEARNER) learners.push(id);
     if (roles & LEARNER_NEXT) learnersNext.push(id);
   }
-  if (at !== bytes.length) throw new ConfigDecodeError("Bytes follow the configuration");
+  if (at !== bytes.length) throw new ConfigDecodeError("The configuration has trailing bytes");
   const config = frozenConfig({
     voters,
     votersOutgoing,
@@ -212,8 +212,10 @@ export function decodeConfig(bytes: Uint8Array): ClusterConfig {
     autoLeave: flags === AUTO_LEAVE,
     addresses,
   });
-  const fault = configFault(config);
-  if (fault !== undefined) throw new ConfigDecodeError(`The configuration is illegal: ${fault}`);
+  const problem = configProblem(config);
+  if (problem !== undefined) {
+    throw new ConfigDecodeError(`The configuration is illegal: ${problem}`);
+  }
   return config;
 }
 
@@ -229,17 +231,17 @@ export function frozenConfig(config: ClusterConfig): ClusterConfig {
   });
 }
 
-function textFault(text: string, maxBytes: number, what: string): string | undefined {
+function stringProblem(text: string, maxBytes: number, label: string): string | undefined {
   // A lone surrogate does not round-trip through UTF-8.
   if (/[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/.test(text)) {
-    return `${what} must be well-formed`;
+    return `${label} must be well-formed`;
   }
   // A code unit takes at most three bytes, so short strings need not be encoded.
   if (
     text.length * 3 > maxBytes &&
     (text.length > maxBytes || encoder.encode(text).length > maxBytes)
   ) {
-    return `${what} can have ${maxBytes} bytes`;
+    return `${label} must have at most ${maxBytes} bytes`;
   }
   return undefined;
 }

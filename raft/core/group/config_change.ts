@@ -1,8 +1,8 @@
-import { addressProblem, frozenConfig, idFault, isJoint } from "./config.ts";
+import { addressProblem, frozenConfig, idProblem, isJoint } from "./config.ts";
 import type { ConfigChange, MemberChange } from "../contract.ts";
 import type { ClusterConfig, Index, NodeId } from "../entry.ts";
 
-/** A configuration, or why there is none. */
+/** The resulting configuration, or the reason the change is invalid. */
 export type ConfigResult =
   | { readonly ok: true; readonly config: ClusterConfig }
   | { readonly ok: false; readonly detail: string };
@@ -18,15 +18,15 @@ export type ConfigResult =
 export function changedConfig(config: ClusterConfig, change: ConfigChange): ConfigResult {
   if (change.type === "leaveJoint") {
     return isJoint(config)
-      ? { ok: true, config: leftJoint(config) }
+      ? { ok: true, config: afterLeaveJoint(config) }
       : illegal("the configuration is not joint");
   }
   if (isJoint(config)) return illegal("the configuration is joint: only leaving it is possible");
-  if (change.changes.length === 0) return illegal("nothing is to change");
+  if (change.changes.length === 0) return illegal("the list of changes is empty");
   for (const { id, ...rest } of change.changes) {
-    const fault = idFault(id) ??
+    const problem = idProblem(id) ??
       (rest.type === "remove" ? undefined : addressProblem(rest.address));
-    if (fault !== undefined) return illegal(fault);
+    if (problem !== undefined) return illegal(problem);
     if (rest.type !== "remove" && rest.address === "") return illegal(`${id} has no address`);
   }
   const joint = change.transition !== "auto";
@@ -46,8 +46,8 @@ export function changedConfig(config: ClusterConfig, change: ConfigChange): Conf
   };
 }
 
-/** The configuration after a joint phase. */
-export function leftJoint(config: ClusterConfig): ClusterConfig {
+/** Returns the configuration that results from leaving a joint one. */
+export function afterLeaveJoint(config: ClusterConfig): ClusterConfig {
   const learners = [...config.learners, ...config.learnersNext].sort();
   const stays = new Set([...config.voters, ...learners]);
   return frozenConfig({
@@ -102,8 +102,8 @@ function illegal(detail: string): ConfigResult {
   return { ok: false, detail };
 }
 
-/** A configuration and the index of the entry that made it. */
-export interface PlacedConfig {
+/** A configuration and its log index. */
+export interface IndexedConfig {
   readonly index: Index;
   readonly config: ClusterConfig;
 }
@@ -113,45 +113,45 @@ export interface PlacedConfig {
  * effect on append, and truncation restores the previous one (thesis §4.1).
  */
 export class ConfigHistory {
-  #placed: PlacedConfig[];
+  #history: IndexedConfig[];
 
   /** `base` is the snapshot's configuration, or the empty one. */
-  constructor(base: PlacedConfig) {
-    this.#placed = [base];
+  constructor(base: IndexedConfig) {
+    this.#history = [base];
   }
 
   /** The active configuration. */
-  get latest(): PlacedConfig {
-    return this.#placed[this.#placed.length - 1]!;
+  get latest(): IndexedConfig {
+    return this.#history[this.#history.length - 1]!;
   }
 
   /** Returns the configuration as of `index`, or the oldest one retained. */
-  at(index: Index): PlacedConfig {
-    for (let i = this.#placed.length - 1; i > 0; i--) {
-      if (this.#placed[i]!.index <= index) return this.#placed[i]!;
+  at(index: Index): IndexedConfig {
+    for (let i = this.#history.length - 1; i > 0; i--) {
+      if (this.#history[i]!.index <= index) return this.#history[i]!;
     }
-    return this.#placed[0]!;
+    return this.#history[0]!;
   }
 
   /** Activates a configuration. */
-  push(placed: PlacedConfig): void {
-    this.#placed.push(placed);
+  push(indexed: IndexedConfig): void {
+    this.#history.push(indexed);
   }
 
-  /** Rolls back those from an index on. The first always stays. */
+  /** Rolls back configurations at or after `from`, always keeping the base. */
   truncate(from: Index): void {
-    let { length } = this.#placed;
-    while (length > 1 && this.#placed[length - 1]!.index >= from) length--;
-    this.#placed.length = length;
+    let { length } = this.#history;
+    while (length > 1 && this.#history[length - 1]!.index >= from) length--;
+    this.#history.length = length;
   }
 
   /** Drops configurations superseded at or before `through`. */
   compact(through: Index): void {
-    while (this.#placed.length > 1 && this.#placed[1]!.index <= through) this.#placed.shift();
+    while (this.#history.length > 1 && this.#history[1]!.index <= through) this.#history.shift();
   }
 
   /** Restarts the history from a snapshot. */
-  reset(base: PlacedConfig): void {
-    this.#placed = [base];
+  reset(base: IndexedConfig): void {
+    this.#history = [base];
   }
 }

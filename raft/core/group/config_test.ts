@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   ConfigDecodeError,
-  configFault,
+  configProblem,
   decodeConfig,
   emptyConfig,
   encodeConfig,
@@ -148,7 +148,7 @@ describe("changedConfig()", () => {
 
   it("only makes legal configurations", () => {
     fc.assert(fc.property(founders, walk, (start, changes) => {
-      for (const { after } of along(start, changes)) assertEquals(configFault(after), undefined);
+      for (const { after } of along(start, changes)) assertEquals(configProblem(after), undefined);
     }));
   });
 

@@ -1,4 +1,4 @@
-/** Appends to one follower that it has not acknowledged: a ring of their last indexes and sizes, which grows as needed. */
+/** One follower's unacknowledged appends: a growable ring buffer of last indexes and sizes. */
 export class Inflights {
   readonly #maxCount: number;
   readonly #maxBytes: number;
@@ -22,7 +22,7 @@ export class Inflights {
     return this.#bytes;
   }
 
-  /** Whether no more may be sent. */
+  /** Whether the window is full. */
   get full(): boolean {
     return this.#count >= this.#maxCount || this.#bytes >= this.#maxBytes;
   }
@@ -37,7 +37,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Forgets the messages up to and including `index`. An older one changes nothing. */
+  /** Frees messages through `index`. A stale acknowledgement has no effect. */
   freeThrough(index: number): void {
     while (this.#count > 0 && this.#indexes[this.#start]! <= index) {
       this.#bytes -= this.#sizes[this.#start]!;

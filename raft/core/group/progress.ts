@@ -1,4 +1,4 @@
-import { AnswerTimer } from "./answer_timer.ts";
+import { RoundTripTimer } from "./round_trip_timer.ts";
 import type { Index, NodeId } from "../entry.ts";
 import { Inflights } from "./inflights.ts";
 
@@ -15,9 +15,9 @@ export class Progress {
   /** In-flight appends in the `replicate` state. */
   readonly inflights: Inflights;
   /** Times appends that replicate entries, by their last index. */
-  readonly appendTimer: AnswerTimer = new AnswerTimer();
+  readonly appendTimer: RoundTripTimer = new RoundTripTimer();
   /** Times heartbeats, by their round. */
-  readonly heartbeatTimer: AnswerTimer = new AnswerTimer();
+  readonly heartbeatTimer: RoundTripTimer = new RoundTripTimer();
   /** The highest index known to be durably replicated on the member. */
   match: Index = 0;
   /** The next index to send. */
@@ -26,17 +26,17 @@ export class Progress {
   state: ProgressState = "probe";
   /** A probe is in flight or the window is full. Cleared by progress or a heartbeat response. */
   paused = false;
-  /** While in `snapshot`: the index that the snapshot at least reaches. */
+  /** In the `snapshot` state, a lower bound on the snapshot's index. */
   pendingSnapshot: Index = 0;
   /** The time of the last response, or of the member's addition. */
   contactAt: number;
   /** A caught-up learner needs no heartbeat before this time. */
-  restsUntil: number = -Infinity;
+  skipHeartbeatsUntil: number = -Infinity;
   /** Whether the member responded or was added in this term. Required to send a snapshot. */
-  heard = false;
+  isActive = false;
   /** The latest heartbeat round acknowledged. */
   ackedRound = 0;
-  /** The largest commit index that was sent to it. */
+  /** The highest commit index sent to the member. */
   sentCommit: Index = 0;
   /**
    * The index of the member's removal, or 0. Replication continues until it learns of the removal.
@@ -45,7 +45,7 @@ export class Progress {
   /** The deadline for notifying a removed member. */
   departBy: number = Infinity;
 
-  /** Begins as a probe at `next`. */
+  /** Starts in the `probe` state at `next`. */
   constructor(id: NodeId, next: Index, now: number, inflights: Inflights) {
     this.id = id;
     this.next = next;
@@ -62,7 +62,7 @@ export class Progress {
     this.next = next;
   }
 
-  /** Streams from after `match`. */
+  /** Starts pipelining appends after `match`. */
   becomeReplicate(): void {
     this.#reset("replicate");
     this.next = this.match + 1;
@@ -80,7 +80,7 @@ export class Progress {
     return this.state === "snapshot" || this.paused;
   }
 
-  /** Notes that `count` entries from `next` on were sent. */
+  /** Records that `count` entries were sent, starting at `next`. */
   sent(count: number, bytes: number): void {
     if (this.state === "replicate") {
       if (count > 0) {
@@ -102,7 +102,7 @@ export class Progress {
   }
 
   /**
-   * Notes that an append after `rejected` did not match and that the follower may match at `hint`.
+   * Records a rejected append whose `prevIndex` was `rejected`. The logs may match at `hint`.
    *
    * @returns `false` for a stale rejection, which is ignored. `next` always stays above `match`.
    */

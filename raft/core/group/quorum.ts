@@ -1,5 +1,6 @@
 /**
- * Majorities of one set of voters, and of two while joint (§6): a joint decision needs both halves, and an empty half decides nothing.
+ * Majority and joint quorums (§6). A joint decision needs a majority of both voter sets. An empty
+ * set imposes no constraint.
  *
  * @module
  */
@@ -8,10 +9,11 @@
 export type VoteResult = "won" | "lost" | "pending";
 
 /**
- * The largest value that a majority of `values[0 … count)` has reached: the ⌈(count + 1) / 2⌉-th largest. `Infinity` for none, so that
- * `Math.min` joins halves. Reorders `values`.
+ * Returns the highest value reached by a majority of `values[0 … count)`, which is the ⌈(count + 1)
+ * / 2⌉-th largest. An empty set yields `Infinity`, so `Math.min` combines joint quorums. Reorders
+ * `values`.
  *
- * Sorts by insertion, which for groups of up to seven is faster than a native sort.
+ * Insertion sort is faster than the native sort for groups of up to seven.
  */
 export function majorityValue(values: number[] | Float64Array, count: number): number {
   if (count === 0) return Infinity;
@@ -21,11 +23,13 @@ export function majorityValue(values: number[] | Float64Array, count: number): n
     for (; j >= 0 && values[j]! > value; j--) values[j + 1] = values[j]!;
     values[j + 1] = value;
   }
-  // Ascending: `count - majority` values stand below the one that a majority has reached.
+  // In ascending order, `count - majority` values precede the result.
   return values[count - (count >> 1) - 1]!;
 }
 
-/** Counts a majority's vote: won with ⌊n/2⌋ + 1 grants, lost once those missing cannot make it. An empty half is won. */
+/**
+ * Tallies votes: won with ⌊n/2⌋ + 1 grants, and lost once that is impossible. An empty set wins.
+ */
 export function majorityVote(
   voters: readonly string[],
   votes: ReadonlyMap<string, boolean>,
@@ -43,7 +47,7 @@ export function majorityVote(
   return granted + missing >= needed ? "pending" : "lost";
 }
 
-/** Joins both halves: lost if either is, won if both are. */
+/** Tallies a joint election: won if both sets are won, and lost if either is lost. */
 export function jointVote(
   voters: readonly string[],
   votersOutgoing: readonly string[],

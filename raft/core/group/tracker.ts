@@ -6,7 +6,7 @@ import type { ClusterConfig, Index, NodeId } from "../entry.ts";
 import type { RaftSettings } from "../options.ts";
 
 /** A progress field over which a quorum is computed. */
-export type Counted = "match" | "ackedRound" | "contactAt";
+export type QuorumField = "match" | "ackedRound" | "contactAt";
 
 /** The leader's progress records for all members, in ID order. */
 export class Tracker {
@@ -34,7 +34,7 @@ export class Tracker {
   }
 
   /** Whether this node is the only voter. */
-  get isAlone(): boolean {
+  get isSoleVoter(): boolean {
     return this.#incoming.every((p) => p.id === this.#self) &&
       this.#outgoing.every((p) => p.id === this.#self) && this.#incoming.length > 0;
   }
@@ -49,7 +49,7 @@ export class Tracker {
       const known = this.#byId.get(id);
       if (known !== undefined && known.departedAt === 0) continue;
       const p = new Progress(id, next, now, this.#inflights());
-      p.heard = true;
+      p.isActive = true;
       this.#byId.set(id, p);
     }
     for (const [id, p] of this.#byId) {
@@ -70,7 +70,7 @@ export class Tracker {
   begin(config: ClusterConfig, next: Index, now: number): void {
     this.#byId.clear();
     this.adopt(config, 0, next, now, Infinity);
-    for (const p of this.#byId.values()) p.heard = false;
+    for (const p of this.#byId.values()) p.isActive = false;
   }
 
   /** Stops tracking a removed member. */
@@ -80,15 +80,15 @@ export class Tracker {
   }
 
   /** Returns the highest value reached by a majority (of each half while joint). */
-  quorum(counted: Counted): number {
-    const incoming = this.#majority(this.#incoming, counted);
+  quorum(field: QuorumField): number {
+    const incoming = this.#majority(this.#incoming, field);
     if (this.#outgoing.length === 0) return incoming;
-    return Math.min(incoming, this.#majority(this.#outgoing, counted));
+    return Math.min(incoming, this.#majority(this.#outgoing, field));
   }
 
-  #majority(half: readonly Progress[], counted: Counted): number {
+  #majority(half: readonly Progress[], field: QuorumField): number {
     const scratch = this.#scratch;
-    for (let i = 0; i < half.length; i++) scratch[i] = half[i]![counted];
+    for (let i = 0; i < half.length; i++) scratch[i] = half[i]![field];
     return majorityValue(scratch, half.length);
   }
 

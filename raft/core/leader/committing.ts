@@ -6,7 +6,7 @@
  */
 import type { ClusterConfig } from "../entry.ts";
 import { encodeConfig, isJoint, isVoter } from "../group/config.ts";
-import { leftJoint } from "../group/config_change.ts";
+import { afterLeaveJoint } from "../group/config_change.ts";
 import { becomeFollower, endTransfer } from "../role.ts";
 import { appendToLog, hasCommittedInTerm, type RaftState } from "../state.ts";
 import { beginEarlyReads, confirmReads } from "./read_index.ts";
@@ -32,7 +32,7 @@ export function advanceCommit(s: RaftState): boolean {
     becomeFollower(s, s.term, undefined);
     return true;
   }
-  leaveJointByItself(s);
+  autoLeaveJoint(s);
   return true;
 }
 
@@ -40,15 +40,15 @@ export function advanceCommit(s: RaftState): boolean {
  * Leaves a committed `autoLeave` configuration, once the leader has committed an entry in its term
  * and no transfer is in progress.
  */
-export function leaveJointByItself(s: RaftState): void {
+export function autoLeaveJoint(s: RaftState): void {
   const { latest } = s.configs;
   if (s.role !== "leader" || s.transfer !== undefined || !hasCommittedInTerm(s)) return;
   if (!latest.config.autoLeave || !isJoint(latest.config) || latest.index > s.commit) return;
-  const config = leftJoint(latest.config);
+  const config = afterLeaveJoint(latest.config);
   appendConfig(s, config, encodeConfig(config));
 }
 
-/** Appends a configuration, which is in force from here on. */
+/** Appends a configuration, which takes effect immediately (thesis §4.1). */
 export function appendConfig(s: RaftState, config: ClusterConfig, data: Uint8Array): void {
   const index = s.log.last + 1;
   appendToLog(s, [{ index, term: s.term, kind: "config", data }]);

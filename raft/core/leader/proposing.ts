@@ -3,7 +3,7 @@ import type { Entry } from "../entry.ts";
 import { appendToLog, type RaftState } from "../state.ts";
 import { broadcastAppend } from "./sending.ts";
 
-/** Appends commands as one batch, or says why not: a batch is never split. */
+/** Appends or rejects a batch of commands as a whole. */
 export function propose(
   s: RaftState,
   { proposal, commands }: Extract<RaftInput, { readonly type: "propose" }>,

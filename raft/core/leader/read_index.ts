@@ -13,15 +13,15 @@ import { hasCommittedInTerm, type RaftState } from "../state.ts";
 import { broadcastHeartbeat } from "./sending.ts";
 
 /** A read request. */
-interface Asked {
+interface ReadRequest {
   readonly from: NodeId;
   readonly read: number;
-  /** Whether a round confirms it even if a lease holds. */
+  /** Whether a heartbeat round is required even under a lease. */
   readonly byRound: boolean;
 }
 
 /** Handles a local read request. */
-export function askToRead(s: RaftState, read: number, byRound: boolean): void {
+export function requestRead(s: RaftState, read: number, byRound: boolean): void {
   if (s.leader === undefined) failRead(s, read, "noLeader");
   else if (s.reads.total >= s.settings.maxPendingReads) failRead(s, read, "overloaded");
   else if (s.role === "leader") register(s, { from: s.id, read, byRound });
@@ -30,8 +30,8 @@ export function askToRead(s: RaftState, read: number, byRound: boolean): void {
 
 /** Handles a forwarded read request. */
 export function receiveReadIndex(s: RaftState, m: ReadIndexMessage): void {
-  const isMine = s.role === "leader" && s.tracker.of(m.from) !== undefined;
-  if (isMine && s.reads.total < s.settings.maxPendingReads) {
+  const canServe = s.role === "leader" && s.tracker.of(m.from) !== undefined;
+  if (canServe && s.reads.total < s.settings.maxPendingReads) {
     register(s, { from: m.from, read: m.read, byRound: false });
   } else replyToRead(s, m.from, m.read, 0);
 }
@@ -41,20 +41,20 @@ export function beginEarlyReads(s: RaftState): void {
   const { open } = s.reads;
   if (open.index > 0 || sizeOf(open) === 0 || !hasCommittedInTerm(s)) return;
   open.index = s.commit;
-  begin(s);
+  startBatch(s);
 }
 
 /** Starts a round on a periodic heartbeat, to confirm reads, time the lease and match responses. */
 export function beginRound(s: RaftState): void {
-  if (s.reads.open.index > 0) begin(s);
+  if (s.reads.open.index > 0) startBatch(s);
   else {
     nextRound(s);
     broadcastHeartbeat(s);
   }
 }
 
-/** A follower answered a round. */
-export function roundAnswered(s: RaftState, p: Progress, round: number): void {
+/** Records a follower's acknowledgement of a heartbeat round. */
+export function roundAcknowledged(s: RaftState, p: Progress, round: number): void {
   // A future round is forged or was meant for a previous incarnation.
   if (round > s.reads.round || round <= p.ackedRound) return;
   p.ackedRound = round;
@@ -68,33 +68,33 @@ export function confirmReads(s: RaftState): void {
   reads.lease.confirmed(round);
   let count = 0;
   for (; count < reads.sent.length && reads.sent[count]!.round <= round; count++) {
-    answer(s, reads.sent[count]!);
+    completeBatch(s, reads.sent[count]!);
   }
   if (count === 0) return;
   reads.sent.splice(0, count);
-  if (reads.sent.length === 0 && reads.open.index > 0) begin(s);
+  if (reads.sent.length === 0 && reads.open.index > 0) startBatch(s);
 }
 
-function register(s: RaftState, { from, read, byRound }: Asked): void {
+function register(s: RaftState, { from, read, byRound }: ReadRequest): void {
   const { reads } = s;
   const ready = hasCommittedInTerm(s);
   // A sole voter or a lease holder needs no heartbeat round.
-  if (ready && (s.tracker.isAlone || (!byRound && reads.lease.holds(s.now)))) {
+  if (ready && (s.tracker.isSoleVoter || (!byRound && reads.lease.holds(s.now)))) {
     if (from === s.id) s.outbox.push({ type: "readReady", read, index: s.commit });
     else replyToRead(s, from, read, s.commit);
     return;
   }
   reads.count++;
-  if (from === s.id) reads.open.own.push(read);
+  if (from === s.id) reads.open.local.push(read);
   else reads.open.remote.push({ to: from, read });
   if (!ready) return;
   // The latest commit index is valid for every read in the batch.
   reads.open.index = s.commit;
   // An in-flight round predates this read and cannot confirm it. The next round serves the batch.
-  if (reads.sent.length === 0) begin(s);
+  if (reads.sent.length === 0) startBatch(s);
 }
 
-function begin(s: RaftState): void {
+function startBatch(s: RaftState): void {
   const { reads } = s;
   nextRound(s);
   reads.open.round = reads.round;
@@ -109,12 +109,12 @@ function nextRound(s: RaftState): void {
   s.reads.lease.began(s.now);
 }
 
-function answer(s: RaftState, batch: ReadBatch): void {
+function completeBatch(s: RaftState, batch: ReadBatch): void {
   s.reads.count -= sizeOf(batch);
-  for (const read of batch.own) s.outbox.push({ type: "readReady", read, index: batch.index });
+  for (const read of batch.local) s.outbox.push({ type: "readReady", read, index: batch.index });
   for (const { to, read } of batch.remote) replyToRead(s, to, read, batch.index);
 }
 
 function sizeOf(batch: ReadBatch): number {
-  return batch.own.length + batch.remote.length;
+  return batch.local.length + batch.remote.length;
 }

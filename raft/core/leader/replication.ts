@@ -8,16 +8,16 @@ import type { Progress } from "../group/progress.ts";
 import type { AppendReplyMessage, HeartbeatReplyMessage } from "../message.ts";
 import { becomeFollower } from "../role.ts";
 import type { RaftState } from "../state.ts";
-import { advanceCommit, leaveJointByItself } from "./committing.ts";
-import { beginRound, roundAnswered } from "./read_index.ts";
+import { advanceCommit, autoLeaveJoint } from "./committing.ts";
+import { beginRound, roundAcknowledged } from "./read_index.ts";
 import { broadcastCommit, sendAppend, sendCommit } from "./sending.ts";
-import { tellSuccessor } from "./transfer.ts";
+import { maybeSendTimeoutNow } from "./transfer.ts";
 
 /** Counts a durable local write like a follower's acknowledgement (thesis §10.2.1). */
-export function ownLogDurable(s: RaftState): void {
+export function localLogDurable(s: RaftState): void {
   if (s.role !== "leader") return;
-  const own = s.tracker.of(s.id);
-  if (own === undefined || !own.acknowledged(s.log.durable)) return;
+  const self = s.tracker.of(s.id);
+  if (self === undefined || !self.acknowledged(s.log.durable)) return;
   if (advanceCommit(s) && s.role === "leader") broadcastCommit(s);
 }
 
@@ -25,7 +25,7 @@ export function ownLogDurable(s: RaftState): void {
 export function receiveAppendReply(s: RaftState, m: AppendReplyMessage): void {
   const p = s.tracker.of(m.from);
   if (p === undefined || p.id === s.id) return;
-  hear(s, p);
+  recordContact(s, p);
   if (m.rejected) {
     // Both sides skip conflicting entries one term at a time.
     const hint = m.hintTerm > 0 ? s.log.lastAtOrBelow(m.hintIndex, m.hintTerm).index : m.hintIndex;
@@ -36,8 +36,8 @@ export function receiveAppendReply(s: RaftState, m: AppendReplyMessage): void {
     s.outbox.refuse("beyondLog", `${m.from} acknowledges ${m.index} of ${s.log.last}`);
     return;
   }
-  const news = p.acknowledged(m.index);
-  if (!news && !(p.state === "probe" && p.match === m.index)) return;
+  const advanced = p.acknowledged(m.index);
+  if (!advanced && !(p.state === "probe" && p.match === m.index)) return;
   if (p.state === "probe") p.becomeReplicate();
   else if (p.state === "snapshot") {
     // Any snapshot suffices if the leader's log continues from it.
@@ -45,43 +45,43 @@ export function receiveAppendReply(s: RaftState, m: AppendReplyMessage): void {
   } else {
     p.inflights.freeThrough(m.index);
     p.paused = p.inflights.full;
-    p.appendTimer.answeredThrough(m.index, s.now);
+    p.appendTimer.acknowledgedThrough(m.index, s.now);
   }
   if (advanceCommit(s) && s.role === "leader") broadcastCommit(s);
   if (s.role !== "leader") return;
   sendCommit(s, p);
-  tellSuccessor(s);
+  maybeSendTimeoutNow(s);
 }
 
 /** Records contact and resumes replication to a lagging follower. */
 export function receiveHeartbeatReply(s: RaftState, m: HeartbeatReplyMessage): void {
   const p = s.tracker.of(m.from);
   if (p === undefined || p.id === s.id) return;
-  hear(s, p);
-  p.restsUntil = s.now + s.settings.learnerHeartbeatMs;
-  p.heartbeatTimer.answered(m.round, s.now);
+  recordContact(s, p);
+  p.skipHeartbeatsUntil = s.now + s.settings.learnerHeartbeatMs;
+  p.heartbeatTimer.acknowledged(m.round, s.now);
   p.paused = false;
   // Even with a full window, an empty append prompts a response that reveals lost messages.
   if (p.match < s.log.last || p.state === "probe") sendAppend(s, p, true);
-  roundAnswered(s, p, m.round);
+  roundAcknowledged(s, p, m.round);
 }
 
-function hear(s: RaftState, p: Progress): void {
+function recordContact(s: RaftState, p: Progress): void {
   p.contactAt = s.now;
-  p.heard = true;
+  p.isActive = true;
 }
 
-/** The heartbeat is due. */
+/** Sends the periodic heartbeat and stops tracking members that have departed. */
 export function leaderHeartbeat(s: RaftState): void {
   beginRound(s);
   for (const p of s.tracker.peers) {
     if (p.departedAt === 0) continue;
     // The member has its removal entry and was sent the commit index twice.
-    const knows = p.match >= p.departedAt && s.commit >= p.departedAt;
-    if (knows || s.now >= p.departBy) s.tracker.drop(p.id);
+    const isNotified = p.match >= p.departedAt && s.commit >= p.departedAt;
+    if (isNotified || s.now >= p.departBy) s.tracker.drop(p.id);
   }
   s.outbox.hintCommit();
-  leaveJointByItself(s);
+  autoLeaveJoint(s);
 }
 
 /** Steps down after an election timeout without quorum contact (thesis §6.2). */

@@ -47,7 +47,7 @@ export function sendAppend(s: RaftState, p: Progress, allowEmpty: boolean): bool
 function sendSnapshot(s: RaftState, p: Progress): boolean {
   const { snapshot } = s;
   if (snapshot === undefined || s.restoring !== undefined) return false;
-  if (!p.heard || s.now - p.contactAt >= s.settings.electionTimeoutMs) return false;
+  if (!p.isActive || s.now - p.contactAt >= s.settings.electionTimeoutMs) return false;
   p.becomeSnapshot(snapshot.index);
   s.outbox.push({ type: "sendSnapshot", to: p.id, term: s.term, atLeast: snapshot.index });
   return true;
@@ -69,8 +69,8 @@ function sendEntries(s: RaftState, p: Progress): void {
  */
 export function sendCommit(s: RaftState, p: Progress): void {
   sendEntries(s, p);
-  const settled = s.commit === s.log.last || (p.departedAt > 0 && s.commit >= p.departedAt);
-  if (settled && p.sentCommit < s.commit) sendAppend(s, p, true);
+  const isFinalCommit = s.commit === s.log.last || (p.departedAt > 0 && s.commit >= p.departedAt);
+  if (isFinalCommit && p.sentCommit < s.commit) sendAppend(s, p, true);
 }
 
 /** Calls {@link sendCommit} for every follower. */
@@ -82,7 +82,7 @@ export function broadcastCommit(s: RaftState): void {
 export function broadcastHeartbeat(s: RaftState): void {
   s.heartbeatAt = s.now + s.settings.heartbeatMs;
   for (const p of s.tracker.peers) {
-    if (rests(s, p)) {
+    if (skipsHeartbeat(s, p)) {
       p.contactAt = s.now; // a skipped learner stays active: it may be promoted soon
       continue;
     }
@@ -100,7 +100,7 @@ export function broadcastHeartbeat(s: RaftState): void {
   }
 }
 
-function rests(s: RaftState, p: Progress): boolean {
-  return s.now < p.restsUntil && p.state === "replicate" && p.match === s.log.last &&
+function skipsHeartbeat(s: RaftState, p: Progress): boolean {
+  return s.now < p.skipHeartbeatsUntil && p.state === "replicate" && p.match === s.log.last &&
     p.sentCommit === s.commit && p.departedAt === 0 && !isVoter(s.configs.latest.config, p.id);
 }

@@ -7,7 +7,7 @@ import type { NodeId } from "../entry.ts";
 import { isVoter } from "../group/config.ts";
 import { endTransfer, type TransferEndReason } from "../role.ts";
 import type { RaftState } from "../state.ts";
-import { leaveJointByItself } from "./committing.ts";
+import { autoLeaveJoint } from "./committing.ts";
 import { sendAppend } from "./sending.ts";
 
 /** Starts a transfer to the given voter, or by default the most up-to-date one. */
@@ -21,10 +21,10 @@ export function beginTransfer(s: RaftState, target: NodeId | undefined): void {
   // A repeated request must not extend the deadline.
   if (s.transfer?.to === to) return;
   if (s.transfer !== undefined) endTransfer(s, false, "replaced");
-  s.transfer = { to, deadline: s.now + s.settings.electionTimeoutMs, told: false };
-  tellSuccessor(s);
+  s.transfer = { to, deadline: s.now + s.settings.electionTimeoutMs, timeoutNowSent: false };
+  maybeSendTimeoutNow(s);
   const p = s.tracker.of(to)!;
-  if (!s.transfer.told && p.state !== "snapshot") {
+  if (!s.transfer.timeoutNowSent && p.state !== "snapshot") {
     p.paused = false;
     sendAppend(s, p, true);
   }
@@ -44,12 +44,12 @@ function mostCaughtUp(s: RaftState): NodeId | undefined {
   return best;
 }
 
-/** Tells the successor to campaign, once it holds all of the log. */
-export function tellSuccessor(s: RaftState): void {
+/** Sends TimeoutNow once the transfer target's log is up to date. */
+export function maybeSendTimeoutNow(s: RaftState): void {
   const { transfer } = s;
-  if (transfer === undefined || transfer.told || s.role !== "leader") return;
+  if (transfer === undefined || transfer.timeoutNowSent || s.role !== "leader") return;
   if (s.tracker.of(transfer.to)?.match !== s.log.last) return;
-  transfer.told = true;
+  transfer.timeoutNowSent = true;
   // TimeoutNow may be delayed, so leases are unsafe for the rest of this term.
   s.reads.lease.end();
   s.outbox.send({ type: "timeoutNow", from: s.id, to: transfer.to, term: s.term });
@@ -58,5 +58,5 @@ export function tellSuccessor(s: RaftState): void {
 /** Aborts a timed-out transfer, so that proposals are accepted again. */
 export function expireTransfer(s: RaftState): void {
   endTransfer(s, false, "timeout");
-  leaveJointByItself(s);
+  autoLeaveJoint(s);
 }

@@ -1,10 +1,10 @@
 /**
- * A snapshot's file.
+ * The snapshot file format.
  *
  * ```txt
  *  0 u32 magic "CKSN"   4 u16 version   6 u16 0   8 u32 bytes of meta   12 u32 chunk bytes
  * 16 u32 CRC-32 of bytes 0 to 15 and of the meta   20 meta: JSON
- *    chunks: u32 length, u32 CRC-32 of the data, data. All but the last have the same length, so any byte is found without an index
+ *    chunks: u32 length, u32 CRC-32 of the data, data. All but the last have the same length, so seeking needs no index
  *    footer: u32 0, u32 CRC-32 of the rest, u64 bytes of state, 32 bytes SHA-256 of the state
  * ```
  *
@@ -17,13 +17,12 @@ import { getU64, hex, setU64 } from "../../wal/core/segment.ts";
 
 /** An incremental SHA-256 from `node:crypto` or `@noble/hashes`. */
 export interface RunningHash {
-  /** Takes more bytes. */
   update(bytes: Uint8Array): unknown;
-  /** The hash of all. Once. */
+  /** Finalizes the hash. Call it once. */
   digest(): Uint8Array;
 }
 
-/** Computes CRC-32 of some bytes, going on from another. */
+/** Computes the CRC-32 of `bytes`, continuing from `before`. */
 export type Crc32 = (bytes: Uint8Array, before: number) => number;
 
 /** CRC-32 in JavaScript. */
@@ -31,13 +30,11 @@ export function plainCrc32(bytes: Uint8Array, before: number): number {
   return ieee.compute(bytes, 0, bytes.length, before);
 }
 
-/** The version written. */
+/** The current format version. */
 export const SNAPSHOT_VERSION = 1;
-/** Bytes before the meta. */
+/** The size of the fixed header before the metadata. */
 export const SNAPSHOT_PREFIX_BYTES = 20;
-/** Bytes before a chunk's data. */
 export const CHUNK_HEADER_BYTES = 8;
-/** Bytes of the footer. */
 export const FOOTER_BYTES = 48;
 /** The maximum size of the metadata. */
 export const MAX_META_BYTES = 2 ** 20;
@@ -49,7 +46,7 @@ export function snapshotFileName({ index, term, id }: SnapshotMeta): string {
   return `${hex(index)}-${hex(term)}-${id}.snap`;
 }
 
-/** Whether a name is one of a finished snapshot. */
+/** Whether `name` is the file name of a complete snapshot. */
 export function isSnapshotFileName(name: string): boolean {
   return /^[0-9a-f]{16}-[0-9a-f]{16}-[a-z0-9-]{1,64}\.snap$/.test(name);
 }
@@ -74,7 +71,7 @@ export function encodeSnapshotHead(meta: SnapshotMeta, chunkBytes: number, crc: 
   return bytes;
 }
 
-/** The first {@link SNAPSHOT_PREFIX_BYTES}. @returns `undefined` when they are no snapshot's. */
+/** Decodes the fixed header. @returns `undefined` if it is invalid. */
 export function decodeSnapshotPrefix(
   bytes: Uint8Array,
 ):
@@ -89,7 +86,7 @@ export function decodeSnapshotPrefix(
   return { version: view.getUint16(4, true), metaBytes, chunkBytes };
 }
 
-/** The meta of a whole head. @returns `undefined` when it is damaged. */
+/** Decodes the metadata from a complete header. @returns `undefined` if it is corrupt. */
 export function decodeSnapshotHead(head: Uint8Array, crc: Crc32): SnapshotMeta | undefined {
   const view = new DataView(head.buffer, head.byteOffset, head.length);
   const text = head.subarray(SNAPSHOT_PREFIX_BYTES);
@@ -122,7 +119,7 @@ export function encodeFooter({ sizeBytes, sha256 }: SnapshotDigest, crc: Crc32):
   return bytes;
 }
 
-/** Reads a footer. @returns `undefined` when it is damaged. */
+/** Decodes a footer. @returns `undefined` if it is corrupt. */
 export function decodeFooter(bytes: Uint8Array, crc: Crc32): SnapshotDigest | undefined {
   if (bytes.length !== FOOTER_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, FOOTER_BYTES);
@@ -131,7 +128,7 @@ export function decodeFooter(bytes: Uint8Array, crc: Crc32): SnapshotDigest | un
   return { sizeBytes: getU64(view, 8), sha256: bytes.slice(16) };
 }
 
-/** Bytes of the file of a state. */
+/** Returns the file size for `sizeBytes` of snapshot data. */
 export function snapshotFileBytes(
   headBytes: number,
   sizeBytes: number,

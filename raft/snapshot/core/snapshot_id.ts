@@ -2,9 +2,9 @@ import type { SnapshotMeta } from "../../core/entry.ts";
 import type { SnapshotOrigin } from "../../log_store.ts";
 
 /**
- * Refuses an id that could not name a file.
+ * Validates that a snapshot ID is safe in a file name.
  *
- * @throws {RangeError} It is not 1 to 64 lower-case letters, digits and `-`.
+ * @throws {RangeError} When it is not 1 to 64 lower-case letters, digits and `-`.
  */
 export function checkSnapshotId(id: string): void {
   if (/^[a-z0-9-]{1,64}$/.test(id)) return;

@@ -1,13 +1,13 @@
 /**
- * The unit of atomicity: what one `persist` effect holds, under one checksum.
+ * The batch format. A batch stores one `persist` effect atomically.
  *
  * ```txt
  *  0 u32 magic "CKBT"   4 u16 flags        6 u16 records
- *  8 u32 payload bytes 12 u32 chain: the checksum of the batch before
- * 16 u64 batchSeq: one more than that of the batch before
+ *  8 u32 payload bytes 12 u32 chain: the previous batch's header checksum
+ * 16 u64 batchSeq: increases by one per batch
  * 24 u64 durableSeq: the highest batch known to be durable when this one was formed
  * 32 u32 checksum of the payload
- * 36 u32 checksum of bytes 0 to 35, salted with the storage id. It names the batch in the chain
+ * 36 u32 checksum of bytes 0 to 35, salted with the storage id. The next batch's `chain`
  * 40 records, zeros up to a multiple of 8
  * ```
  *
@@ -22,15 +22,14 @@ import type { Persist } from "../../log_store.ts";
 import type { Checksum } from "./checksum.ts";
 import {
   ENTRY_HEADER_BYTES,
+  MAX_RECORD_BYTES,
   readRecord,
-  RECORD_BYTES_MAX,
   type WalRecord,
   writeEntry,
   writeRecord,
 } from "./record.ts";
 import { getU64, setU64 } from "./segment.ts";
 
-/** Bytes of a batch's header. */
 export const BATCH_HEADER_BYTES = 40;
 
 /** The maximum payload size of a batch. */
@@ -42,36 +41,36 @@ export const MAX_BATCH_RECORDS = 0xffff;
 /** Flags a segment's first batch, which repeats the state that must outlive earlier segments. */
 export const RESTATED = 1;
 
-/** Bytes of a batch that holds one seal. */
+/** The size of a batch that contains only a seal. */
 export const SEAL_BYTES: number = BATCH_HEADER_BYTES + 16;
 
 const MAGIC = 0x5442_4b43;
 
 /** A batch's position in the chain. */
-export interface BatchPlace {
+export interface BatchPosition {
   /** {@link RESTATED}, or 0. */
   readonly flags: number;
-  /** Its number. */
+  /** The batch's sequence number. */
   readonly seq: number;
-  /** The highest number known to be durable. */
+  /** The highest sequence number known to be durable. */
   readonly durableSeq: number;
-  /** Checksum of the batch before. */
+  /** The previous batch's header checksum. */
   readonly chain: number;
 }
 
 /** The header of a batch. */
-export interface BatchHeader extends BatchPlace {
+export interface BatchHeader extends BatchPosition {
   /** The number of records. */
   readonly records: number;
-  /** Their bytes, without padding. */
+  /** The size of the records, without padding. */
   readonly payloadBytes: number;
-  /** Their checksum. */
+  /** The checksum of the records. */
   readonly payloadCrc: number;
-  /** The batch's name in the chain. */
+  /** The header checksum, which the next batch stores as `chain`. */
   readonly crc: number;
 }
 
-/** Bytes from the start of a batch to the start of the next. */
+/** Returns a batch's size, including header and padding. */
 export function batchBytes(payloadBytes: number): number {
   return BATCH_HEADER_BYTES + ((payloadBytes + 7) & ~7);
 }
@@ -79,12 +78,12 @@ export function batchBytes(payloadBytes: number): number {
 /**
  * Returns an upper bound on an effect's encoded size.
  *
- * @throws {RangeError} It is larger than a batch may be.
+ * @throws {RangeError} When the effect exceeds the limits of a batch.
  */
 export function persistBytes(effect: Persist): number {
   let payload = 0;
   for (const { data } of effect.entries) payload += ENTRY_HEADER_BYTES + data.length;
-  if (payload > MAX_BATCH_BYTES - 4 * RECORD_BYTES_MAX) {
+  if (payload > MAX_BATCH_BYTES - 4 * MAX_RECORD_BYTES) {
     throw new RangeError(
       `Cannot write a batch as it may have at most ${MAX_BATCH_BYTES} bytes: current value is ${payload}`,
     );
@@ -98,14 +97,14 @@ export function persistBytes(effect: Persist): number {
   }
   const others = (effect.truncateFrom === undefined ? 0 : 1) +
     (effect.hardState === undefined ? 0 : 1) + (effect.snapshot === undefined ? 0 : 2);
-  return batchBytes(payload + others * RECORD_BYTES_MAX);
+  return batchBytes(payload + others * MAX_RECORD_BYTES);
 }
 
-/** The records of an effect that are not entries: what goes before the entries, and what after. */
+/** Returns the records that precede and follow an effect's entries. */
 export function recordsAround(
   { truncateFrom, hardState, snapshot, resetLog }: Persist,
-): readonly [before: NotEntry[], after: NotEntry[]] {
-  const before: NotEntry[] = [], after: NotEntry[] = [];
+): readonly [before: ControlRecord[], after: ControlRecord[]] {
+  const before: ControlRecord[] = [], after: ControlRecord[] = [];
   if (truncateFrom !== undefined) before.push({ type: "truncate", fromIndex: truncateFrom });
   if (hardState !== undefined) after.push({ type: "hardState", hardState });
   if (snapshot !== undefined) {
@@ -115,13 +114,13 @@ export function recordsAround(
   return [before, after];
 }
 
-type NotEntry = Exclude<WalRecord, { type: "entry" }>;
+type ControlRecord = Exclude<WalRecord, { type: "entry" }>;
 
-/** Collects batches, one behind the other, for one write. Grows, and is reused: nothing is allocated per batch. */
+/** Collects consecutive batches for one write. It grows and is reused, to avoid allocations. */
 export class BatchBuffer {
-  /** The bytes; the first `length` count. */
+  /** The backing array, valid up to `length`. */
   bytes: Uint8Array;
-  /** Over the same bytes. */
+  /** A view of `bytes`. */
   view: DataView;
   /** Bytes in use. */
   length = 0;
@@ -129,8 +128,8 @@ export class BatchBuffer {
   readonly #salt: number;
 
   /**
-   * @param checksum The segment's.
-   * @param salt That of {@link saltOf}.
+   * @param checksum The segment's checksum algorithm.
+   * @param salt The result of {@link saltOf}.
    * @param sizeBytes The initial capacity.
    */
   constructor(checksum: Checksum, salt: number, sizeBytes = 4096) {
@@ -150,14 +149,14 @@ export class BatchBuffer {
 
   /** Appends a batch. @returns Its checksum. */
   append(
-    place: BatchPlace,
-    before: readonly NotEntry[],
+    position: BatchPosition,
+    before: readonly ControlRecord[],
     entries: readonly Entry[],
-    after: readonly NotEntry[],
+    after: readonly ControlRecord[],
   ): number {
-    let room = BATCH_HEADER_BYTES + 8 + (before.length + after.length) * RECORD_BYTES_MAX;
-    for (const { data } of entries) room += ENTRY_HEADER_BYTES + data.length;
-    this.#reserve(room);
+    let neededBytes = BATCH_HEADER_BYTES + 8 + (before.length + after.length) * MAX_RECORD_BYTES;
+    for (const { data } of entries) neededBytes += ENTRY_HEADER_BYTES + data.length;
+    this.#reserve(neededBytes);
     const start = this.length;
     let at = start + BATCH_HEADER_BYTES;
     for (const record of before) at = writeRecord(this, at, record);
@@ -166,12 +165,12 @@ export class BatchBuffer {
     const payloadStart = start + BATCH_HEADER_BYTES;
     const { bytes, view } = this;
     view.setUint32(start, MAGIC, true);
-    view.setUint16(start + 4, place.flags, true);
+    view.setUint16(start + 4, position.flags, true);
     view.setUint16(start + 6, before.length + entries.length + after.length, true);
     view.setUint32(start + 8, at - payloadStart, true);
-    view.setUint32(start + 12, place.chain, true);
-    setU64(view, start + 16, place.seq);
-    setU64(view, start + 24, place.durableSeq);
+    view.setUint32(start + 12, position.chain, true);
+    setU64(view, start + 16, position.seq);
+    setU64(view, start + 24, position.durableSeq);
     view.setUint32(start + 32, this.#checksum.compute(bytes, payloadStart, at, 0), true);
     const crc = this.#checksum.compute(bytes, start, start + 36, this.#salt);
     view.setUint32(start + 36, crc, true);
@@ -180,8 +179,8 @@ export class BatchBuffer {
     return crc;
   }
 
-  #reserve(room: number): void {
-    const wanted = this.length + room;
+  #reserve(neededBytes: number): void {
+    const wanted = this.length + neededBytes;
     if (wanted <= this.bytes.length) return;
     const grown = new Uint8Array(Math.max(wanted, 2 * this.bytes.length));
     grown.set(this.bytes.subarray(0, this.length));
@@ -204,8 +203,8 @@ export class BatchReader {
 
   /**
    * @param bytes The segment.
-   * @param checksum The segment's.
-   * @param salt That of {@link saltOf}.
+   * @param checksum The segment's checksum algorithm.
+   * @param salt The result of {@link saltOf}.
    */
   constructor(bytes: Uint8Array, checksum: Checksum, salt: number) {
     this.bytes = bytes;
@@ -214,7 +213,7 @@ export class BatchReader {
     this.#salt = salt;
   }
 
-  /** The header at `at`, if there is one. Its payload may be damaged, or beyond the end. */
+  /** Returns the valid header at `at`, if any. Its payload may be corrupt or truncated. */
   header(at: number): BatchHeader | undefined {
     if (at + BATCH_HEADER_BYTES > this.bytes.length) return undefined;
     const { view } = this;
@@ -233,12 +232,12 @@ export class BatchReader {
     };
   }
 
-  /** Bytes from the batch at `at` to the next. */
+  /** Returns the size of the batch at `at`. */
   lengthAt(at: number): number {
     return batchBytes(this.view.getUint32(at + 8, true));
   }
 
-  /** The records of the batch at `at`. @returns `undefined` when they are damaged. */
+  /** Decodes the records of the batch at `at`. @returns `undefined` if they are corrupt. */
   records(at: number, header: BatchHeader): readonly WalRecord[] | undefined {
     let from = at + BATCH_HEADER_BYTES;
     const end = from + header.payloadBytes;
@@ -254,7 +253,7 @@ export class BatchReader {
     return records.length === header.records ? records : undefined;
   }
 
-  /** Every header at or after `from`, at any multiple of 8. */
+  /** Scans for valid headers at every 8-byte boundary from `from`. */
   *headersFrom(from: number): Generator<{ readonly at: number; readonly header: BatchHeader }> {
     for (let at = from; at + BATCH_HEADER_BYTES <= this.bytes.length; at += 8) {
       if (this.view.getUint32(at, true) !== MAGIC) continue;
@@ -264,7 +263,7 @@ export class BatchReader {
   }
 }
 
-/** The first index among some records' entries. */
+/** Returns the index of the first entry among `records`. */
 export function firstEntryIndex(records: readonly WalRecord[]): Index | undefined {
   for (const record of records) if (record.type === "entry") return record.entry.index;
   return undefined;

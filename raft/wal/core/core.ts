@@ -19,12 +19,17 @@ import {
   SEAL_BYTES,
 } from "./batch.ts";
 import { nextIndexAfter, type SnapshotMark, withMark } from "./log_image.ts";
-import { deadSegments, SPARE_FILE, SPARE_TEMPORARY_FILE, type WalSegment } from "./segment_list.ts";
+import {
+  obsoleteSegments,
+  SPARE_FILE,
+  SPARE_TEMPORARY_FILE,
+  type WalSegment,
+} from "./segment_list.ts";
 import { segmentHead } from "./segment_head.ts";
 import type { DiskStep } from "./step.ts";
 import type { WalEffect, WalInput, WalOptions, WalState } from "./wal_contract.ts";
 
-/** A stretch of the staging buffer, and where it goes. */
+/** A range of the staging buffer and its destination. */
 interface Part {
   readonly file: string;
   readonly offset: number;
@@ -36,17 +41,17 @@ interface Part {
 interface Staged {
   readonly buffer: BatchBuffer;
   readonly parts: Part[];
-  /** Segments that begin in it. */
-  readonly births: WalSegment[];
-  /** Their first bytes. */
+  /** The segments that this commit creates. */
+  readonly newSegments: WalSegment[];
+  /** The header and first batch of each new segment. */
   readonly heads: Uint8Array[];
-  /** Whether anything asks for durability. */
+  /** Whether any batch requires a sync. */
   sync: boolean;
   /** The last token to acknowledge, if any. */
   token: number | undefined;
 }
 
-/** The log's state machine. Steps are synchronous and depend on nothing but the inputs. */
+/** The WAL's state machine. Steps are synchronous and deterministic. */
 export class WalCore {
   readonly #options: WalOptions;
   readonly #salt: number;
@@ -61,12 +66,12 @@ export class WalCore {
   #writing:
     | (Staged & { operation: number; lastSeq: number; mark: Index; syncs: boolean })
     | undefined;
-  #resting: BatchBuffer | undefined;
+  #freeBuffer: BatchBuffer | undefined;
   #background: { operation: number; ended: () => void } | undefined;
   #operation = 0;
   #durableSeq: number;
-  /** Whether a batch on disk says that all before it is durable. */
-  #claimed = false;
+  /** Whether the last batch records that all earlier ones are durable. */
+  #isDurabilityRecorded = false;
   #durableMark: Index;
   #compactThrough: Index = 0;
   #spare: boolean;
@@ -76,7 +81,7 @@ export class WalCore {
 
   /**
    * @param state The recovered state, which must be durable.
-   * @param options The same as recovery's.
+   * @param options The options that recovery used.
    */
   constructor(state: WalState, options: WalOptions) {
     this.#options = options;
@@ -91,20 +96,20 @@ export class WalCore {
     this.#marks = state.marks;
     this.#durableMark = state.marks.at(-1)?.index ?? 0;
     this.#spare = state.spare;
-    this.#staged = this.#fresh();
+    this.#staged = this.#emptyStaged();
   }
 
-  /** Where the next entry goes. */
+  /** The index of the next entry. */
   get nextIndex(): Index {
     return this.#nextIndex;
   }
 
-  /** Oldest first. */
+  /** The live segments, oldest first. */
   get segments(): readonly WalSegment[] {
     return this.#segments;
   }
 
-  /** Bytes that are staged and not yet handed to the disk. */
+  /** Staged bytes not yet submitted to the disk. */
   get stagedBytes(): number {
     return this.#staged.buffer.length;
   }
@@ -115,10 +120,10 @@ export class WalCore {
   }
 
   /**
-   * Takes one input.
+   * Processes one input. The state is unchanged if it throws.
    *
-   * @throws {RangeError} An appended effect leaves a hole or is too large. Nothing changed.
-   * @throws {TypeError} Something is appended after `close`, or after the disk failed. Nothing changed.
+   * @throws {RangeError} When an appended effect would leave a gap or is too large.
+   * @throws {TypeError} When appending after `close` or a disk failure.
    */
   step(input: WalInput): readonly WalEffect[] {
     const effects: WalEffect[] = [];
@@ -137,7 +142,7 @@ export class WalCore {
         break;
       case "compact":
         this.#compactThrough = Math.max(this.#compactThrough, input.through);
-        this.#tidy(effects);
+        this.#maintain(effects);
         break;
       case "idle":
         this.#idle(effects);
@@ -153,18 +158,20 @@ export class WalCore {
 
   #append(effect: Persist): void {
     if (this.#poison !== undefined || this.#closing !== "") {
-      throw new TypeError("Cannot append as the log must be open and its disk sound");
+      throw new TypeError(
+        "Cannot append as the log must be open and its disk must not have failed",
+      );
     }
     const next = nextIndexAfter(effect, this.#nextIndex);
     const [before, after] = recordsAround(effect);
     const empty = before.length + after.length + effect.entries.length === 0;
     if (!empty) {
-      this.#makeRoom(persistBytes(effect));
+      this.#rollIfFull(persistBytes(effect));
       this.#write(0, before, effect.entries, after);
       if (effect.hardState !== undefined) this.#hardState = effect.hardState;
       if (effect.snapshot !== undefined) this.#marks = withMark(this.#marks, effect.snapshot);
       this.#countEntries(effect, next);
-      this.#claimed = false;
+      this.#isDurabilityRecorded = false;
       if (effect.sync) this.#staged.sync = true;
     }
     this.#staged.token = effect.token;
@@ -180,7 +187,7 @@ export class WalCore {
   }
 
   /** Rolls to a new segment if needed, always leaving space for the seal. */
-  #makeRoom(bytes: number): void {
+  #rollIfFull(bytes: number): void {
     const active = this.#segments.at(-1)!;
     if (this.#tail + bytes + SEAL_BYTES <= active.capacity || this.#tail === active.start) return;
     const seal = { type: "seal", kind: "segment", entries: active.entries } as const;
@@ -193,13 +200,13 @@ export class WalCore {
       batchSeq: this.#batchSeq,
       durableSeq: this.#durableSeq,
       chain: this.#chain,
-      // Whether the spare is used, and so recycled, is decided when it is written; saying so always is safe.
+      // Whether a recycled spare is used is only known at flush time. Assuming so is always safe.
       recycled: true,
       hardState: this.#hardState,
       marks: this.#marks,
     }, this.#options);
     this.#segments.push({ ...segment });
-    this.#staged.births.push(segment);
+    this.#staged.newSegments.push(segment);
     this.#staged.heads.push(head);
     this.#batchSeq += 1;
     this.#chain = chain;
@@ -212,8 +219,13 @@ export class WalCore {
     const file = active.name;
     const start = buffer.length;
     this.#batchSeq += 1;
-    const place = { flags, seq: this.#batchSeq, durableSeq: this.#durableSeq, chain: this.#chain };
-    this.#chain = buffer.append(place, ...records);
+    const position = {
+      flags,
+      seq: this.#batchSeq,
+      durableSeq: this.#durableSeq,
+      chain: this.#chain,
+    };
+    this.#chain = buffer.append(position, ...records);
     const part = parts.at(-1);
     if (part?.file === file) part.end = buffer.length;
     else parts.push({ file, offset: this.#tail, start, end: buffer.length });
@@ -230,9 +242,9 @@ export class WalCore {
       return;
     }
     // A new segment needs the spare, which a background job may be creating.
-    if (staged.births.length > 0 && this.#background !== undefined) return;
+    if (staged.newSegments.length > 0 && this.#background !== undefined) return;
     const steps: DiskStep[] = [];
-    staged.births.forEach((segment, i) => {
+    staged.newSegments.forEach((segment, i) => {
       const file = this.#spare ? SPARE_FILE : SPARE_TEMPORARY_FILE;
       if (!this.#spare) steps.push({ type: "create", file, sizeBytes: segment.capacity });
       this.#spare = false;
@@ -256,7 +268,7 @@ export class WalCore {
       mark: this.#marks.at(-1)?.index ?? 0,
       syncs: staged.sync,
     };
-    this.#staged = this.#fresh();
+    this.#staged = this.#emptyStaged();
     effects.push({ type: "job", job: { operation, lane: "log", steps } });
   }
 
@@ -266,7 +278,7 @@ export class WalCore {
       const { buffer, lastSeq, mark, syncs, token } = this.#writing;
       this.#writing = undefined;
       buffer.clear();
-      this.#resting = buffer;
+      this.#freeBuffer = buffer;
       if (syncs) {
         this.#durableSeq = lastSeq;
         this.#durableMark = mark;
@@ -278,14 +290,15 @@ export class WalCore {
       ended();
     } else return;
     this.#flush(effects);
-    this.#tidy(effects);
+    this.#maintain(effects);
     this.#finish(effects);
   }
 
   #failed(operation: number, error: unknown, effects: WalEffect[]): void {
     if (this.#poison !== undefined) return;
     if (isFull(error) && this.#background?.operation === operation) {
-      // Only a spare needs space. The log tries again when it needs the segment, and fails then if it must.
+      // Only preallocation needs space in the background, so this is not fatal. Allocation is
+      // retried when the segment is needed.
       this.#background = undefined;
       const isFirst = !this.#spareFailed;
       this.#spareFailed = true;
@@ -303,11 +316,13 @@ export class WalCore {
 
   #idle(effects: WalEffect[]): void {
     if (this.#poison !== undefined || this.#closing !== "") return;
-    if (this.#writing !== undefined || this.#staged.parts.length > 0 || this.#claimed) return;
+    if (
+      this.#writing !== undefined || this.#staged.parts.length > 0 || this.#isDurabilityRecorded
+    ) return;
     const { capacity } = this.#segments.at(-1)!;
     if (this.#tail + BATCH_HEADER_BYTES + SEAL_BYTES > capacity) return;
     // Sync any unsynced writes first. Only then may an empty batch report them as durable.
-    this.#claimed = this.#durableSeq === this.#batchSeq;
+    this.#isDurabilityRecorded = this.#durableSeq === this.#batchSeq;
     this.#write(0, [], [], []);
     this.#staged.sync = true;
     this.#flush(effects);
@@ -340,27 +355,28 @@ export class WalCore {
   }
 
   /** Starts a background job that drops one obsolete segment or preallocates a spare. */
-  #tidy(effects: WalEffect[]): void {
+  #maintain(effects: WalEffect[]): void {
     if (this.#poison !== undefined || this.#background !== undefined || this.#closing !== "") {
       return;
     }
-    // The spare's names belong to one job at a time; and a segment may go only once the next one, which restates what it said, is on disk.
-    if (this.#staged.births.length > 0 || (this.#writing?.births.length ?? 0) > 0) return;
+    // Only one job at a time may use the spare files. Also, a segment may be dropped only after its
+    // successor, which repeats its hard state and marks, is durable.
+    if (this.#staged.newSegments.length > 0 || (this.#writing?.newSegments.length ?? 0) > 0) return;
     const through = Math.min(this.#compactThrough, this.#durableMark);
-    const [dead] = deadSegments(this.#segments, through);
-    if (dead !== undefined) {
-      const keep = !this.#spare && dead.capacity === this.#options.segmentBytes;
-      const step: DiskStep = keep
-        ? { type: "rename", from: dead.name, to: SPARE_FILE }
-        : { type: "remove", file: dead.name };
-      // Each removal is durable before the next: a crash must not leave a hole between segments.
+    const [obsolete] = obsoleteSegments(this.#segments, through);
+    if (obsolete !== undefined) {
+      const recycle = !this.#spare && obsolete.capacity === this.#options.segmentBytes;
+      const step: DiskStep = recycle
+        ? { type: "rename", from: obsolete.name, to: SPARE_FILE }
+        : { type: "remove", file: obsolete.name };
+      // Sync each removal before the next, so a crash cannot leave a gap between segments.
       this.#beginBackground([step, { type: "syncDirectory" }], effects, () => {
         this.#segments.shift();
-        if (keep) this.#spare = true;
+        if (recycle) this.#spare = true;
       });
       return;
     }
-    // A store that is hardly used needs no second file.
+    // Preallocate only once the active segment is a quarter full.
     if (this.#spare || this.#spareFailed || this.#tail * 4 < this.#options.segmentBytes) return;
     const sizeBytes = this.#options.segmentBytes;
     this.#beginBackground(
@@ -380,10 +396,10 @@ export class WalCore {
     effects.push({ type: "job", job: { operation, lane: "background", steps } });
   }
 
-  #fresh(): Staged {
-    const buffer = this.#resting ?? new BatchBuffer(this.#options.checksum, this.#salt);
-    this.#resting = undefined;
-    return { buffer, parts: [], births: [], heads: [], sync: false, token: undefined };
+  #emptyStaged(): Staged {
+    const buffer = this.#freeBuffer ?? new BatchBuffer(this.#options.checksum, this.#salt);
+    this.#freeBuffer = undefined;
+    return { buffer, parts: [], newSegments: [], heads: [], sync: false, token: undefined };
   }
 }
 

@@ -3,43 +3,42 @@ import { ForeignStorageError } from "../../storage_error.ts";
 
 /** The immutable identity of a log directory. */
 export interface StorageIdentity {
-  /** The format of the directory. */
+  /** The directory's format version. */
   readonly version: number;
   /** The cluster's name. */
   readonly cluster: string;
-  /** The member. A log never serves another: its votes are its member's. */
+  /** The owning member. No other may use the log, since it contains this member's votes. */
   readonly nodeId: string;
   /** 32 hexadecimal digits that salt every checksum. */
   readonly storageId: string;
 }
 
-/** The file. */
 export const IDENTITY_FILE = "identity.json";
 
-/** The version written. */
+/** The current format version. */
 export const IDENTITY_VERSION = 1;
 
-/** As a file. */
+/** Encodes the identity file. */
 export function encodeIdentity(identity: StorageIdentity): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(identity, undefined, 2)}\n`);
 }
 
-/** Reads a file. @returns `undefined` when it is damaged. */
+/** Decodes the identity file. @returns `undefined` if it is corrupt. */
 export function decodeIdentity(bytes: Uint8Array): StorageIdentity | undefined {
   try {
     const { version, cluster, nodeId, storageId } = JSON.parse(new TextDecoder().decode(bytes));
-    const sound = Number.isSafeInteger(version) && typeof cluster === "string" &&
+    const isValid = Number.isSafeInteger(version) && typeof cluster === "string" &&
       typeof nodeId === "string" && /^[0-9a-f]{32}$/.test(storageId);
-    return sound ? { version, cluster, nodeId, storageId } : undefined;
+    return isValid ? { version, cluster, nodeId, storageId } : undefined;
   } catch {
     return undefined;
   }
 }
 
 /**
- * Refuses a directory that is not one's own.
+ * Verifies that a directory belongs to this node.
  *
- * @throws {ForeignStorageError} The version is later, or cluster or node differ.
+ * @throws {ForeignStorageError} When the version, cluster or node ID differs.
  */
 export function checkIdentity(
   directory: string,
@@ -62,12 +61,12 @@ export function checkIdentity(
   }
 }
 
-/** The 16 bytes of 32 hexadecimal digits. */
+/** Decodes a hexadecimal storage ID. */
 export function storageIdBytes(storageId: string): Uint8Array {
   return Uint8Array.from({ length: 16 }, (_, i) => parseInt(storageId.slice(2 * i, 2 * i + 2), 16));
 }
 
-/** The digits of 16 bytes. */
+/** Encodes a storage ID as hexadecimal. */
 export function storageIdText(bytes: Uint8Array): string {
-  return encodeHex(new Uint8Array(bytes)); // it would detach a Buffer
+  return encodeHex(new Uint8Array(bytes)); // copied, because `encodeHex` would detach a Buffer
 }

@@ -7,8 +7,8 @@ export type SnapshotMark = Omit<SnapshotMeta, "config">;
 /** A fresh node's hard state. */
 export const initialHardState: HardState = { term: 0, votedFor: undefined, commit: 0 };
 
-/** Marks remembered: the newest, and those to fall back on when its file does not verify. */
-const MARKS = 4;
+/** The number of marks retained. Older ones are fallbacks if the newest snapshot is corrupt. */
+const MAX_MARKS = 4;
 
 /**
  * The logical contents of a log. Entries are contiguous and can be replaced only after truncation.
@@ -17,18 +17,17 @@ const MARKS = 4;
 export class LogImage {
   /** Contiguous, from {@link LogImage.firstIndex}. */
   readonly entries: Entry[] = [];
-  /** The last one set. */
   hardState: HardState = initialHardState;
-  /** Newest last. */
+  /** Snapshot marks, newest last. */
   marks: readonly SnapshotMark[] = [];
   #firstIndex: Index;
 
-  /** @param firstIndex Where the first entry will stand. */
+  /** @param firstIndex The index of the first entry. */
   constructor(firstIndex: Index = 1) {
     this.#firstIndex = firstIndex;
   }
 
-  /** An image with the same content that changes independently. */
+  /** Returns an independent copy. */
   copy(): LogImage {
     const { entries, hardState, marks } = this;
     return Object.assign(new LogImage(this.#firstIndex), {
@@ -43,12 +42,12 @@ export class LogImage {
     return this.#firstIndex;
   }
 
-  /** Where the next entry goes. */
+  /** The index of the next entry. */
   get nextIndex(): Index {
     return this.#firstIndex + this.entries.length;
   }
 
-  /** The term of an entry that is held. */
+  /** Returns an entry's term, or `undefined` if the log lacks it. */
   termAt(index: Index): Term | undefined {
     return this.entries[index - this.#firstIndex]?.term;
   }
@@ -60,7 +59,7 @@ export class LogImage {
     else this.entries.length = fromIndex - this.#firstIndex;
   }
 
-  /** Puts an entry at the end. What it replaces was cut before. @returns Whether that is its place. */
+  /** Appends an entry. @returns `false`, without appending, unless its index is `nextIndex`. */
   append(entry: Entry): boolean {
     if (entry.index !== this.nextIndex) return false;
     this.entries.push(entry);
@@ -81,7 +80,7 @@ export class LogImage {
     this.marks = withMark(this.marks, mark);
   }
 
-  /** Performs a whole effect. */
+  /** Applies a `persist` effect. */
   persist(effect: Persist): void {
     if (effect.truncateFrom !== undefined) this.truncate(effect.truncateFrom);
     if (effect.resetLog && effect.snapshot !== undefined) this.mark(effect.snapshot, true);
@@ -90,7 +89,7 @@ export class LogImage {
     if (effect.snapshot !== undefined && !effect.resetLog) this.mark(effect.snapshot);
   }
 
-  /** Forgets entries up to `through`. */
+  /** Drops the entries through `through`. */
   compact(through: Index): void {
     const count = Math.min(through + 1 - this.#firstIndex, this.entries.length);
     if (count <= 0) return;
@@ -98,7 +97,10 @@ export class LogImage {
     this.#firstIndex += count;
   }
 
-  /** The newest of `snapshots` that this log goes on from. `"lost"` when there must be one and is none. */
+  /**
+   * Returns the newest snapshot that the log continues from, or `"lost"` if a compacted log has
+   * none.
+   */
   snapshotAmong(snapshots: readonly SnapshotMeta[]): SnapshotMeta | undefined | "lost" {
     const newestFirst = [...snapshots].sort((a, b) => b.index - a.index || b.term - a.term);
     for (const snapshot of newestFirst) {
@@ -118,20 +120,20 @@ export class LogImage {
   }
 }
 
-/** `marks` with one more, newest last, the oldest forgotten. */
+/** Returns `marks` with a new mark appended, dropping the oldest beyond the limit. */
 export function withMark(
   marks: readonly SnapshotMark[],
   { index, term, configIndex, id }: SnapshotMark,
 ): readonly SnapshotMark[] {
-  const others = marks.filter((mark) => mark.id !== id).slice(1 - MARKS);
+  const others = marks.filter((mark) => mark.id !== id).slice(1 - MAX_MARKS);
   return [...others, { index, term, configIndex, id }];
 }
 
 /**
- * Refuses an effect that would leave a hole or overwrite what it does not cut, before anything changes.
+ * Validates that an effect leaves no gap and overwrites only entries that it truncates.
  *
- * @throws {RangeError} It does not go on where a log ends whose next entry goes to `nextIndex`.
- * @returns Where the next entry would go.
+ * @throws {RangeError} When the effect is not contiguous with the log.
+ * @returns The next index after the effect.
  */
 export function nextIndexAfter(effect: Persist, nextIndex: Index): Index {
   let next = Math.min(nextIndex, effect.truncateFrom ?? nextIndex);

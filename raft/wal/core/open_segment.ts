@@ -11,7 +11,7 @@ import {
 } from "./segment.ts";
 import type { WalOptions } from "./wal_contract.ts";
 
-/** One segment that is being read. */
+/** A segment opened for recovery. */
 export interface OpenSegment {
   /** The file name. */
   readonly name: string;
@@ -20,10 +20,10 @@ export interface OpenSegment {
 }
 
 /**
- * Checks how a segment begins.
+ * Validates a segment's header and length.
  *
- * @throws {WalCorruptError} The header is damaged, or another's, or the file has lost its end.
- * @throws {ForeignStorageError} It is another store's, or of a later version.
+ * @throws {WalCorruptError} When the header is corrupt or mismatched, or the file is truncated.
+ * @throws {ForeignStorageError} When the segment has another storage ID or version.
  */
 export function openSegment(
   name: string,
@@ -34,7 +34,7 @@ export function openSegment(
   const bytes = files.get(name)!;
   const named = parseSegmentName(name)!;
   const decoded = decodeSegmentHeader(bytes, checksums);
-  if (decoded === undefined) damaged(name, 0, [named.firstIndex, 0], "its header does not verify");
+  if (decoded === undefined) throwCorrupt(name, 0, [named.firstIndex, 0], "its header is corrupt");
   const { header, checksum } = decoded;
   if (header.version !== WAL_VERSION) {
     throw new ForeignStorageError(name, "version", {
@@ -49,10 +49,15 @@ export function openSegment(
     });
   }
   if (header.seq !== named.seq || header.firstIndex !== named.firstIndex) {
-    damaged(name, 0, [named.firstIndex, 0], "its header is that of another segment");
+    throwCorrupt(name, 0, [named.firstIndex, 0], "its header belongs to another segment");
   }
   if (bytes.length < header.capacity) {
-    damaged(name, bytes.length, [header.firstIndex, 0], "it is shorter than it was made");
+    throwCorrupt(
+      name,
+      bytes.length,
+      [header.firstIndex, 0],
+      "it is shorter than its preallocated size",
+    );
   }
   return {
     name,
@@ -61,8 +66,8 @@ export function openSegment(
   };
 }
 
-/** Refuses a log. */
-export function damaged(
+/** Throws a {@link WalCorruptError}. */
+export function throwCorrupt(
   file: string,
   offset: number,
   [firstIndex, lastIndex]: readonly [Index, Index],

@@ -19,7 +19,7 @@ import { getU64, setU64 } from "./segment.ts";
 export type WalRecord =
   | { readonly type: "entry"; readonly entry: Entry }
   | { readonly type: "hardState"; readonly hardState: HardState }
-  /** Drops the log at and after `fromIndex`; all of it when 0, the mark after it says where the next begins. */
+  /** Drops the entries at and after `fromIndex`. Zero resets the log to the mark that follows. */
   | { readonly type: "truncate"; readonly fromIndex: Index }
   | { readonly type: "mark"; readonly mark: SnapshotMark }
   /** Marks the end of a segment (`segment`) or a clean shutdown (`clean`). */
@@ -30,18 +30,17 @@ const kinds: readonly EntryKind[] = ["command", "noop", "config"];
 const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder("utf-8", { fatal: true });
 
-/** Bytes of an entry before its data. */
 export const ENTRY_HEADER_BYTES = 24;
 
 /** A buffer that records are appended to. */
 export interface RecordBuffer {
-  /** Room for at least what is about to be written. */
+  /** Must have capacity for the record being written. */
   readonly bytes: Uint8Array;
-  /** Over the same bytes. */
+  /** A view of `bytes`. */
   readonly view: DataView;
 }
 
-/** Writes an entry at `at`. @returns Where it ends. */
+/** Writes an entry at `at`. @returns The end offset. */
 export function writeEntry({ bytes, view }: RecordBuffer, at: number, entry: Entry): number {
   view.setUint32(at, ENTRY | (kinds.indexOf(entry.kind) << 8), true);
   view.setUint32(at + 4, entry.data.length, true);
@@ -51,7 +50,7 @@ export function writeEntry({ bytes, view }: RecordBuffer, at: number, entry: Ent
   return at + ENTRY_HEADER_BYTES + entry.data.length;
 }
 
-/** Writes any other record at `at`. @returns Where it ends. */
+/** Writes any other record at `at`. @returns The end offset. */
 export function writeRecord(
   { bytes, view }: RecordBuffer,
   at: number,
@@ -89,15 +88,15 @@ export function writeRecord(
   }
 }
 
-/** An upper bound of the bytes that a record other than an entry takes: names have at most 255 bytes. */
-export const RECORD_BYTES_MAX = 32 + 255;
+/** The maximum size of a non-entry record, given that IDs have at most 255 bytes. */
+export const MAX_RECORD_BYTES = 32 + 255;
 
 /**
  * Reads the record at `at`, which must end by `end`.
  *
  * The data of an entry is a view of `bytes`.
  *
- * @returns `undefined` when it is none.
+ * @returns `undefined` if the record is malformed.
  */
 export function readRecord(
   { bytes, view }: RecordBuffer,
@@ -158,8 +157,8 @@ export function readRecord(
   }
 }
 
-function safe(value: number, least: number): boolean {
-  return Number.isSafeInteger(value) && value >= least;
+function safe(value: number, min: number): boolean {
+  return Number.isSafeInteger(value) && value >= min;
 }
 
 function decodeText(bytes: Uint8Array): string | undefined {

@@ -21,7 +21,7 @@ import { type BatchReader, firstEntryIndex, RESTATED } from "./batch.ts";
 import type { Checksum } from "./checksum.ts";
 import { initialHardState, LogImage } from "./log_image.ts";
 import type { WalRecord } from "./record.ts";
-import { damaged, type OpenSegment, openSegment } from "./open_segment.ts";
+import { type OpenSegment, openSegment, throwCorrupt } from "./open_segment.ts";
 import { parseSegmentName, SEGMENT_HEADER_BYTES } from "./segment.ts";
 import { segmentHead } from "./segment_head.ts";
 import { SPARE_TEMPORARY_FILE, type WalSegment } from "./segment_list.ts";
@@ -30,11 +30,11 @@ import type { WalOptions, WalState } from "./wal_contract.ts";
 
 /** The input of recovery. */
 export interface WalFiles {
-  /** Files of the directory, by name. Only those of the log are looked at. */
+  /** The directory's files by name. Only segments are read. */
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** Length of the spare segment's file; 0 when there is none. */
+  /** The size of the spare segment, or 0 if there is none. */
   readonly spareBytes: number;
-  /** Whether there must be a log: the store was opened before. */
+  /** Whether the store was opened before, so that a log must exist. */
   readonly expected: boolean;
   /** The verified snapshots. */
   readonly snapshots: readonly SnapshotMeta[];
@@ -42,26 +42,24 @@ export interface WalFiles {
 
 /** The result of recovery. */
 export interface WalRecovery {
-  /** For the core of Raft. */
+  /** The initial state of the Raft core. */
   readonly opened: RecoveredLog;
-  /** For the log's core. */
+  /** The initial state of the WAL core. */
   readonly state: WalState;
   /** Steps that must complete first. Until then, `opened` is not durable. */
   readonly repair: readonly DiskStep[];
-  /** Set when the log does not name the recovered snapshot yet: append its mark before anything else. */
+  /** The recovered snapshot, if the log has no mark for it. That mark must be the first write. */
   readonly unmarked: SnapshotMeta | undefined;
 }
 
-/** Copies of torn tails that are kept, at most. */
-const TORN_COPIES = 4;
+/** The maximum number of torn tails kept for diagnosis. */
+const MAX_TORN_COPIES = 4;
 
 /**
- * Reads a log.
+ * Recovers a log from its segments. The entries' data are views into the files' bytes.
  *
- * The data of the recovered entries are views of the files' bytes.
- *
- * @throws {WalCorruptError} Something acknowledged is damaged or lost.
- * @throws {ForeignStorageError} Another store's file is among them, or one of a later version.
+ * @throws {WalCorruptError} When acknowledged data is corrupt or missing.
+ * @throws {ForeignStorageError} When a segment has another storage ID or version.
  */
 export function recoverWal(
   input: WalFiles,
@@ -71,7 +69,7 @@ export function recoverWal(
   const names = [...input.files.keys()].filter((name) => parseSegmentName(name) !== undefined)
     .sort();
   if (names.length === 0) {
-    if (input.expected) damaged("", 0, [1, 0], "the log is missing");
+    if (input.expected) throwCorrupt("", 0, [1, 0], "the log is missing");
     return firstSegment(input, options);
   }
   return new Replay(input, options, checksums, names).recovery();
@@ -79,7 +77,7 @@ export function recoverWal(
 
 /** Initializes an empty log. */
 function firstSegment({ spareBytes }: WalFiles, options: WalOptions): WalRecovery {
-  const birth = {
+  const init = {
     seq: 1,
     firstIndex: 1,
     batchSeq: 0,
@@ -89,7 +87,7 @@ function firstSegment({ spareBytes }: WalFiles, options: WalOptions): WalRecover
     hardState: initialHardState,
     marks: [],
   };
-  const { segment, head, chain } = segmentHead(birth, options);
+  const { segment, head, chain } = segmentHead(init, options);
   const file = SPARE_TEMPORARY_FILE;
   const state = {
     segments: [segment],
@@ -115,19 +113,20 @@ function firstSegment({ spareBytes }: WalFiles, options: WalOptions): WalRecover
   };
 }
 
-/** Goes through the batches of all segments, in order. */
+/** Replays the batches of all segments in order. */
 class Replay {
   readonly #input: WalFiles;
   readonly #segmentBytes: number;
   readonly #segments: readonly OpenSegment[];
-  readonly #held: WalSegment[] = [];
+  readonly #liveSegments: WalSegment[] = [];
   readonly #image: LogImage;
   #seq: number;
   #chain: number;
   #repair: DiskStep[] = [];
   #tornBytes = 0;
-  /** Batches that no later one calls durable: where the first begins in each segment. */
-  #unclaimed: { readonly seq: number; readonly which: number; readonly at: number }[] = [];
+  /** The locations of batches that no later batch reports as durable. */
+  #maybeUnsynced: { readonly seq: number; readonly segmentIndex: number; readonly at: number }[] =
+    [];
 
   constructor(
     input: WalFiles,
@@ -141,7 +140,7 @@ class Replay {
     this.#segments.forEach(({ name, header }, i) => {
       const before = this.#segments[i - 1]?.header;
       if (before !== undefined && header.seq !== before.seq + 1) {
-        damaged(
+        throwCorrupt(
           name,
           0,
           [before.firstIndex, header.firstIndex - 1],
@@ -164,21 +163,21 @@ class Replay {
       if (!sealed) break;
       if (last + 1 === this.#segments.length) {
         const { name } = this.#segments[last]!;
-        damaged(name, end, [this.#image.nextIndex, 0], "the segment after it is missing");
+        throwCorrupt(name, end, [this.#image.nextIndex, 0], "the segment after it is missing");
       }
     }
-    return this.#concluded(last, tail);
+    return this.#finish(last, tail);
   }
 
-  #concluded(last: number, tail: number): WalRecovery {
+  #finish(last: number, tail: number): WalRecovery {
     const { name } = this.#segments[last]!;
     const { entries, hardState, firstIndex, nextIndex, marks } = this.#image;
     if (hardState.commit >= nextIndex) {
-      damaged(name, tail, [nextIndex, hardState.commit], "the commit index lies beyond the log");
+      throwCorrupt(name, tail, [nextIndex, hardState.commit], "the commit index is beyond the log");
     }
     const snapshot = this.#image.snapshotAmong(this.#input.snapshots);
     if (snapshot === "lost") {
-      damaged(
+      throwCorrupt(
         name,
         0,
         [1, firstIndex - 1],
@@ -199,14 +198,14 @@ class Replay {
         tornBytes: this.#tornBytes,
       },
       state: {
-        segments: this.#held,
+        segments: this.#liveSegments,
         tail,
         batchSeq: this.#seq,
         chain: this.#chain,
         nextIndex,
         hardState,
         marks,
-        // One that was made for smaller segments would make its segment look cut off.
+        // A spare allocated for a smaller segment size would later look truncated.
         spare: this.#input.spareBytes >= this.#segmentBytes,
       },
       repair: [...this.#repair, ...rewrites, ...syncs, { type: "syncDirectory" }],
@@ -221,25 +220,27 @@ class Replay {
   #rewrites(last: number, tail: number): DiskStep[] {
     const steps: DiskStep[] = [];
     const ends = new Map<number, number>([[last, tail]]);
-    for (const { which, at } of [...this.#unclaimed].reverse()) {
-      const { name, reader } = this.#segments[which]!;
-      const end = ends.get(which) ?? at + reader.lengthAt(at);
-      ends.set(which, end);
-      if (this.#unclaimed.find((other) => other.which === which)!.at !== at) continue;
+    for (const { segmentIndex, at } of [...this.#maybeUnsynced].reverse()) {
+      const { name, reader } = this.#segments[segmentIndex]!;
+      const end = ends.get(segmentIndex) ?? at + reader.lengthAt(at);
+      ends.set(segmentIndex, end);
+      if (this.#maybeUnsynced.find((other) => other.segmentIndex === segmentIndex)!.at !== at) {
+        continue;
+      }
       steps.push({ type: "write", file: name, offset: at, bytes: reader.bytes.slice(at, end) });
     }
     return steps;
   }
 
-  #replaySegment(which: number): { readonly end: number; readonly sealed: boolean } {
-    const { name, header, reader } = this.#segments[which]!;
+  #replaySegment(segmentIndex: number): { readonly end: number; readonly sealed: boolean } {
+    const { name, header, reader } = this.#segments[segmentIndex]!;
     if (header.batchSeq !== this.#seq || header.chain !== this.#chain) {
-      damaged(name, 0, [header.firstIndex, 0], "it does not follow the segment before it");
+      throwCorrupt(name, 0, [header.firstIndex, 0], "it does not follow the segment before it");
     }
     let at = SEGMENT_HEADER_BYTES;
     let [start, maxIndex, entries] = [at, 0, 0];
-    const held = () =>
-      this.#held.push({
+    const recordSegment = () =>
+      this.#liveSegments.push({
         name,
         seq: header.seq,
         capacity: reader.bytes.length,
@@ -251,13 +252,13 @@ class Replay {
       const records = this.#nextBatch(reader, at, batch === 0);
       if (records === undefined) {
         if (batch === 0) {
-          damaged(name, at, [header.firstIndex, 0], "its first batch does not verify");
+          throwCorrupt(name, at, [header.firstIndex, 0], "its first batch is corrupt");
         }
-        this.#endAt(which, at);
-        held();
+        this.#endAt(segmentIndex, at);
+        recordSegment();
         return { end: at, sealed: false };
       }
-      this.#claim(reader.header(at)!.durableSeq, { seq: this.#seq, which, at });
+      this.#trackDurability(reader.header(at)!.durableSeq, { seq: this.#seq, segmentIndex, at });
       at += reader.lengthAt(at);
       if (batch === 0) start = at;
       for (const record of records) {
@@ -266,24 +267,27 @@ class Replay {
         maxIndex = Math.max(maxIndex, record.entry.index);
       }
       if (!this.#apply(records)) {
-        damaged(name, at, [this.#image.nextIndex, 0], "an index is missing, or there twice");
+        throwCorrupt(name, at, [this.#image.nextIndex, 0], "an index is missing or duplicated");
       }
       const [first] = records;
       if (first?.type === "seal" && first.kind === "segment") {
-        held();
+        recordSegment();
         return { end: at, sealed: true };
       }
     }
   }
 
-  #claim(durableSeq: number, batch: { seq: number; which: number; at: number }): void {
-    let claimed = 0;
-    while ((this.#unclaimed[claimed]?.seq ?? Infinity) <= durableSeq) claimed++;
-    if (claimed > 0) this.#unclaimed.splice(0, claimed);
-    this.#unclaimed.push(batch);
+  #trackDurability(
+    durableSeq: number,
+    batch: { seq: number; segmentIndex: number; at: number },
+  ): void {
+    let durableCount = 0;
+    while ((this.#maybeUnsynced[durableCount]?.seq ?? Infinity) <= durableSeq) durableCount++;
+    if (durableCount > 0) this.#maybeUnsynced.splice(0, durableCount);
+    this.#maybeUnsynced.push(batch);
   }
 
-  /** The batch at `at`, if it is whole and the next one. */
+  /** Returns the records of the batch at `at`, if it is intact and next in the chain. */
   #nextBatch(reader: BatchReader, at: number, first: boolean): readonly WalRecord[] | undefined {
     const header = reader.header(at);
     if (header === undefined || header.seq !== this.#seq + 1 || header.chain !== this.#chain) {
@@ -314,47 +318,49 @@ class Replay {
     return true;
   }
 
-  /** Nothing verifies at `at`: the end, a torn write, or damage. */
-  #endAt(which: number, at: number): void {
-    const { name, header, reader } = this.#segments[which]!;
+  /** Classifies an invalid batch at `at` as the end of the log, a torn write or corruption. */
+  #endAt(segmentIndex: number, at: number): void {
+    const { name, header, reader } = this.#segments[segmentIndex]!;
     const failed = this.#seq + 1;
     let tornEnd = header.recycled ? at : lastNonZero(reader.bytes, at);
-    const indexes = () => this.#lost(which, at);
+    const indexes = () => this.#lostRange(segmentIndex, at);
     for (const later of reader.headersFrom(at)) {
       if (later.header.seq < failed) continue;
       if (later.header.durableSeq >= failed) {
-        damaged(name, at, indexes(), `batch ${failed} was durable and does not verify`);
+        throwCorrupt(name, at, indexes(), `batch ${failed} was durable and is corrupt`);
       }
       const end = later.at + reader.lengthAt(later.at);
       tornEnd = Math.max(tornEnd, Math.min(end, reader.bytes.length));
     }
-    for (const later of this.#segments.slice(which + 1)) this.#checkUnborn(later, name, at, which);
-    if (tornEnd > at) this.#cut(name, reader.bytes.subarray(at, tornEnd), at);
+    for (const later of this.#segments.slice(segmentIndex + 1)) {
+      this.#discardUnusedSegment(later, name, at, segmentIndex);
+    }
+    if (tornEnd > at) this.#zeroTornTail(name, reader.bytes.subarray(at, tornEnd), at);
   }
 
-  /** A segment that was made, and that nothing was written to before the one before it was sealed. */
-  #checkUnborn(later: OpenSegment, name: string, at: number, which: number): void {
+  /** Removes a segment whose predecessor was never sealed. Any use of it proves corruption. */
+  #discardUnusedSegment(later: OpenSegment, name: string, at: number, segmentIndex: number): void {
     const failed = this.#seq + 1;
     let count = 0;
     for (const { header } of later.reader.headersFrom(SEGMENT_HEADER_BYTES)) {
       if (header.seq < failed) continue;
       count++;
       if (header.durableSeq >= failed || count > 1) {
-        damaged(
+        throwCorrupt(
           name,
           at,
-          this.#lost(which, at),
-          `batch ${failed} does not verify and ${later.name} follows it`,
+          this.#lostRange(segmentIndex, at),
+          `batch ${failed} is corrupt and ${later.name} follows it`,
         );
       }
     }
     this.#repair.push({ type: "remove", file: later.name }, { type: "syncDirectory" });
   }
 
-  /** Which indexes a failure at `at` touches: up to the next entry that verifies. */
-  #lost(which: number, at: number): readonly [Index, Index] {
+  /** Returns the index range affected by corruption at `at`, up to the next valid entry. */
+  #lostRange(segmentIndex: number, at: number): readonly [Index, Index] {
     const first = this.#image.nextIndex;
-    for (const [i, { reader }] of this.#segments.slice(which).entries()) {
+    for (const [i, { reader }] of this.#segments.slice(segmentIndex).entries()) {
       for (const later of reader.headersFrom(i === 0 ? at + 8 : SEGMENT_HEADER_BYTES)) {
         if (later.header.seq <= this.#seq) continue;
         const index = firstEntryIndex(reader.records(later.at, later.header) ?? []);
@@ -364,10 +370,10 @@ class Replay {
     return [first, 0];
   }
 
-  /** Keeps a copy of a torn tail, then overwrites it: nothing of it may come back behind a new batch. */
-  #cut(file: string, tail: Uint8Array, offset: number): void {
+  /** Saves a copy of a torn tail, then zeroes it so that it cannot reappear after a new batch. */
+  #zeroTornTail(file: string, tail: Uint8Array, offset: number): void {
     this.#tornBytes = tail.length;
-    const copies = Array.from({ length: TORN_COPIES }, (_, i) => `torn-${i}`);
+    const copies = Array.from({ length: MAX_TORN_COPIES }, (_, i) => `torn-${i}`);
     const copy = copies.find((name) => !this.#input.files.has(name)) ?? copies.at(-1)!;
     this.#repair.push(
       { type: "create", file: copy, sizeBytes: 0 },
@@ -378,7 +384,7 @@ class Replay {
   }
 }
 
-/** Where the bytes that are not zero end, at or after `from`. */
+/** Returns the offset after the last non-zero byte, and at least `from`. */
 function lastNonZero(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end > from && bytes[end - 1] === 0) end--;

@@ -15,10 +15,9 @@
 import type { Index } from "../../core/entry.ts";
 import type { Checksum } from "./checksum.ts";
 
-/** Bytes of a segment's header. */
 export const SEGMENT_HEADER_BYTES = 64;
 
-/** The version written. */
+/** The current format version. */
 export const WAL_VERSION = 1;
 
 const MAGIC = 0x4c57_4b43;
@@ -26,25 +25,24 @@ const RECYCLED = 1;
 
 /** The header of a segment. */
 export interface SegmentHeader {
-  /** The format. */
+  /** The format version. */
   readonly version: number;
-  /** Counts segments from 1, without a gap. */
+  /** The segment's sequence number, contiguous from 1. */
   readonly seq: number;
-  /** Where the next entry went when the segment began. */
+  /** The log's next index when the segment was created. */
   readonly firstIndex: Index;
-  /** The store's own, 16 bytes. */
+  /** The 16-byte storage ID. */
   readonly storageId: Uint8Array;
-  /** The last batch of the segment before. */
+  /** The sequence number of the previous segment's last batch. */
   readonly batchSeq: number;
   /** Checksum of that batch. */
   readonly chain: number;
-  /** Bytes that the file was given before it got its name. A shorter one has lost its end. */
+  /** The preallocated size in bytes. A shorter file has been truncated. */
   readonly capacity: number;
-  /** Whether the file was another segment before, whose batches may still follow. */
+  /** Whether the file may be reused, and so contain stale batches. */
   readonly recycled: boolean;
 }
 
-/** Writes a header. */
 export function encodeSegmentHeader(header: SegmentHeader, checksum: Checksum): Uint8Array {
   const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
   const view = new DataView(bytes.buffer);
@@ -62,7 +60,7 @@ export function encodeSegmentHeader(header: SegmentHeader, checksum: Checksum): 
   return bytes;
 }
 
-/** Reads a header, of whatever version. @returns `undefined` when it is damaged. */
+/** Decodes a header of any version. @returns `undefined` if it is corrupt. */
 export function decodeSegmentHeader(
   bytes: Uint8Array,
   checksums: readonly Checksum[],
@@ -70,7 +68,7 @@ export function decodeSegmentHeader(
   if (bytes.length < SEGMENT_HEADER_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
   const id = view.getUint16(6, true);
-  const checksum = checksums.find((one) => one.id === id);
+  const checksum = checksums.find((candidate) => candidate.id === id);
   if (view.getUint32(0, true) !== MAGIC || checksum === undefined) return undefined;
   if (checksum.compute(bytes, 0, 60, 0) !== view.getUint32(60, true)) return undefined;
   const header = {
@@ -86,12 +84,14 @@ export function decodeSegmentHeader(
   return { header, checksum };
 }
 
-/** `wal-<seq>-<firstIndex>.log`, both as 16 hexadecimal digits: the order of names is the order of segments. */
+/**
+ * Returns `wal-<seq>-<firstIndex>.log`, in fixed-width hexadecimal so that names sort in log order.
+ */
 export function segmentName(seq: number, firstIndex: Index): string {
   return `wal-${hex(seq)}-${hex(firstIndex)}.log`;
 }
 
-/** Reads a name. @returns `undefined` for a file that is no segment. */
+/** Parses a segment's file name. @returns `undefined` for other files. */
 export function parseSegmentName(
   name: string,
 ): { readonly seq: number; readonly firstIndex: Index } | undefined {
@@ -111,7 +111,7 @@ export function setU64(view: DataView, offset: number, value: number): void {
   view.setUint32(offset + 4, Math.floor(value / 2 ** 32), true);
 }
 
-/** Reads a u64; above 2⁵³ it is not exact, and no number that was written. */
+/** Reads a u64. Values above 2⁵³ are inexact, but are never written. */
 export function getU64(view: DataView, offset: number): number {
   return view.getUint32(offset + 4, true) * 2 ** 32 + view.getUint32(offset, true);
 }

@@ -6,7 +6,7 @@ import type { WalSegment } from "./segment_list.ts";
 import type { WalOptions } from "./wal_contract.ts";
 
 /** The initial state of a segment. */
-export interface SegmentBirth {
+export interface SegmentInit {
   readonly seq: number;
   readonly firstIndex: Index;
   readonly batchSeq: number;
@@ -17,9 +17,12 @@ export interface SegmentBirth {
   readonly marks: readonly SnapshotMark[];
 }
 
-/** The first bytes of a segment: its header, and a batch that restates what must not be lost with the segments before it. */
+/**
+ * Encodes a segment's header and first batch. The batch repeats the hard state and marks, so that
+ * earlier segments can be deleted.
+ */
 export function segmentHead(
-  { seq, firstIndex, batchSeq, durableSeq, chain, recycled, hardState, marks }: SegmentBirth,
+  { seq, firstIndex, batchSeq, durableSeq, chain, recycled, hardState, marks }: SegmentInit,
   { storageId, segmentBytes, checksum }: WalOptions,
 ): { readonly segment: WalSegment; readonly head: Uint8Array; readonly chain: number } {
   const header = encodeSegmentHeader({
@@ -33,9 +36,9 @@ export function segmentHead(
     recycled,
   }, checksum);
   const restated = new BatchBuffer(checksum, saltOf(storageId, checksum), 1024);
-  const place = { flags: RESTATED, seq: batchSeq + 1, durableSeq, chain };
+  const position = { flags: RESTATED, seq: batchSeq + 1, durableSeq, chain };
   const records = marks.map((mark) => ({ type: "mark" as const, mark }));
-  const crc = restated.append(place, [{ type: "hardState", hardState }, ...records], [], []);
+  const crc = restated.append(position, [{ type: "hardState", hardState }, ...records], [], []);
   const head = new Uint8Array(header.length + restated.length);
   head.set(header);
   head.set(restated.bytes.subarray(0, restated.length), header.length);

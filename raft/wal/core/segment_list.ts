@@ -1,38 +1,38 @@
 import type { Index } from "../../core/entry.ts";
 
-/** A segment that holds batches. */
+/** A live segment. */
 export interface WalSegment {
-  /** Its file. */
+  /** The file name. */
   readonly name: string;
-  /** Counts segments from 1. */
+  /** The sequence number, from 1. */
   readonly seq: number;
-  /** Bytes of its file. */
+  /** The file size in bytes. */
   readonly capacity: number;
-  /** Where the batches begin that are not restated. */
+  /** The offset after the header and the first batch. */
   readonly start: number;
-  /** The highest index among its entries, overwritten ones included; 0 when it has none. */
+  /** The highest entry index, including overwritten entries, or 0 if there are none. */
   readonly maxIndex: Index;
   /** The number of entries, including overwritten ones. */
   readonly entries: number;
 }
 
-/** A file of a segment's size, ready to become the next. */
+/** A preallocated file that becomes the next segment. */
 export const SPARE_FILE = "spare.log";
 
 /** The spare's name during preallocation. */
 export const SPARE_TEMPORARY_FILE = "spare.tmp";
 
 /**
- * The oldest segments that hold nothing after `through`. Never the last, which batches go to.
+ * Returns the leading segments with no entries after `through`, excluding the active one.
  *
  * @param segments Oldest first.
- * @param through Entries up to here are covered by a snapshot that the log durably names.
+ * @param through An index covered by a durably marked snapshot.
  */
-export function deadSegments(
+export function obsoleteSegments(
   segments: readonly WalSegment[],
   through: Index,
 ): readonly WalSegment[] {
   const closed = segments.slice(0, -1);
-  const alive = closed.findIndex(({ maxIndex }) => maxIndex > through);
-  return alive < 0 ? closed : closed.slice(0, alive);
+  const firstNeeded = closed.findIndex(({ maxIndex }) => maxIndex > through);
+  return firstNeeded < 0 ? closed : closed.slice(0, firstNeeded);
 }

@@ -1,14 +1,16 @@
 /**
  * Disk operations as data, performed by the file driver or the simulator.
  *
- * Files are named within the store's one directory.
+ * File names are relative to the store's directory.
  *
  * @module
  */
 
 /** One file operation. */
 export type DiskStep =
-  /** Puts bytes into a file, which grows as needed. The bytes are the log's again once the job is done. */
+  /**
+   * Writes at an offset, extending the file if needed. `bytes` is reused after the job completes.
+   */
   | {
     readonly type: "write";
     readonly file: string;
@@ -17,24 +19,23 @@ export type DiskStep =
   }
   /** Makes a file's bytes and size durable (`fdatasync`). */
   | { readonly type: "sync"; readonly file: string }
-  /** Makes a file of that many zeros, really written, in place of any of that name. */
+  /** Creates or replaces a zero-filled file. It must not be sparse. */
   | { readonly type: "create"; readonly file: string; readonly sizeBytes: number }
-  /** Gives a file another name, atomically; whatever had that name is gone. */
+  /** Renames a file atomically, replacing any existing target. */
   | { readonly type: "rename"; readonly from: string; readonly to: string }
-  /** Takes a file's name away. No error when there is none. */
+  /** Deletes a file if it exists. */
   | { readonly type: "remove"; readonly file: string }
-  /** Makes names durable. */
+  /** Makes directory entries durable. */
   | { readonly type: "syncDirectory" };
 
-/** Steps to be performed one after the other, each only once the one before has succeeded. */
+/** A sequence of steps that stops at the first failure. */
 export interface DiskJob {
-  /** To be named when it is done, or has failed. */
+  /** The ID to report in `done` or `failed`. */
   readonly operation: number;
   /**
    * Callers wait for `log` jobs. Slower `background` jobs run alongside. Each lane runs one job at
    * a time.
    */
   readonly lane: "log" | "background";
-  /** In order. */
   readonly steps: readonly DiskStep[];
 }

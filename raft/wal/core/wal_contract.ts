@@ -12,57 +12,56 @@ import type { DiskJob } from "./step.ts";
 
 /** An input to the log. */
 export type WalInput =
-  /** Stage one effect, under its token. Followed by `flush` when the caller has no more at hand. */
+  /** Stages an effect. The caller sends `flush` after the last one of a group. */
   | { readonly type: "append"; readonly effect: Persist }
   /** Writes staged batches. If a write is in flight, its completion does so. */
   | { readonly type: "flush" }
   /** A job is done. */
   | { readonly type: "done"; readonly operation: number }
-  /** A step of a job failed; those after it were not begun. */
+  /** A job's step failed, and its later steps did not run. */
   | { readonly type: "failed"; readonly operation: number; readonly error: unknown }
   /** Entries up to `through` are no longer needed. */
   | { readonly type: "compact"; readonly through: Index }
-  /** Nothing was appended for a while: a good moment to say on disk that all of it is durable. */
+  /** There were no recent appends, so record on disk that all batches are durable. */
   | { readonly type: "idle" }
-  /** Seal, and end. */
+  /** Seals and closes the log. */
   | { readonly type: "close" };
 
 /** An action that the driver must perform, in order. */
 export type WalEffect =
-  /** Perform, and answer with `done` or `failed`. */
+  /** Perform the job, and respond with `done` or `failed`. */
   | { readonly type: "job"; readonly job: DiskJob }
-  /** The effect of this token, and all appended before it, are answered: durable, unless they asked not to be. */
+  /** All effects through this token are written, and durable unless they have `sync: false`. */
   | { readonly type: "durable"; readonly token: number }
-  /** The disk failed. Nothing more will be written or answered. */
+  /** The disk failed. No further writes are made or acknowledged. */
   | { readonly type: "poisoned"; readonly error: unknown }
-  /** All is written and sealed. */
+  /** The log is closed. */
   | { readonly type: "closed" };
 
 /** The log's state after recovery. */
 export interface WalState {
-  /** Oldest first; batches go to the last. */
+  /** The segments, oldest first. The last is active. */
   readonly segments: readonly WalSegment[];
-  /** Where the next batch goes in it. */
+  /** The write offset in the active segment. */
   readonly tail: number;
-  /** The last batch's number. */
+  /** The last batch's sequence number. */
   readonly batchSeq: number;
   /** The last batch's checksum. */
   readonly chain: number;
-  /** Where the next entry goes. */
+  /** The index of the next entry. */
   readonly nextIndex: Index;
-  /** The last one set. */
   readonly hardState: HardState;
-  /** Newest last. */
+  /** Snapshot marks, newest last. */
   readonly marks: readonly SnapshotMark[];
-  /** Whether a spare segment lies ready. */
+  /** Whether a preallocated spare segment exists. */
   readonly spare: boolean;
 }
 
 /** Settings of the log's core. */
 export interface WalOptions {
-  /** Names the store, 16 bytes. */
+  /** The 16-byte storage ID. */
   readonly storageId: Uint8Array;
-  /** Bytes of a segment; a larger batch makes its segment larger. */
+  /** The segment size. An oversized batch extends its segment. */
   readonly segmentBytes: number;
   /** The checksum for new segments. */
   readonly checksum: Checksum;

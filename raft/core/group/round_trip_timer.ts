@@ -12,10 +12,10 @@ export interface AnswerTimes {
  * ambiguous (Karn and Partridge, "Improving Round-Trip Time Estimates in Reliable Transport
  * Protocols").
  */
-export class AnswerTimer {
+export class RoundTripTimer {
   #count = 0;
   #sumMs = 0;
-  /** The message that is timed; 0 when none is. */
+  /** The mark of the sampled message, or 0. */
   #mark = 0;
   #sentAt = 0;
 
@@ -27,13 +27,13 @@ export class AnswerTimer {
   }
 
   /** Records a response. Responses are ordered, so a later mark means that the sample was lost. */
-  answered(mark: number, now: number): void {
-    if (mark === this.#mark) this.answeredThrough(mark, now);
+  acknowledged(mark: number, now: number): void {
+    if (mark === this.#mark) this.acknowledgedThrough(mark, now);
     else if (mark > this.#mark) this.forget();
   }
 
   /** Records a cumulative acknowledgement. */
-  answeredThrough(mark: number, now: number): void {
+  acknowledgedThrough(mark: number, now: number): void {
     if (this.#mark === 0 || mark < this.#mark) return;
     this.#count++;
     this.#sumMs += now - this.#sentAt;

@@ -1,30 +1,30 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { sent, Solo } from "../rules/_harness_solo.ts";
-import { AnswerTimer } from "./answer_timer.ts";
+import { RoundTripTimer } from "./round_trip_timer.ts";
 
-describe("AnswerTimer", () => {
+describe("RoundTripTimer", () => {
   it("times one message at a time, whatever is sent meanwhile", () => {
-    const timer = new AnswerTimer();
+    const timer = new RoundTripTimer();
     timer.sent(1, 0);
     timer.sent(2, 10);
-    timer.answered(1, 30);
+    timer.acknowledged(1, 30);
     assertEquals(timer.times, { count: 1, sumMs: 30 });
     timer.sent(3, 35);
-    timer.answered(2, 40);
-    timer.answered(3, 65);
+    timer.acknowledged(2, 40);
+    timer.acknowledged(3, 65);
     assertEquals(timer.times, { count: 2, sumMs: 60 });
   });
 
   it("does not count one whose answer was lost, nor one that never left", () => {
-    const timer = new AnswerTimer();
-    timer.answered(0, 5);
-    timer.answeredThrough(9, 5);
+    const timer = new RoundTripTimer();
+    timer.acknowledged(0, 5);
+    timer.acknowledgedThrough(9, 5);
     timer.sent(1, 10);
-    timer.answered(2, 1_000);
+    timer.acknowledged(2, 1_000);
     assertEquals(timer.times, { count: 0, sumMs: 0 });
     timer.sent(3, 1_000);
-    timer.answered(3, 1_002);
+    timer.acknowledged(3, 1_002);
     assertEquals(timer.times, { count: 1, sumMs: 2 });
   });
 });
