@@ -248,7 +248,7 @@ describe("the configuration's bytes", () => {
       }
       assertThrows(() => decodeConfig(bytes.subarray(0, at)), ConfigDecodeError);
     }
-    assertThrows(() => decodeConfig(new Uint8Array([...bytes, 0])), ConfigDecodeError, "follow");
+    assertThrows(() => decodeConfig(new Uint8Array([...bytes, 0])), ConfigDecodeError, "trail");
     fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), check));
     assert(decoded > 0);
   });

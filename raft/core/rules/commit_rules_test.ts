@@ -154,7 +154,7 @@ describe("the commit index never falls", () => {
     assertThrows(() => start(lost), RecoveredStateError, "before its commit index 9");
     const full = stateWith(["a", "b", "c"], [2, 2]);
     const gap = { ...full, entries: full.entries.filter((entry) => entry.index !== 2) };
-    assertThrows(() => start(gap), RecoveredStateError, "entry 3 is out of place");
+    assertThrows(() => start(gap), RecoveredStateError, "entry 3 is out of order");
     const late = { ...full, entries: full.entries.slice(1) };
     assertThrows(() => start(late), RecoveredStateError, "begins at 2");
     const ahead = stateWith(["a", "b", "c"], [2, 7], { term: 3 });
