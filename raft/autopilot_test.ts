@@ -16,8 +16,12 @@ const config = (voters: string[], learners: string[] = []): ClusterConfig => ({
   addresses: ids.map((id) => [id, `${id}:1`] as const),
 });
 const rules: AutopilotRules = { stabilizationMs: 10, deadAfterMs: 100, minVoters: 3 };
-const well = (since = 0): MemberHealth => ({ healthy: true, since, heardAt: 1_000 });
-const ill = (heardAt: number): MemberHealth => ({ healthy: false, since: heardAt, heardAt });
+const healthyMember = (since = 0): MemberHealth => ({ healthy: true, since, heardAt: 1_000 });
+const unhealthyMember = (heardAt: number): MemberHealth => ({
+  healthy: false,
+  since: heardAt,
+  heardAt,
+});
 const decided = (
   over: ClusterConfig,
   health: Record<string, MemberHealth>,
@@ -45,50 +49,92 @@ function leadingWithLearner(
 }
 
 describe("decide()", () => {
-  it("gives a vote to a learner that was healthy for long enough", () => {
+  it("promotes a learner that has been healthy for stabilizationMs", () => {
     const group = config(["a", "b", "c"], ["d"]);
-    assertEquals(decided(group, { b: well(), c: well(), d: well(995) }), []);
-    assertEquals(decided(group, { b: well(), c: well(), d: well(990) }), [
-      { type: "addVoter", id: "d", address: "d:1" },
-    ]);
-    assertEquals(decided(group, { b: well(), c: well(), d: well() }, { mayVote: () => false }), []);
+    assertEquals(
+      decided(group, { b: healthyMember(), c: healthyMember(), d: healthyMember(995) }),
+      [],
+    );
+    assertEquals(
+      decided(group, { b: healthyMember(), c: healthyMember(), d: healthyMember(990) }),
+      [
+        { type: "addVoter", id: "d", address: "d:1" },
+      ],
+    );
+    assertEquals(
+      decided(group, { b: healthyMember(), c: healthyMember(), d: healthyMember() }, {
+        mayVote: () => false,
+      }),
+      [],
+    );
   });
 
-  it("takes out the dead, but never below a majority of the living or the least number", () => {
+  it("removes dead members, but keeps minVoters and requires a live majority", () => {
     const four = config(["a", "b", "c", "d"]);
-    assertEquals(decided(four, { b: well(), c: well(), d: ill(900) }), [{
-      type: "remove",
-      id: "d",
-    }]);
-    assertEquals(decided(four, { b: well(), c: well(), d: ill(901) }), []);
-    assertEquals(decided(four, { b: well(), c: ill(0), d: ill(0) }), [], "half is no majority");
-    assertEquals(decided(config(["a", "b", "c"]), { b: well(), c: ill(0) }), []);
-    assertEquals(decided(config(["a", "b", "c"], ["d"]), { b: well(), c: well(), d: ill(0) }), [
-      { type: "remove", id: "d" },
-    ]);
+    assertEquals(
+      decided(four, { b: healthyMember(), c: healthyMember(), d: unhealthyMember(900) }),
+      [{
+        type: "remove",
+        id: "d",
+      }],
+    );
+    assertEquals(
+      decided(four, { b: healthyMember(), c: healthyMember(), d: unhealthyMember(901) }),
+      [],
+    );
+    assertEquals(
+      decided(four, { b: healthyMember(), c: unhealthyMember(0), d: unhealthyMember(0) }),
+      [],
+      "half is not a majority",
+    );
+    assertEquals(
+      decided(config(["a", "b", "c"]), { b: healthyMember(), c: unhealthyMember(0) }),
+      [],
+    );
+    assertEquals(
+      decided(config(["a", "b", "c"], ["d"]), {
+        b: healthyMember(),
+        c: healthyMember(),
+        d: unhealthyMember(0),
+      }),
+      [
+        { type: "remove", id: "d" },
+      ],
+    );
   });
 
-  it("has one voter a zone, and replaces one that is not well", () => {
+  it("keeps one voter per zone, and replaces an unhealthy one", () => {
     const zoneOf = (id: string) => ({ a: "1", b: "2", c: "3", d: "3" })[id];
     const group = config(["a", "b", "c"], ["d"]);
-    assertEquals(decided(group, { b: well(), c: well(), d: well() }, { zoneOf }), []);
-    assertEquals(decided(group, { b: well(), c: ill(999), d: well() }, { zoneOf }), [
-      { type: "addVoter", id: "d", address: "d:1" },
-      { type: "addLearner", id: "c", address: "c:1" },
-    ]);
+    assertEquals(
+      decided(group, { b: healthyMember(), c: healthyMember(), d: healthyMember() }, { zoneOf }),
+      [],
+    );
+    assertEquals(
+      decided(group, { b: healthyMember(), c: unhealthyMember(999), d: healthyMember() }, {
+        zoneOf,
+      }),
+      [
+        { type: "addVoter", id: "d", address: "d:1" },
+        { type: "addLearner", id: "c", address: "c:1" },
+      ],
+    );
   });
 
-  it("waits for the end of a joint phase", () => {
+  it("makes no change while the configuration is joint", () => {
     const joint = { ...config(["a", "b", "c"], ["d"]), votersOutgoing: ["a", "b"] };
-    assertEquals(decided(joint, { b: well(), c: well(), d: well() }), []);
+    assertEquals(
+      decided(joint, { b: healthyMember(), c: healthyMember(), d: healthyMember() }),
+      [],
+    );
   });
 });
 
 describe("Autopilot", () => {
-  it("acts on the leader only, on the configuration that it saw", async () => {
+  it("acts only on the leader, conditional on the configuration index", async () => {
     let now = 0;
     const clock: Clock = { now: () => now, setTimer: () => () => {} };
-    const asked: { changes: readonly MemberChange[]; at: number | undefined }[] = [];
+    const requests: { changes: readonly MemberChange[]; at: number | undefined }[] = [];
     const status = {
       ...leadingWithLearner({ commitIndex: 5_000, match: 4_500 }),
       peers: ["b", "c", "d"].map((id) => ({
@@ -106,21 +152,21 @@ describe("Autopilot", () => {
         changes: readonly MemberChange[],
         options?: { expectedConfigIndex?: number },
       ) => {
-        asked.push({ changes, at: options?.expectedConfigIndex });
+        requests.push({ changes, at: options?.expectedConfigIndex });
         return Promise.resolve(8);
       },
     };
     const autopilot = new Autopilot({ node, clock, stabilizationMs: 50 });
     await autopilot.look();
-    node.status = { ...status, term: 3 }; // what was seen in another reign does not count
+    node.status = { ...status, term: 3 }; // observations from another term are discarded
     now = 40;
     await autopilot.look();
     now = 89;
     await autopilot.look();
-    assertEquals(asked, []);
+    assertEquals(requests, []);
     now = 90;
     await autopilot.look();
-    assertEquals(asked, [{
+    assertEquals(requests, [{
       changes: [{ type: "addVoter", id: "d", address: "d:1" }],
       at: 7,
     }]);
@@ -133,46 +179,46 @@ describe("Autopilot", () => {
   it("does not promote a learner that never acknowledged an entry", async () => {
     const clock: Clock = { now: () => 0, setTimer: () => () => {} };
     const status = leadingWithLearner({ commitIndex: 7, match: 0 });
-    let asked = 0;
+    let requests = 0;
     const autopilot = new Autopilot({
-      node: { status, changeMembership: () => Promise.resolve(++asked) },
+      node: { status, changeMembership: () => Promise.resolve(++requests) },
       clock,
       stabilizationMs: 0,
     });
     await autopilot.look();
-    assertEquals(asked, 0);
+    assertEquals(requests, 0);
     await autopilot.close();
   });
 
-  it("goes on when a callback throws, and says so", async () => {
+  it("logs a callback's error and keeps running", async () => {
     let fire = () => {};
     const clock: Clock = { now: () => 0, setTimer: (_ms, callback) => (fire = callback, () => {}) };
-    const complaints: unknown[] = [];
+    const errors: unknown[] = [];
     const quiet = { debug: () => {}, info: () => {}, warn: () => {} };
     const status = leadingWithLearner({ commitIndex: 5, match: 5 });
-    let asked = 0;
+    let requests = 0;
     const autopilot = new Autopilot({
-      node: { status, changeMembership: () => Promise.resolve(++asked) },
+      node: { status, changeMembership: () => Promise.resolve(++requests) },
       clock,
       stabilizationMs: 0,
       onChange: () => {
-        throw new Error("a fault of the caller's");
+        throw new Error("the callback failed");
       },
       logger: {
         ...quiet,
         error: (_message, fields) => {
-          complaints.push(fields?.["error"]);
-          throw new Error("a fault of the logger's");
+          errors.push(fields?.["error"]);
+          throw new Error("the logger failed");
         },
       },
     });
-    for (let look = 1; look <= 2; look++) {
+    for (let check = 1; check <= 2; check++) {
       const armed = fire;
       fire();
       while (fire === armed) await Promise.resolve();
-      assertEquals([asked, complaints.length], [look, look]);
+      assertEquals([requests, errors.length], [check, check]);
     }
-    assert(String(complaints[0]).includes("the caller's"));
+    assert(String(errors[0]).includes("the callback"));
     await autopilot.close();
   });
 });

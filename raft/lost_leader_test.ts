@@ -9,7 +9,7 @@ import { forgetLostLeaders } from "./lost_leader.ts";
 const abc = ["a", "b", "c"];
 const slow = { electionTimeoutMs: 10_000, heartbeatIntervalMs: 1_000 };
 
-/** Members' views, all alike. */
+/** A fake gossip view. */
 class Gossip extends TypedEventTarget<NodeEventMap> {
   peers: readonly Peer[] = [];
 
@@ -25,9 +25,9 @@ class Gossip extends TypedEventTarget<NodeEventMap> {
 }
 
 describe("forgetLostLeaders()", () => {
-  it("has another one elected long before the timeout", async () => {
+  it("elects a new leader long before the election timeout", async () => {
     const group = new Group();
-    await group.found(abc, slow);
+    await group.bootstrap(abc, slow);
     const gossip = new Gossip(abc);
     let draw = 0;
     const random = () => (draw = (draw + 0.4) % 1);
@@ -45,7 +45,7 @@ describe("forgetLostLeaders()", () => {
 
   it("keeps a leader that only one member declared dead or that never gossiped", async () => {
     const group = new Group();
-    await group.found(abc, slow);
+    await group.bootstrap(abc, slow);
     const leader = await group.leader();
     const { term } = leader.status;
     const [one, other] = group.others(leader);

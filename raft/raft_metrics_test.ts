@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Gauge, Registry } from "prom-client";
-import { founders, Group, line, wrapped } from "./node/_harness_nodes.ts";
+import { Group, initialVoters, line, wrapped } from "./node/_harness_nodes.ts";
 import type { LogStore } from "./log_store.ts";
 import type { RaftNode } from "./node/raft_node.ts";
 import { raftMetrics, type RaftReading } from "./raft_metrics.ts";
 
-/** A metric's value in what was scraped; `undefined` when it has no such line. */
+/** Returns a metric's value in scraped text, or `undefined` if it is absent. */
 function valueIn(text: string, name: string, ...labels: readonly string[]): number | undefined {
   const found = text.split("\n").find((line) =>
     line.startsWith(`raft_${name}{`) && labels.every((label) => line.includes(label))
@@ -14,7 +14,7 @@ function valueIn(text: string, name: string, ...labels: readonly string[]): numb
   return found === undefined ? undefined : Number(found.slice(found.lastIndexOf(" ") + 1));
 }
 
-/** Reads what a node serves, anew each time. */
+/** Returns a function that scrapes one metric. */
 const scrape = (node: RaftReading) => {
   const registry = raftMetrics({ clusterName: "orders", node });
   return async (name: string, ...labels: readonly string[]) =>
@@ -22,9 +22,9 @@ const scrape = (node: RaftReading) => {
 };
 
 describe("raftMetrics()", () => {
-  it("shows a leader's numbers, and nothing before it was scraped", async () => {
+  it("exports a leader's metrics until it closes", async () => {
     const group = new Group();
-    await group.found(["a", "b", "c"]);
+    await group.bootstrap(["a", "b", "c"]);
     const node = await group.leader();
     const registry = raftMetrics({ clusterName: "orders", node });
     await group.time.value(node.propose(line("x")));
@@ -32,7 +32,7 @@ describe("raftMetrics()", () => {
     const text = await registry.metrics();
     const value = (name: string, ...labels: string[]) => {
       const found = valueIn(text, name, ...labels);
-      assert(found !== undefined, `there is raft_${name} ${labels}`);
+      assert(found !== undefined, `missing raft_${name} ${labels}`);
       return found;
     };
     assertEquals(value("role", 'role="leader"', 'cluster_name="orders"'), 1);
@@ -51,15 +51,15 @@ describe("raftMetrics()", () => {
       assert(durations[what].count > 0, what);
       assertEquals(value(`${what}_seconds_count`), durations[what].count);
       assertEquals(value(`${what}_seconds_bucket`, 'le="+Inf"'), durations[what].count);
-      const most = value(`${what}_seconds_bucket`, 'le="8.192"');
-      assertEquals(most, durations[what].atMost.at(-1)![1]);
+      const lastBucket = value(`${what}_seconds_bucket`, 'le="8.192"');
+      assertEquals(lastBucket, durations[what].atMost.at(-1)![1]);
     }
     assert(text.includes("# TYPE raft_commit_seconds histogram"));
     await group.close();
     assertEquals((await registry.metrics()).trim(), "");
   });
 
-  it("shows which member's disk is slow, on the leader alone", async () => {
+  it("exposes a follower's slow disk on the leader only", async () => {
     const group = new Group();
     const slow = (log: LogStore) =>
       wrapped(log, {
@@ -68,7 +68,7 @@ describe("raftMetrics()", () => {
             group.time.setTimer(7, () => log.persist(effect).then(resolve, reject))
           ),
       });
-    const bootstrap = founders(["a", "b", "c"]);
+    const bootstrap = initialVoters(["a", "b", "c"]);
     for (const id of ["a", "b"]) await group.start(id, { bootstrap });
     const leader = await group.leader();
     await group.time.value(group.start("c", { bootstrap, wrapLog: slow }));
@@ -85,7 +85,7 @@ describe("raftMetrics()", () => {
     };
     assert(await mean("peer_append_seconds", "c") >= 0.007);
     assert(await mean("peer_append_seconds", quick) < 0.007);
-    assert(await mean("peer_heartbeat_seconds", "c") < 0.007, "heartbeats wait for no disk");
+    assert(await mean("peer_heartbeat_seconds", "c") < 0.007, "heartbeats skip the disk");
     assert(await mean("peer_heartbeat_seconds", quick) < 0.007);
     assertEquals(await scrape(group.node(quick))("peer_append_seconds_count"), undefined);
     await group.close();
@@ -93,7 +93,7 @@ describe("raftMetrics()", () => {
 
   it("counts lost quorums and rejected pre-votes", async () => {
     const group = new Group();
-    await group.found(["a", "b", "c"]);
+    await group.bootstrap(["a", "b", "c"]);
     const leader = await group.leader();
     await group.time.value(leader.barrier());
     await group.time.pass(50);
@@ -110,10 +110,10 @@ describe("raftMetrics()", () => {
     await group.close();
   });
 
-  it("shows the age of what no snapshot holds, which one that fails does not lessen", async () => {
+  it("resets the oldest entry's age only on a successful snapshot", async () => {
     const group = new Group();
     let full = false;
-    await group.found(["a"], {
+    await group.bootstrap(["a"], {
       wrapSnapshots: (store) =>
         wrapped(store, {
           create: (meta) => full ? Promise.reject(new Error("ENOSPC")) : store.create(meta),
@@ -126,7 +126,7 @@ describe("raftMetrics()", () => {
     await group.time.value(node.snapshot());
     assertEquals(await age(), 0);
     await group.time.pass(9_000);
-    assertEquals(await age(), 0, "nothing came after it");
+    assertEquals(await age(), 0, "no entry follows the snapshot");
     await group.time.value(node.propose(line("y")));
     await group.time.pass(5_000);
     full = true;
@@ -140,34 +140,34 @@ describe("raftMetrics()", () => {
     await group.close();
   });
 
-  it("times snapshots that are sent, and taken over", async () => {
+  it("times snapshot transfers and restores", async () => {
     const group = new Group();
-    await group.found(["a", "b", "c"], { trailingEntries: 0 });
+    await group.bootstrap(["a", "b", "c"], { trailingEntries: 0 });
     const leader = await group.leader();
     await group.time.value(leader.propose(line("w")));
     await group.agree(["w"]);
-    const away = group.others(leader)[0]!;
-    const [sent, restored] = [scrape(leader), scrape(away)];
-    group.isolate(away.id);
+    const offline = group.others(leader)[0]!;
+    const [sent, restored] = [scrape(leader), scrape(offline)];
+    group.isolate(offline.id);
     for (const text of ["x", "y"]) await group.time.value(leader.propose(line(text)));
     await group.time.value(leader.snapshot());
     await group.time.pass(1_000);
     assertEquals(await sent("snapshot_send_seconds_count"), 0);
     assertEquals(await restored("restore_seconds_count"), 0);
     assert((await restored("oldest_entry_age_seconds"))! >= 1);
-    group.heal(away.id);
+    group.heal(offline.id);
     await group.agree(["w", "x", "y"]);
-    await group.time.until("it is told", () => leader.stats.snapshots.sent === 1);
+    await group.time.until("the transfer completes", () => leader.stats.snapshots.sent === 1);
     assertEquals(await sent("snapshot_send_seconds_count"), 1);
     assertEquals(await restored("restore_seconds_count"), 1);
-    assertEquals(await restored("oldest_entry_age_seconds"), 0, "the snapshot holds all");
+    assertEquals(await restored("oldest_entry_age_seconds"), 0, "the snapshot covers all entries");
     await group.close();
   });
 
-  it("registers all or nothing, and gives its place to the next node once it is closed", async () => {
+  it("registers atomically, and frees the registry when the node closes", async () => {
     const group = new Group();
-    await group.found(["a", "b", "c"]);
-    // Whatever their state machines say, they are nodes.
+    await group.bootstrap(["a", "b", "c"]);
+    // A node with any result type is accepted.
     const nodes: readonly RaftNode[] = ["a", "b"].map((id): RaftNode<number> => group.node(id));
     const [a, b] = nodes as [RaftNode, RaftNode];
     const registry = new Registry();
@@ -190,11 +190,11 @@ describe("raftMetrics()", () => {
     assertEquals(registry.getMetricsAsArray(), []);
   });
 
-  it("leaves out what cannot be read, and serves the rest", async () => {
+  it("omits unreadable metrics and serves the rest", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const { status } = await group.leader();
-    const told: string[] = [];
+    const failed: string[] = [];
     const node = {
       status,
       get stats(): never {
@@ -204,7 +204,7 @@ describe("raftMetrics()", () => {
     const registry = raftMetrics({
       clusterName: "orders",
       node,
-      readFailed: (metric) => void told.push(metric),
+      readFailed: (metric) => void failed.push(metric),
     });
     await registry.metrics();
     const text = await registry.metrics();
@@ -212,7 +212,7 @@ describe("raftMetrics()", () => {
     assert(!text.includes("raft_applied_total{"));
     assert(!text.includes("raft_commit_seconds_count"));
     assert(text.includes('cluster_metrics_failed_reads_total{metric="raft_applied_total"} 2'));
-    assertEquals(told.filter((metric) => metric === "raft_applied_total").length, 1);
+    assertEquals(failed.filter((metric) => metric === "raft_applied_total").length, 1);
     await group.close();
   });
 });

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { abc, founders, Group, line } from "./node/_harness_nodes.ts";
+import { abc, Group, initialVoters, line } from "./node/_harness_nodes.ts";
 import { bootstrapState } from "./core/bootstrap.ts";
 import { fencedRecord } from "./driver/member_storages.ts";
 import { recoverCluster } from "./recover_cluster.ts";
@@ -14,9 +14,9 @@ const accepted = {
 } as const;
 
 describe("recoverCluster()", () => {
-  it("lets one survivor go on alone", async () => {
+  it("makes a survivor the sole voter", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     await group.agree(["x"]);
@@ -44,7 +44,7 @@ describe("recoverCluster()", () => {
     await group.agree(["x", "y"], ["b"]);
     assertEquals(node.status.config.voters, ["b"]);
 
-    // Nobody wiped the others, as was asked: they elect a leader of the old group, which the survivor does not hear.
+    // The others were not wiped. They elect a leader of the old group, which the survivor rejects.
     const refusals: string[] = [];
     node.events.addEventListener("refused", ({ detail }) => refusals.push(detail.detail));
     await group.start("a");
@@ -59,9 +59,9 @@ describe("recoverCluster()", () => {
     await group.close();
   });
 
-  it("gives up those as well whom a change took out that was not committed", async () => {
+  it("also fences members whose removal was uncommitted", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     await group.agree(["x"]);
@@ -86,9 +86,9 @@ describe("recoverCluster()", () => {
     await group.close();
   });
 
-  it("does not forget whom it gave up before", async () => {
+  it("keeps the fences of an earlier recovery", async () => {
     const before = new MemoryLogStore();
-    const { hardState, entries } = bootstrapState(founders(["a", "d"]));
+    const { hardState, entries } = bootstrapState(initialVoters(["a", "d"]));
     await before.open();
     await before.persist({ type: "persist", token: 1, hardState, entries, sync: true });
     await before.remember([fencedRecord("b"), { id: "d", storageId: "0d", since: 1 }]);
@@ -100,7 +100,7 @@ describe("recoverCluster()", () => {
     assertEquals(knownStorages, [fencedRecord("b"), fencedRecord("d")]);
   });
 
-  it("refuses without the sentence, and a node that never was a member", async () => {
+  it("rejects a wrong iAcceptThat, and a node that was never a member", async () => {
     const options = { id: "b", address: "b:1" };
     await assertRejects(() =>
       recoverCluster({

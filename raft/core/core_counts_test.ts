@@ -3,8 +3,11 @@ import { describe, it } from "node:test";
 import { Solo } from "./rules/_harness_solo.ts";
 import type { PreVoteRefusal } from "./core_counts.ts";
 
-/** `c` asks, with a log that is good enough unless it says otherwise. */
-const ask = (solo: Solo, over: { term?: number; lastTerm?: number; preVote?: boolean } = {}) =>
+/** Delivers a pre-vote request from `c`, by default with an up-to-date log. */
+const requestVote = (
+  solo: Solo,
+  over: { term?: number; lastTerm?: number; preVote?: boolean } = {},
+) =>
   solo.receive({
     type: "vote",
     from: "c",
@@ -16,43 +19,44 @@ const ask = (solo: Solo, over: { term?: number; lastTerm?: number; preVote?: boo
     ...over,
   });
 
-describe("a core counts the pre-votes that it refuses", () => {
-  const cases: readonly (readonly [PreVoteRefusal, () => Solo, Parameters<typeof ask>[1]])[] = [
-    ["leaderAlive", () => {
-      const solo = new Solo();
-      solo.append(2, [1, 1], []);
-      return solo;
-    }, {}],
-    ["leaderAlive", () => {
-      const solo = new Solo();
-      solo.lead();
-      return solo;
-    }, {}],
-    ["lease", () => new Solo({ options: { leaseReads: true } }), {}],
-    ["olderTerm", () => new Solo({ hard: { term: 10 } }), {}],
-    ["termTaken", () => new Solo({ hard: { term: 9, votedFor: "b" } }), {}],
-    ["olderLog", () => new Solo(), { lastTerm: 0 }],
-  ];
-  for (const [reason, create, question] of cases) {
-    it(`${reason}, of ${create().core.status.role}s`, () => {
+describe("the rejected pre-vote counter", () => {
+  const cases:
+    readonly (readonly [PreVoteRefusal, () => Solo, Parameters<typeof requestVote>[1]])[] = [
+      ["leaderAlive", () => {
+        const solo = new Solo();
+        solo.append(2, [1, 1], []);
+        return solo;
+      }, {}],
+      ["leaderAlive", () => {
+        const solo = new Solo();
+        solo.lead();
+        return solo;
+      }, {}],
+      ["lease", () => new Solo({ options: { leaseReads: true } }), {}],
+      ["olderTerm", () => new Solo({ hard: { term: 10 } }), {}],
+      ["termTaken", () => new Solo({ hard: { term: 9, votedFor: "b" } }), {}],
+      ["olderLog", () => new Solo(), { lastTerm: 0 }],
+    ];
+  for (const [reason, create, request] of cases) {
+    it(`counts ${reason} on a ${create().core.status.role}`, () => {
       const solo = create();
-      ask(solo, question);
+      requestVote(solo, request);
       const { preVotesRefused } = solo.core.counts;
       assertEquals(Object.entries(preVotesRefused).filter(([, count]) => count > 0), [[reason, 1]]);
-      ask(solo, { ...question, preVote: false });
-      assertEquals(solo.core.counts.preVotesRefused, preVotesRefused, "votes are no pre-votes");
+      requestVote(solo, { ...request, preVote: false });
+      assertEquals(solo.core.counts.preVotesRefused, preVotesRefused, "real votes are not counted");
     });
   }
 
-  it("and not those that it gives", () => {
+  it("ignores granted pre-votes", () => {
     const solo = new Solo();
-    ask(solo);
+    requestVote(solo);
     assertEquals(Object.values(solo.core.counts.preVotesRefused), [0, 0, 0, 0, 0]);
   });
 });
 
-describe("a core counts the quorums that it lost", () => {
-  it("when it steps down without a quorum, but not when it is deposed", () => {
+describe("the lost quorum counter", () => {
+  it("counts CheckQuorum step-downs, but not those for a higher term", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.append(solo.core.status.term + 1, [1, 1], []);

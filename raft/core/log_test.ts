@@ -14,7 +14,7 @@ function logOf(terms: readonly number[], offset = { index: 0, term: 0 }): RaftLo
 }
 
 describe("RaftLog", () => {
-  it("knows the terms that it holds, and of the one before", () => {
+  it("returns the terms of its entries and of its offset", () => {
     const log = logOf([3, 3, 4], { index: 10, term: 2 });
     assertEquals([9, 10, 11, 13, 14].map((i) => log.term(i)), [undefined, 2, 3, 4, undefined]);
     assertEquals([log.last, log.lastTerm, log.offset, log.durable], [13, 4, 10, 13]);
@@ -22,7 +22,7 @@ describe("RaftLog", () => {
     assertEquals([log.last, log.lastTerm], [10, 2]);
   });
 
-  it("slices by bytes and count, one entry at least", () => {
+  it("limits a slice by bytes and count, but returns at least one entry", () => {
     const log = new RaftLog({ index: 0, term: 0 }, [1, 5, 5, 5].map((n, i) => entry(i + 1, 1, n)));
     assertEquals(brief(log.slice(1, 6, 9)), ["1/1", "2/1"]);
     assertEquals(log.sliceBytes, 6);
@@ -31,7 +31,7 @@ describe("RaftLog", () => {
     assertEquals(brief(log.slice(5, 100, 2)), []);
   });
 
-  it("gives followers one and the same slice, and not after a change", () => {
+  it("reuses a slice until the log changes", () => {
     const log = logOf([1, 1, 1]);
     const slice = log.slice(1, 100, 9);
     assert(slice === log.slice(1, 100, 9));
@@ -43,7 +43,7 @@ describe("RaftLog", () => {
     assertEquals(brief(slice), ["1/1", "2/1", "3/1"]);
   });
 
-  it("compacts to an index that it holds, and not back", () => {
+  it("ignores compaction outside its range", () => {
     const log = logOf([1, 2, 3]);
     log.compact(2);
     assertEquals([log.offset, log.term(2), log.term(1), log.last], [2, 2, undefined, 3]);
@@ -55,7 +55,7 @@ describe("RaftLog", () => {
     assertEquals([log.offset, log.last, log.lastTerm], [3, 3, 3]);
   });
 
-  it("compares ends by term, then by index (§5.4.1)", () => {
+  it("compares logs by last term, then last index (§5.4.1)", () => {
     const log = logOf([1, 2, 3]);
     const table: [index: number, term: number, expected: boolean][] = [
       [2, 4, true],
@@ -72,7 +72,7 @@ describe("RaftLog", () => {
     }
   });
 
-  it("finds the last index at or below a term, as a walk back does", () => {
+  it("finds the last index at or below a term like a linear scan", () => {
     const logs = fc.record({
       offset: fc.nat(3),
       base: fc.nat(2),
@@ -101,8 +101,8 @@ describe("RaftLog", () => {
   });
 });
 
-describe("durability of RaftLog", () => {
-  it("grows with acknowledgements, in order, several at a time", () => {
+describe("RaftLog's durable index", () => {
+  it("advances with cumulative acknowledgements", () => {
     const log = logOf([]);
     const tokens = [1, 2, 3].map((index) => {
       log.push(entry(index, 1));
@@ -115,7 +115,7 @@ describe("durability of RaftLog", () => {
     assertEquals([log.durable, log.isWriting], [3, false]);
   });
 
-  it("is not given to the third by the first of three writes of an equal entry", () => {
+  it("waits for the latest write of a rewritten entry", () => {
     const log = logOf([]);
     log.push(entry(1, 1));
     const first = log.write(true);
@@ -133,7 +133,7 @@ describe("durability of RaftLog", () => {
     assertEquals(log.durable, 1);
   });
 
-  it("falls where the log is cut, and stays where it is not", () => {
+  it("is lowered by truncation until the next write completes", () => {
     const log = logOf([1, 1, 1]);
     log.truncate(3);
     assertEquals(log.durable, 2);
@@ -143,7 +143,7 @@ describe("durability of RaftLog", () => {
     assertEquals(log.durable, 3);
   });
 
-  it("of a snapshot waits for its write", () => {
+  it("covers a snapshot only after its write", () => {
     const log = logOf([1, 1, 1]);
     log.push(entry(4, 1));
     const before = log.write(true);
@@ -155,15 +155,15 @@ describe("durability of RaftLog", () => {
     assertEquals(log.durable, 10);
   });
 
-  it("equals what a disk that writes in order holds, whatever is cut", () => {
+  it("never exceeds a model disk under random truncations", () => {
     const action = fc.oneof(
       fc.record({ push: fc.integer({ min: 1, max: 3 }) }),
-      fc.record({ cut: fc.nat(3) }),
+      fc.record({ truncate: fc.nat(3) }),
       fc.constant("acknowledge" as const),
     );
     fc.assert(fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
       const log = logOf([]);
-      // Each write is the whole log as it then stood; entries are told apart by identity.
+      // Each write copies the whole log. Entries are compared by identity.
       const writes: { token: number; log: readonly Entry[] }[] = [];
       let disk: readonly Entry[] = [];
       for (const act of actions) {
@@ -173,13 +173,16 @@ describe("durability of RaftLog", () => {
           disk = write.log;
           log.acknowledge(write.token);
         } else {
-          if ("cut" in act) log.truncate(Math.max(1, log.last - act.cut));
+          if ("truncate" in act) log.truncate(Math.max(1, log.last - act.truncate));
           else for (let i = 0; i < act.push; i++) log.push(entry(log.last + 1, 1));
           writes.push({ token: log.write(true), log: [...log.range(1, log.last)] });
         }
         let same = 0;
         while (same < disk.length && disk[same] === log.entry(same + 1)) same++;
-        assert(log.durable <= same, `${log.durable} is said to be durable, ${same} is`);
+        assert(
+          log.durable <= same,
+          `durable index ${log.durable}, but the disk matches through ${same}`,
+        );
         if (writes.length === 0) assertEquals(log.durable, log.last);
       }
     }));

@@ -3,17 +3,17 @@ import { describe, it } from "node:test";
 import { defaultRaftSettings, type RaftOptions, raftSettings } from "./options.ts";
 
 describe("raftSettings()", () => {
-  it("has the defaults", () => {
+  it("applies defaults", () => {
     assertEquals(raftSettings(), defaultRaftSettings);
     assertEquals(raftSettings({ heartbeatMs: 50 }).heartbeatMs, 50);
   });
 
-  it("ignores what is undefined or no setting", () => {
+  it("ignores undefined and unknown settings", () => {
     const options = { heartbeatMs: undefined, id: "a" } as unknown as RaftOptions;
     assertEquals(raftSettings(options), defaultRaftSettings);
   });
 
-  it("refuses what is out of range, and names it", () => {
+  it("rejects an out-of-range setting by name", () => {
     const table: RaftOptions[] = [
       { heartbeatMs: 0 },
       { heartbeatMs: NaN },
@@ -42,14 +42,14 @@ describe("raftSettings()", () => {
     );
   });
 
-  it("refuses a lease that is over before the next heartbeat", () => {
+  it("rejects a lease that expires before the next heartbeat", () => {
     const clocks = { heartbeatMs: 100, electionTimeoutMs: 400, maxClockDrift: 0.75 };
     assertThrows(
       () => raftSettings({ ...clocks, leaseReads: true }),
       RangeError,
       "'maxClockDrift'",
     );
-    assertEquals(raftSettings(clocks).maxClockDrift, 0.75, "nobody reads by leases");
+    assertEquals(raftSettings(clocks).maxClockDrift, 0.75, "lease reads are off");
     assertEquals(
       raftSettings({ ...clocks, leaseReads: true, maxClockDrift: 0.7 }).leaseReads,
       true,

@@ -1,5 +1,5 @@
 /**
- * Time and turns by hand, for tests of the driver's parts.
+ * A manual clock and event loop for tests of the driver's components.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { RaftInput } from "../core/contract.ts";
 import type { Pending, ProposalSink } from "./pending.ts";
 import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
-/** A clock, an event loop and ears for what is fed. */
+/** Controls time and deferred callbacks, and records the core's inputs. */
 export class Bench {
   readonly fed: RaftInput[] = [];
 
@@ -19,7 +19,7 @@ export class Bench {
   readonly feed = (input: RaftInput): void => void this.fed.push(input);
   readonly token = (): number => ++this.#token;
 
-  /** Timers that are set. */
+  /** The number of armed timers. */
   get timers(): number {
     return this.clock.pending;
   }
@@ -29,21 +29,21 @@ export class Bench {
     for (const callback of this.#deferred.splice(0)) callback();
   }
 
-  /** Lets time pass, timer by timer. */
+  /** Advances time, firing timers in order. */
   pass(ms: number): void {
     this.clock.run(ms);
   }
 }
 
-/** A proposal that notes its end in `told`. */
-export function noted(
+/** Returns a proposal that records its outcome in `outcomes`. */
+export function recordingProposal(
   name: string,
-  told: string[],
+  outcomes: string[],
   over: Partial<Pending<string>> = {},
 ): Pending<string> {
   const sink: ProposalSink<string> = {
-    committed: (index, result) => told.push(`${name}@${index}=${String(result)}`),
-    failed: (outcome, reason) => told.push(`${name} ${outcome} ${reason}`),
+    committed: (index, result) => outcomes.push(`${name}@${index}=${String(result)}`),
+    failed: (outcome, reason) => outcomes.push(`${name} ${outcome} ${reason}`),
   };
   return {
     data: new Uint8Array(10),

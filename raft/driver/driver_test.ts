@@ -5,7 +5,7 @@ import type { RaftCoreContract, RaftEffect, RaftInput } from "../core/contract.t
 import { RaftDriver } from "./driver.ts";
 import type { LogStore, Persist } from "../log_store.ts";
 
-/** A core that answers inputs by script. */
+/** A core that returns scripted effects. */
 class Scripted implements RaftCoreContract {
   deadline = Infinity;
   readonly inputs: RaftInput[] = [];
@@ -23,7 +23,7 @@ function label(input: RaftInput): string {
   return input.type === "persisted" ? `persisted ${input.token}` : input.type;
 }
 
-/** A log whose writes become durable when the test says so. */
+/** A log whose writes the test completes manually. */
 class SlowLog {
   readonly waiting: { effect: Persist; resolve: () => void; reject: (error: Error) => void }[] = [];
   persist(effect: Persist): Promise<void> {
@@ -50,7 +50,7 @@ const persist = (token: number, bytes = 0): RaftEffect => ({
   sync: true,
 });
 
-function world(script: Record<string, readonly RaftEffect[]>, maxPersistingBytes = 100) {
+function setUp(script: Record<string, readonly RaftEffect[]>, maxPersistingBytes = 100) {
   const core = new Scripted(script);
   const log = new SlowLog();
   const done: string[] = [];
@@ -89,8 +89,8 @@ function world(script: Record<string, readonly RaftEffect[]>, maxPersistingBytes
 }
 
 describe("RaftDriver", () => {
-  it("starts nothing that stands after a persist before that, and every earlier one, is durable", async () => {
-    const { log, done, driver } = world({
+  it("holds effects after a persist until it and all earlier writes are durable", async () => {
+    const { log, done, driver } = setUp({
       campaign: [send(1), persist(1), send(2), persist(2), send(3)],
       forgetLeader: [send(4), persist(3), send(5)],
       "persisted 1": [send(6)],
@@ -102,7 +102,7 @@ describe("RaftDriver", () => {
     assertEquals(
       log.waiting.map(({ effect }) => effect.token),
       [1, 3],
-      "later steps write at once",
+      "later steps submit their writes immediately",
     );
     await log.durable();
     assertEquals(done, ["send 1", "send 4", "send 2", "send 6"]);
@@ -114,8 +114,8 @@ describe("RaftDriver", () => {
     driver.stop();
   });
 
-  it("lets later steps that write nothing overtake a slow disk", () => {
-    const { done, driver } = world({ campaign: [persist(1), send(1)], forgetLeader: [send(2)] });
+  it("does not delay later steps that write nothing", () => {
+    const { done, driver } = setUp({ campaign: [persist(1), send(1)], forgetLeader: [send(2)] });
     driver.start();
     driver.feed({ type: "campaign" });
     driver.feed({ type: "forgetLeader" });
@@ -123,8 +123,8 @@ describe("RaftDriver", () => {
     driver.stop();
   });
 
-  it("takes what an effect causes after the effects of its step", () => {
-    const { core, done, driver } = world({
+  it("queues inputs caused by an effect until the step's effects are done", () => {
+    const { core, done, driver } = setUp({
       campaign: [{ type: "apply", entries: [] }, send(1)],
       applied: [send(2)],
     });
@@ -135,8 +135,8 @@ describe("RaftDriver", () => {
     driver.stop();
   });
 
-  it("does so behind a write as well, and says first that it is durable", async () => {
-    const { core, done, driver, log } = world({
+  it("feeds `persisted` before inputs caused by the effects after a write", async () => {
+    const { core, done, driver, log } = setUp({
       campaign: [persist(1), { type: "apply", entries: [] }, send(1)],
       applied: [send(2)],
     });
@@ -148,8 +148,8 @@ describe("RaftDriver", () => {
     driver.stop();
   });
 
-  it("tells of a write when it is handed over, and once it is durable, before what waits for it", async () => {
-    const { log, done, writes, driver } = world({
+  it("reports each write on submission and when it is durable", async () => {
+    const { log, done, writes, driver } = setUp({
       campaign: [persist(1)],
       forgetLeader: [persist(2), send(2)],
     });
@@ -163,8 +163,8 @@ describe("RaftDriver", () => {
     assertEquals([writes.slice(3), done], [["durable 2"], ["send 2"]]);
   });
 
-  it("does nothing any more once the store failed", async () => {
-    const { log, done, driver, core } = world({ campaign: [persist(1), send(1)] });
+  it("stops processing after a storage failure", async () => {
+    const { log, done, driver, core } = setUp({ campaign: [persist(1), send(1)] });
     driver.start();
     driver.feed({ type: "campaign" });
     driver.feed({ type: "campaign" });
@@ -177,12 +177,12 @@ describe("RaftDriver", () => {
     assertEquals(core.inputs.length, 3);
   });
 
-  it("halts when the core says so, or throws", () => {
-    const one = world({ campaign: [{ type: "halt", detail: "a conflict" }, send(1)] });
+  it("halts when the core emits `halt` or throws", () => {
+    const one = setUp({ campaign: [{ type: "halt", detail: "a conflict" }, send(1)] });
     one.driver.start();
     one.driver.feed({ type: "campaign" });
     assertEquals(one.done, ["halted a conflict"]);
-    const two = world({});
+    const two = setUp({});
     two.core.step = () => {
       throw new Error("a fault");
     };
@@ -190,8 +190,8 @@ describe("RaftDriver", () => {
     assertEquals(two.done, ["halted a fault"]);
   });
 
-  it("keeps one timer, for the deadline, and counts late ones", () => {
-    const { core, driver, timers, advance } = world({});
+  it("keeps one timer for the deadline, and counts late timers", () => {
+    const { core, driver, timers, advance } = setUp({});
     core.deadline = 50;
     driver.start();
     assertEquals(timers.map(({ at }) => at), [50]);
@@ -201,7 +201,7 @@ describe("RaftDriver", () => {
     advance(50);
     assertEquals(core.inputs.map(label), ["timeout", "campaign", "timeout"]);
     assertEquals(timers.map(({ at }) => at), [250]);
-    advance(300); // a stall: packets that came meanwhile get one turn before the timeout
+    advance(300); // after a stall, queued packets get one turn before the timeout
     advance(0);
     assertEquals(driver.stats.lateTimers, 1);
     assertEquals(driver.stats.worstTimerLatenessMs, 100);
@@ -209,14 +209,14 @@ describe("RaftDriver", () => {
     assertEquals(timers.length, 0);
   });
 
-  it("leaves the timer alone when the deadline is put off, and sets it anew once it went off", () => {
-    const { core, driver, timers, advance } = world({});
+  it("re-arms the timer only for an earlier deadline or after it fires", () => {
+    const { core, driver, timers, advance } = setUp({});
     core.deadline = 50;
     driver.start();
     const [first] = timers;
     core.deadline = 80;
     driver.feed({ type: "campaign" });
-    assertEquals(timers, [first]); // the same, not another one
+    assertEquals(timers, [first]); // not re-armed
     advance(50);
     assertEquals(timers.map(({ at }) => at), [80]);
     core.deadline = 60;
@@ -226,8 +226,8 @@ describe("RaftDriver", () => {
     assertEquals(timers.length, 0);
   });
 
-  it("is full while the disk has enough to do", async () => {
-    const { log, driver } = world({ campaign: [persist(1, 80)] });
+  it("is full while the write backlog exceeds its limit", async () => {
+    const { log, driver } = setUp({ campaign: [persist(1, 80)] });
     driver.start();
     driver.feed({ type: "campaign" });
     assertEquals(driver.full, false);

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { founders, Group, line, wrapped } from "../node/_harness_nodes.ts";
+import { Group, initialVoters, line, wrapped } from "../node/_harness_nodes.ts";
 import { ProposalError } from "../errors.ts";
 import type { LogStore } from "../log_store.ts";
 import { RaftTransport } from "../transport/raft_transport.ts";
@@ -9,10 +9,10 @@ import { encodeCommand } from "./command.ts";
 
 const abc = ["a", "b", "c"];
 
-/** Somebody who has only the transport of a node, and hands commands on. */
-function asker(group: Group, id: string, to: string) {
-  const heard: Forwarded[] = [];
-  const told = new Set<string>();
+/** A bare transport that forwards commands like a follower. */
+function forwarder(group: Group, id: string, to: string) {
+  const replies: Forwarded[] = [];
+  const receivedTypes = new Set<string>();
   const transport = new RaftTransport({
     transport: group.transport(`${id}:1`),
     clock: group.time,
@@ -22,10 +22,10 @@ function asker(group: Group, id: string, to: string) {
     address: `${id}:1`,
     limits: { minBackoffMs: 5, maxBackoffMs: 20 },
     handlers: {
-      message: ({ type }) => told.add(type),
-      forwarded: (_, forwarded) => heard.push(forwarded),
-      snapshot: () => Promise.reject(new Error("none is wanted")),
-      snapshotTaken: () => {},
+      message: ({ type }) => receivedTypes.add(type),
+      forwarded: (_, forwarded) => replies.push(forwarded),
+      snapshot: () => Promise.reject(new Error("unexpected snapshot")),
+      snapshotReceived: () => {},
       unreachable: () => {},
       admit: () => Promise.resolve(undefined),
       refused: () => {},
@@ -35,11 +35,11 @@ function asker(group: Group, id: string, to: string) {
   transport.serve();
   transport.members(new Map([[to, `${to}:1`]]));
   let request = 0;
-  const ask = (text: string) => {
+  const propose = (text: string) => {
     const data = encodeCommand(line(text), { client: id, sequence: ++request });
     transport.forward(to, { type: "propose", request, data });
   };
-  return { heard, told, ask, transport };
+  return { replies, receivedTypes, propose, transport };
 }
 
 async function refused<T>(group: Group, promise: Promise<T>): Promise<readonly string[]> {
@@ -51,14 +51,14 @@ async function refused<T>(group: Group, promise: Promise<T>): Promise<readonly s
 describe("Engine", () => {
   it("does not append a command forwarded by a non-member", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const refusals: string[] = [];
     leader.events.addEventListener("refused", ({ detail }) => refusals.push(detail.reason));
-    const { heard, ask, transport } = asker(group, "stranger", leader.id);
-    ask("x");
-    await group.time.until("it is answered", () => heard.length > 0);
-    assertEquals(heard, [{
+    const { replies, propose, transport } = forwarder(group, "outsider", leader.id);
+    propose("x");
+    await group.time.until("a reply arrives", () => replies.length > 0);
+    assertEquals(replies, [{
       type: "proposeReply",
       request: 1,
       reason: "notLeader",
@@ -71,23 +71,23 @@ describe("Engine", () => {
     await group.close();
   });
 
-  it("refuses a command that is too large by itself, and not what came with it", async () => {
+  it("rejects an oversized forwarded command without failing its neighbors", async () => {
     const group = new Group();
     const options = {
-      bootstrap: founders(abc),
+      bootstrap: initialVoters(abc),
       maxCommandBytes: 100,
       transportLimits: { minBackoffMs: 5, maxBackoffMs: 20, maxEntryBytes: 100_000 },
     };
     for (const id of ["a", "b"]) await group.start(id, options);
     const leader = await group.leader();
-    const { heard, told, ask, transport } = asker(group, "c", leader.id);
-    await group.time.until("the leader has a stream to it", () => told.has("heartbeat"));
-    ask("x");
-    ask("y".repeat(1_000));
-    ask("z");
+    const { replies, receivedTypes, propose, transport } = forwarder(group, "c", leader.id);
+    await group.time.until("the leader has a stream to it", () => receivedTypes.has("heartbeat"));
+    propose("x");
+    propose("y".repeat(1_000));
+    propose("z");
     await group.agree(["x", "z"], ["a", "b"]);
-    await group.time.until("it is answered", () => heard.length > 0);
-    assertEquals(heard, [{
+    await group.time.until("a reply arrives", () => replies.length > 0);
+    assertEquals(replies, [{
       type: "proposeReply",
       request: 2,
       reason: "tooLarge",
@@ -97,18 +97,18 @@ describe("Engine", () => {
     await group.close();
   });
 
-  it("does not know what became of its proposals that a snapshot takes the place of", async () => {
+  it("reports `unknown` for proposals covered by a received snapshot", async () => {
     const group = new Group();
-    await group.found(abc, { snapshotEntries: 5, trailingEntries: 0 });
+    await group.bootstrap(abc, { snapshotEntries: 5, trailingEntries: 0 });
     const old = await group.leader();
     await group.time.value(old.propose(line("x")));
     group.isolate(old.id);
     const lost = old.propose(line("lost"), { timeoutMs: 50_000 });
     lost.catch(() => {});
-    await group.time.until("it stands in the own log", () => old.status.lastIndex >= 4);
+    await group.time.until("the entry is in the local log", () => old.status.lastIndex >= 4);
     const leader = await group.leader(abc.filter((id) => id !== old.id));
     for (let i = 0; i < 20; i++) await group.time.value(leader.propose(line(`${i}`)));
-    await group.time.until("its log is cut", () => leader.stats.log.firstIndex > 10);
+    await group.time.until("the log is compacted", () => leader.stats.log.firstIndex > 10);
     const before = group.time.now();
     group.heal(old.id);
     assertEquals(await refused(group, lost), ["unknown", "snapshot"]);
@@ -116,9 +116,9 @@ describe("Engine", () => {
     await group.close();
   });
 
-  it("answers what it proposes when it leads again, after a snapshot took the place of a longer log", async () => {
+  it("completes new proposals after a snapshot replaced a longer log", async () => {
     const group = new Group();
-    await group.found(abc, { snapshotEntries: 5, trailingEntries: 0 });
+    await group.bootstrap(abc, { snapshotEntries: 5, trailingEntries: 0 });
     const old = await group.leader();
     await group.time.value(old.propose(line("x")));
     group.isolate(old.id);
@@ -126,7 +126,7 @@ describe("Engine", () => {
     const outcomes = Promise.allSettled(lost);
     const leader = await group.leader(abc.filter((id) => id !== old.id));
     for (let i = 0; i < 20; i++) await group.time.value(leader.propose(line(`${i}`)));
-    await group.time.until("its log is cut", () => leader.stats.log.firstIndex > 10);
+    await group.time.until("the log is compacted", () => leader.stats.log.firstIndex > 10);
     group.heal(old.id);
     await group.time.value(outcomes);
     assertEquals(old.stats.snapshots.received, 1);
@@ -138,60 +138,60 @@ describe("Engine", () => {
 
   it("applies a forwarded command once when a snapshot hides it and its session expires", async () => {
     const group = new Group();
-    let cut: string | undefined;
+    let toIsolate: string | undefined;
     const wrapLog = (log: LogStore): LogStore =>
       wrapped(log, {
         persist: (effect) => {
-          // Whoever writes the command first leads, and the asker does not hear of it.
-          if (cut !== undefined && effect.entries.length > 0) group.isolate(cut);
+          // The leader writes the command first, so the forwarder never receives it.
+          if (toIsolate !== undefined && effect.entries.length > 0) group.isolate(toIsolate);
           return log.persist(effect);
         },
       });
     const options = { forwardProposals: true, wrapLog, snapshotEntries: 50, trailingEntries: 0 };
-    await group.found(abc, options);
+    await group.bootstrap(abc, options);
     const leader = await group.leader();
-    const [asked, other] = group.others(leader);
-    await group.time.value(asked!.propose(line("w")));
-    cut = asked!.id;
-    const pending = asked!.propose(line("x"), { enqueueTimeoutMs: 50_000, timeoutMs: 50_000 });
+    const [follower, other] = group.others(leader);
+    await group.time.value(follower!.propose(line("w")));
+    toIsolate = follower!.id;
+    const pending = follower!.propose(line("x"), { enqueueTimeoutMs: 50_000, timeoutMs: 50_000 });
     pending.catch(() => {});
     const lines = (id: string) => group.members.get(id)!.journal.lines;
     await group.time.until("x is applied", () => lines(other!.id).includes("x"));
-    cut = undefined;
-    // More clients than are remembered.
-    const strangers = Array.from(
+    toIsolate = undefined;
+    // Overflow the session table.
+    const otherClients = Array.from(
       { length: 4_200 },
       (_, i) => leader.propose(line("s"), { session: { client: `client ${i}`, sequence: 1 } }),
     );
-    await group.time.value(Promise.all(strangers));
-    await group.time.until("its log is cut", () => leader.stats.log.firstIndex > 4_000);
-    assertEquals(lines(asked!.id), ["w"]);
-    group.heal(asked!.id);
+    await group.time.value(Promise.all(otherClients));
+    await group.time.until("the log is compacted", () => leader.stats.log.firstIndex > 4_000);
+    assertEquals(lines(follower!.id), ["w"]);
+    group.heal(follower!.id);
     assertEquals(await refused(group, pending), ["unknown", "sessionExpired"]);
-    assertEquals(lines(asked!.id).filter((text) => text === "x").length, 1);
+    assertEquals(lines(follower!.id).filter((text) => text === "x").length, 1);
     await group.close();
   });
 
   it("applies the first forwarded command once when its session expires between attempts", async () => {
     const group = new Group();
-    await group.found(abc, { forwardProposals: true });
+    await group.bootstrap(abc, { forwardProposals: true });
     const leader = await group.leader();
     await group.time.value(leader.propose(line("w")));
     await group.agree(["w"]);
-    const asked = group.others(leader)[0]!;
+    const follower = group.others(leader)[0]!;
     const { promise, resolve } = Promise.withResolvers<void>();
-    group.members.get(asked.id)!.journal.gate = promise; // it does not see what is applied, and asks again
-    const pending = asked.propose(line("x"), { timeoutMs: 50_000 });
+    group.members.get(follower.id)!.journal.blocker = promise; // blocks apply, so the follower retries
+    const pending = follower.propose(line("x"), { timeoutMs: 50_000 });
     const xs = () =>
       group.members.get(leader.id)!.journal.lines.filter((text) => text === "x").length;
     await group.time.until("x is applied", () => xs() === 1);
-    const strangers = Array.from(
+    const otherClients = Array.from(
       { length: 4_200 },
       (_, i) => leader.propose(line("s"), { session: { client: `client ${i}`, sequence: 1 } }),
     );
-    await group.time.value(Promise.all(strangers));
+    await group.time.value(Promise.all(otherClients));
     const { lastIndex } = leader.status;
-    await group.time.until("another copy is appended", () => leader.status.commitIndex > lastIndex);
+    await group.time.until("a retry is committed", () => leader.status.commitIndex > lastIndex);
     resolve();
     assertEquals((await group.time.value(pending)).result, 2);
     await group.time.pass(500);

@@ -7,8 +7,8 @@ import { ForwardedProposals } from "./forwarded_proposals.ts";
 import type { Pending } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
 
-function world() {
-  const said: string[] = [];
+function setUp() {
+  const replies: string[] = [];
   const added: Pending<string>[] = [];
   const view = {
     role: "leader" as "leader" | "follower",
@@ -20,8 +20,8 @@ function world() {
     clock: new Bench().clock,
     view,
     add: (pending) => added.push(pending),
-    reply: (to, { request, reason }) => said.push(`${to} ${request} ${reason}`),
-    refuse: (reason, detail) => said.push(`${reason}: ${detail}`),
+    reply: (to, { request, reason }) => replies.push(`${to} ${request} ${reason}`),
+    refuse: (reason, detail) => replies.push(`${reason}: ${detail}`),
     maxCommandBytes: 100,
     enqueueTimeoutMs: 50,
     timeoutMs: 100,
@@ -32,35 +32,35 @@ function world() {
       request,
       data: encodeCommand(new Uint8Array(bytes), { client: from, sequence: request }),
     });
-  return { said, added, view, forwardedProposals, take };
+  return { replies, added, view, forwardedProposals, take };
 }
 
 describe("ForwardedProposals", () => {
-  it("proposes a command once, however often it comes", () => {
-    const { said, added, take } = world();
+  it("deduplicates retries of a pending command", () => {
+    const { replies, added, take } = setUp();
     take(7);
     take(7);
     take(8);
     take(7, { from: "a" });
     assertEquals(added.length, 3);
     added[0]!.sink.committed(3, "");
-    take(7); // its answer may have been lost with a snapshot
-    assertEquals([added.length, said], [4, []]);
+    take(7); // a snapshot may have hidden the result
+    assertEquals([added.length, replies], [4, []]);
   });
 
-  it("refuses every copy of what was not appended, so that the asker knows", () => {
-    const { said, added, take } = world();
+  it("sends one rejection per attempt if the command was not appended", () => {
+    const { replies, added, take } = setUp();
     take(7);
     take(7);
     failProposal(added[0]!, "not-proposed", "transferring");
-    assertEquals(said, ["b 7 transferring", "b 7 transferring"]);
+    assertEquals(replies, ["b 7 transferring", "b 7 transferring"]);
     take(7);
     failProposal(added[1]!, "unknown", "timeout");
-    assertEquals(said.length, 2, "it may be in the log");
+    assertEquals(replies.length, 2, "it may be in the log");
   });
 
-  it("takes what it has again in another term, as its own copy may be cut off", () => {
-    const { added, view, take } = world();
+  it("accepts a retry in a new term, since the entry may have been truncated", () => {
+    const { added, view, take } = setUp();
     take(7);
     view.term = 4;
     take(7);
@@ -68,11 +68,11 @@ describe("ForwardedProposals", () => {
     assertEquals(added.length, 2);
     failProposal(added[0]!, "dropped", "superseded");
     take(7);
-    assertEquals(added.length, 2, "the second copy is on its way");
+    assertEquals(added.length, 2, "the second attempt is in flight");
   });
 
-  it("refuses what it cannot take", () => {
-    const { said, added, view, forwardedProposals, take } = world();
+  it("rejects oversized, sessionless and non-member commands, and all on a follower", () => {
+    const { replies, added, view, forwardedProposals, take } = setUp();
     take(1, { bytes: 1_000 });
     take(2, { from: "c" });
     view.role = "follower";
@@ -82,7 +82,7 @@ describe("ForwardedProposals", () => {
       request: 4,
       data: encodeCommand(new Uint8Array(1)),
     });
-    assertEquals(said, [
+    assertEquals(replies, [
       "b 1 tooLarge",
       "forwarded: c forwarded a command but is not a member",
       "c 2 notLeader",

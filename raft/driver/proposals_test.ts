@@ -2,12 +2,12 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import type { RaftInput } from "../core/contract.ts";
 import type { Entry } from "../core/entry.ts";
-import { Bench, noted } from "./_harness.ts";
+import { Bench, recordingProposal } from "./_harness.ts";
 import { Proposals, type ProposalsOptions } from "./proposals.ts";
 
-function world(over: Partial<ProposalsOptions> = {}) {
+function setUp(over: Partial<ProposalsOptions> = {}) {
   const bench = new Bench();
-  const told: string[] = [];
+  const outcomes: string[] = [];
   const proposals = new Proposals<string>({
     ...bench,
     maxQueuedBytes: 1_000,
@@ -18,11 +18,11 @@ function world(over: Partial<ProposalsOptions> = {}) {
     ...over,
   });
   const add = (...names: string[]) => {
-    for (const name of names) proposals.add(noted(name, told));
+    for (const name of names) proposals.add(recordingProposal(name, outcomes));
   };
   const batches = () =>
     bench.fed.filter((input): input is RaftInput & { type: "propose" } => input.type === "propose");
-  return { bench, told, proposals, add, batches };
+  return { bench, outcomes, proposals, add, batches };
 }
 
 const entries = (from: number, terms: number[]): Entry[] =>
@@ -34,8 +34,8 @@ const entries = (from: number, terms: number[]): Entry[] =>
   }));
 
 describe("Proposals", () => {
-  it("hand over in one batch what comes in one turn, and answer each with its result", () => {
-    const { bench, told, proposals, add, batches } = world();
+  it("are batched per event loop turn, and each gets its result", () => {
+    const { bench, outcomes, proposals, add, batches } = setUp();
     add("x", "y", "z");
     assertEquals(batches(), []);
     bench.turn();
@@ -43,39 +43,40 @@ describe("Proposals", () => {
     proposals.proposed(1, 7, 2);
     proposals.applied(entries(5, [1, 1, 2, 2]), ["", "", "rx", "ry"]);
     proposals.applied(entries(9, [2]), ["rz"]);
-    assertEquals(told, ["x@7=rx", "y@8=ry", "z@9=rz"]);
+    assertEquals(outcomes, ["x@7=rx", "y@8=ry", "z@9=rz"]);
     assertEquals(proposals.unappliedBytes, 0);
   });
 
-  it("tell what was replaced by another leader's entry, once that is applied", () => {
-    const { bench, told, proposals, add } = world();
+  it("are dropped once another leader's entry is applied at their index", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("x", "y", "z", "w");
     bench.turn();
     proposals.proposed(1, 7, 2);
     proposals.applied(entries(7, [2, 3]), ["rx", "other"]);
-    assertEquals(told, ["x@7=rx", "y dropped superseded"]);
+    assertEquals(outcomes, ["x@7=rx", "y dropped superseded"]);
     proposals.truncated(10);
     proposals.truncated(9);
-    assertEquals(told.length, 2, "an entry that is cut off here may stand elsewhere");
+    assertEquals(outcomes.length, 2, "a truncated entry may survive on another member");
     assertEquals(proposals.unappliedBytes, 0);
     proposals.applied(entries(9, [3, 3]), ["", ""]);
-    assertEquals(told.slice(2).sort(), ["w dropped superseded", "z dropped superseded"]);
+    assertEquals(outcomes.slice(2).sort(), ["w dropped superseded", "z dropped superseded"]);
     assertEquals(proposals.unappliedBytes, 0);
   });
 
-  it("that were cut off by an entry that was never committed may be committed all the same", () => {
-    // x is appended in term 2 and cut off by term 3, which a minority holds; who leads term 4 has x (Figure 8).
-    const { bench, told, proposals, add } = world();
+  it("can commit after being truncated locally", () => {
+    // x is appended in term 2 and overwritten by a minority in term 3. The leader of term 4 has x
+    // (Figure 8).
+    const { bench, outcomes, proposals, add } = setUp();
     add("x");
     bench.turn();
     proposals.proposed(1, 7, 2);
     proposals.truncated(7);
     proposals.applied(entries(7, [2, 4]), ["rx", ""]);
-    assertEquals(told, ["x@7=rx"]);
+    assertEquals(outcomes, ["x@7=rx"]);
   });
 
-  it("that were cut off are told apart from what this node appends there later", () => {
-    const { bench, told, proposals, add } = world();
+  it("that were truncated are not confused with later ones at the same index", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("x", "y");
     bench.turn();
     proposals.proposed(1, 7, 2);
@@ -84,54 +85,54 @@ describe("Proposals", () => {
     bench.turn();
     proposals.proposed(2, 8, 4);
     proposals.applied(entries(7, [4, 4]), ["", "rz"]);
-    assertEquals(told.sort(), ["x dropped superseded", "y dropped superseded", "z@8=rz"]);
+    assertEquals(outcomes.sort(), ["x dropped superseded", "y dropped superseded", "z@8=rz"]);
     assertEquals(proposals.unappliedBytes, 0);
   });
 
-  it("that were cut off end in time, with a snapshot and with their node", () => {
-    const { bench, told, proposals } = world();
-    proposals.add(noted("late", told, { doneBy: 50 }));
-    proposals.add(noted("covered", told));
-    proposals.add(noted("left", told));
+  it("that were truncated fail on a timeout, snapshot or close", () => {
+    const { bench, outcomes, proposals } = setUp();
+    proposals.add(recordingProposal("late", outcomes, { doneBy: 50 }));
+    proposals.add(recordingProposal("covered", outcomes));
+    proposals.add(recordingProposal("left", outcomes));
     bench.turn();
     proposals.proposed(1, 7, 2);
     proposals.truncated(7);
     bench.pass(50);
-    assertEquals(told, ["late unknown timeout"]);
+    assertEquals(outcomes, ["late unknown timeout"]);
     proposals.restored(8);
-    assertEquals(told.slice(1), ["covered unknown snapshot"]);
+    assertEquals(outcomes.slice(1), ["covered unknown snapshot"]);
     proposals.close("closed");
-    assertEquals(told.slice(2), ["left unknown closed"]);
+    assertEquals(outcomes.slice(2), ["left unknown closed"]);
     assertEquals(bench.timers, 0);
   });
 
-  it("keep a batch that was cut in its middle pending as far as it stands", () => {
-    const { bench, told, proposals, add } = world();
+  it("keep the prefix of a partly truncated batch", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("x", "y", "z");
     bench.turn();
     proposals.proposed(1, 7, 2);
     proposals.truncated(8);
     proposals.applied(entries(7, [2]), ["rx"]);
-    assertEquals(told, ["x@7=rx"]);
+    assertEquals(outcomes, ["x@7=rx"]);
     assertEquals(proposals.unappliedBytes, 0);
     proposals.applied(entries(8, [3, 3]), ["", ""]);
-    assertEquals(told.slice(1), ["y dropped superseded", "z dropped superseded"]);
+    assertEquals(outcomes.slice(1), ["y dropped superseded", "z dropped superseded"]);
   });
 
-  it("do not know what a snapshot covers", () => {
-    const { bench, told, proposals, add } = world();
+  it("have an unknown outcome when a snapshot covers them", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("x", "y");
     bench.turn();
     proposals.proposed(1, 7, 2);
     proposals.restored(7);
-    assertEquals(told, ["x unknown snapshot"]);
+    assertEquals(outcomes, ["x unknown snapshot"]);
     proposals.applied(entries(8, [2]), ["ry"]);
-    assertEquals(told.at(-1), "y@8=ry");
+    assertEquals(outcomes.at(-1), "y@8=ry");
     assertEquals(proposals.unappliedBytes, 0);
   });
 
-  it("are told apart from what a snapshot cut off behind it, and this node appends there later", () => {
-    const { bench, told, proposals, add } = world();
+  it("discarded by a snapshot are not confused with later ones at the same index", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("covered", "a", "b", "c", "d");
     bench.turn();
     proposals.proposed(1, 7, 2);
@@ -141,27 +142,27 @@ describe("Proposals", () => {
     proposals.proposed(2, 9, 4);
     proposals.applied(entries(8, [4]), [""]);
     proposals.applied(entries(9, [4]), ["rx"]);
-    assertEquals(told.slice(1).sort(), [
+    assertEquals(outcomes.slice(1).sort(), [
       "a dropped superseded",
       "b dropped superseded",
       "x@9=rx",
     ]);
     proposals.applied(entries(10, [4, 4]), ["", ""]);
-    assertEquals(told.slice(4), ["c dropped superseded", "d dropped superseded"]);
+    assertEquals(outcomes.slice(4), ["c dropped superseded", "d dropped superseded"]);
     assertEquals(proposals.unappliedBytes, 0);
   });
 
-  it("pass a rejection on: nothing happened", () => {
-    const { bench, told, proposals, add } = world();
+  it("report the core's rejection as `not-proposed`", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("x");
     bench.turn();
     proposals.rejected(1, "notLeader", "");
-    assertEquals(told, ["x not-proposed notLeader"]);
+    assertEquals(outcomes, ["x not-proposed notLeader"]);
     assertEquals(proposals.unappliedBytes, 0);
   });
 
-  it("wait in the queue when the core has enough, and go on once something was applied", () => {
-    const { bench, told, proposals, add, batches } = world();
+  it("are requeued while the core is overloaded, until an entry is applied", () => {
+    const { bench, outcomes, proposals, add, batches } = setUp();
     add("x");
     bench.turn();
     proposals.proposed(1, 7, 2);
@@ -176,18 +177,18 @@ describe("Proposals", () => {
     assertEquals(batches().at(-1)!.commands.length, 2, "y and z, in order");
     proposals.proposed(3, 8, 2);
     proposals.applied(entries(8, [2, 2]), ["ry", "rz"]);
-    assertEquals(told, ["x@7=rx", "y@8=ry", "z@9=rz"]);
+    assertEquals(outcomes, ["x@7=rx", "y@8=ry", "z@9=rz"]);
     assertEquals(proposals.queuedBytes, 0);
   });
 
-  it("keep to the bounds of bytes and of a batch", () => {
-    const { bench, told, proposals, add, batches } = world({
+  it("respect the byte and batch limits", () => {
+    const { bench, outcomes, proposals, add, batches } = setUp({
       maxQueuedBytes: 50,
       maxUnappliedBytes: 30,
       maxBatchCommands: 2,
     });
     add("a", "b", "c", "d", "e", "f");
-    assertEquals(told, ["f not-proposed overloaded"]);
+    assertEquals(outcomes, ["f not-proposed overloaded"]);
     bench.turn();
     assertEquals(batches().map(({ commands }) => commands.length), [2, 1]);
     proposals.proposed(1, 1, 1);
@@ -198,8 +199,8 @@ describe("Proposals", () => {
     assertEquals([proposals.queued, proposals.queuedBytes, proposals.unappliedBytes], [0, 0, 30]);
   });
 
-  it("wait for others as long as they are told to, unless they fill a batch", () => {
-    const { bench, proposals, add, batches } = world({ lingerMs: 5, maxBatchCommands: 3 });
+  it("linger for lingerMs unless the batch is full", () => {
+    const { bench, proposals, add, batches } = setUp({ lingerMs: 5, maxBatchCommands: 3 });
     add("a");
     bench.pass(4);
     bench.turn();
@@ -217,25 +218,25 @@ describe("Proposals", () => {
     assertEquals(bench.timers, 0);
   });
 
-  it("give up in time, and say what is known", () => {
-    const { bench, told, proposals } = world();
-    proposals.add(noted("queued", told, { enqueueBy: 50, doneBy: 100 }));
+  it("time out with an outcome that depends on whether they were appended", () => {
+    const { bench, outcomes, proposals } = setUp();
+    proposals.add(recordingProposal("queued", outcomes, { enqueueBy: 50, doneBy: 100 }));
     bench.pass(50);
-    assertEquals(told, ["queued not-proposed enqueueTimeout"]);
-    proposals.add(noted("appended", told, { enqueueBy: 90, doneBy: 150 }));
-    proposals.add(noted("patient", told, { enqueueBy: 90, doneBy: 500 }));
+    assertEquals(outcomes, ["queued not-proposed enqueueTimeout"]);
+    proposals.add(recordingProposal("appended", outcomes, { enqueueBy: 90, doneBy: 150 }));
+    proposals.add(recordingProposal("patient", outcomes, { enqueueBy: 90, doneBy: 500 }));
     bench.turn();
     proposals.proposed(1, 7, 2);
     bench.pass(100);
-    assertEquals(told.slice(1), ["appended unknown timeout"]);
+    assertEquals(outcomes.slice(1), ["appended unknown timeout"]);
     proposals.applied(entries(7, [2, 2]), ["late", "well"]);
-    assertEquals(told.slice(2), ["patient@8=well"]);
+    assertEquals(outcomes.slice(2), ["patient@8=well"]);
     bench.pass(1_000);
     assertEquals(bench.timers, 0);
   });
 
-  it("end with their node", () => {
-    const { bench, told, proposals, add } = world();
+  it("fail when the node stops", () => {
+    const { bench, outcomes, proposals, add } = setUp();
     add("x");
     bench.turn();
     proposals.proposed(1, 7, 2);
@@ -244,7 +245,7 @@ describe("Proposals", () => {
     add("z");
     proposals.applied(entries(7, [2]), ["rx"]);
     bench.turn();
-    assertEquals(told.sort(), [
+    assertEquals(outcomes.sort(), [
       "x unknown halted",
       "y not-proposed halted",
       "z not-proposed halted",

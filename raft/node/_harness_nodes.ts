@@ -1,5 +1,6 @@
 /**
- * Groups of real nodes in one process: memory network with partitions, stores that outlive their nodes, virtual time.
+ * Runs real nodes in one process, with virtual time, a partitionable memory network and stores that
+ * survive restarts.
  *
  * @module
  */
@@ -26,13 +27,13 @@ import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 /** One turn of the event loop. */
 export const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-/** Time that passes when nothing else is left to do. */
+/** A clock that advances when the event loop is idle. */
 export class VirtualTime implements Clock {
   readonly #clock = new VirtualClock(0);
   readonly now: Clock["now"] = () => this.#clock.now();
   readonly setTimer: Clock["setTimer"] = (afterMs, fire) => this.#clock.setTimer(afterMs, fire);
 
-  /** Lets everything happen until `seen` gives something. @throws {Error} After a minute of this time. */
+  /** Runs until `seen` returns a value. @throws {Error} After one virtual minute. */
   async until<T>(what: string, seen: () => T | undefined | false): Promise<T> {
     const end = this.now() + 60_000;
     for (let stuck = 0;;) {
@@ -42,27 +43,27 @@ export class VirtualTime implements Clock {
         await turn();
       }
       const beforeMs = this.now();
-      if (!this.#clock.fireInstant(end)) throw new Error(`It did not happen: ${what}`);
+      if (!this.#clock.fireInstant(end)) throw new Error(`Timed out waiting until ${what}`);
       stuck = this.now() > beforeMs ? 0 : stuck + 1;
-      if (stuck > 1000) throw new Error(`Timers fire without end: ${what}`);
+      if (stuck > 1000) throw new Error(`Timers keep firing: ${what}`);
     }
   }
 
-  /** Waits for a promise while time passes; gives what it rejects with as a value. */
+  /** Advances time until a promise settles, and returns its value or error. */
   async settled<T>(promise: Promise<T>): Promise<{ value?: T; error?: unknown }> {
     let outcome: { value?: T; error?: unknown } | undefined;
     promise.then((value) => outcome = { value }, (error) => outcome = { error });
     return await this.until("a promise settles", () => outcome);
   }
 
-  /** Waits for a promise while time passes. */
+  /** Advances time until a promise resolves. */
   async value<T>(promise: Promise<T>): Promise<T> {
     const outcome = await this.settled(promise);
     if ("error" in outcome) throw outcome.error;
     return outcome.value as T;
   }
 
-  /** Delays what it is given, each by as much as is drawn, without changing the order. */
+  /** Returns a scheduler that delays each action by `delayMs()` and preserves their order. */
   inOrder(delayMs: () => number): (act: () => void) => void {
     const waiting: (() => void)[] = [];
     let last = 0;
@@ -73,7 +74,7 @@ export class VirtualTime implements Clock {
     };
   }
 
-  /** Lets this much time pass. */
+  /** Advances time by `ms`. */
   async pass(ms: number): Promise<void> {
     const end = this.now() + ms;
     this.setTimer(ms, () => {});
@@ -84,11 +85,11 @@ export class VirtualTime implements Clock {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** A list of texts; the result of a command is its place in the list. */
+/** A list of strings. Each command's result is its position, from 1. */
 export class Journal implements StateMachine<number> {
   lines: readonly string[] = [];
   /** Blocks `apply`. */
-  gate: Promise<void> | undefined;
+  blocker: Promise<void> | undefined;
 
   apply(commands: readonly AppliedCommand[]): readonly number[] | Promise<readonly number[]> {
     const run = () => {
@@ -96,7 +97,7 @@ export class Journal implements StateMachine<number> {
       this.lines = this.lines.concat(commands.map(({ command }) => decoder.decode(command)));
       return commands.map((_, i) => before + i + 1);
     };
-    return this.gate === undefined ? run() : this.gate.then(run);
+    return this.blocker === undefined ? run() : this.blocker.then(run);
   }
 
   snapshot(): Iterable<Uint8Array> {
@@ -112,10 +113,10 @@ export class Journal implements StateMachine<number> {
   }
 }
 
-/** A text as a command. */
+/** Encodes a string as a command. */
 export const line = (text: string): Uint8Array => encoder.encode(text);
 
-/** One member, in all its lives. */
+/** A member and its stores. */
 export interface Member {
   readonly id: string;
   readonly address: string;
@@ -127,18 +128,18 @@ export interface Member {
 
 /** Overrides of a member's default options. */
 export type MemberOptions = Partial<RaftNodeOptions<number>> & {
-  /** Puts something in front of a store. */
+  /** Wraps the store, for example to inject faults. */
   readonly wrapLog?: (log: LogStore) => LogStore;
   readonly wrapSnapshots?: (snapshots: SnapshotStore) => SnapshotStore;
 };
 
-/** A group. */
+/** A Raft group under test. */
 export class Group {
   readonly time: VirtualTime = new VirtualTime();
   readonly members: Map<string, Member> = new Map();
   readonly #network = memoryNetwork();
   readonly #conns = new Set<{ readonly from: string; readonly to: string; readonly conn: Conn }>();
-  readonly #cut = new Set<string>();
+  readonly #isolated = new Set<string>();
   #seed = 1;
   /** The network latency, drawn for each write. */
   latencyMs: (() => number) | undefined;
@@ -172,23 +173,23 @@ export class Group {
     return node;
   }
 
-  /** Founds a group of these members. */
-  async found(ids: readonly string[], options: MemberOptions = {}): Promise<void> {
-    const bootstrap = founders(ids);
+  /** Bootstraps a group with these voters. */
+  async bootstrap(ids: readonly string[], options: MemberOptions = {}): Promise<void> {
+    const bootstrap = initialVoters(ids);
     for (const id of ids) await this.start(id, { bootstrap, ...options });
   }
 
-  /** The node of a member that runs. */
+  /** Returns a running member's node. */
   node(id: string): RaftNode<number> {
     return this.members.get(id)!.node!;
   }
 
-  /** Nodes that run. */
+  /** The running nodes. */
   get nodes(): RaftNode<number>[] {
     return [...this.members.values()].flatMap(({ node }) => node ?? []);
   }
 
-  /** Closes a member; its stores stay. */
+  /** Closes a member and keeps its stores. */
   async stop(id: string): Promise<void> {
     const member = this.members.get(id)!;
     const node = member.node;
@@ -196,19 +197,18 @@ export class Group {
     await node?.close();
   }
 
-  /** Takes a stopped member's disk away: it starts again with an empty one. */
+  /** Discards a stopped member's stores. */
   wipe(id: string): void {
     this.members.delete(id);
   }
 
-  /** Closes all. */
   async close(): Promise<void> {
     for (const id of this.members.keys()) await this.stop(id);
   }
 
   /** Waits for a leader that a majority of `among` follows. */
   async leader(among: readonly string[] = [...this.members.keys()]): Promise<RaftNode<number>> {
-    return await this.time.until("somebody leads", () => {
+    return await this.time.until("a leader is elected", () => {
       const nodes = among.flatMap((id) => this.members.get(id)?.node ?? []);
       return nodes.find((node) =>
         node.status.role === "leader" &&
@@ -219,38 +219,38 @@ export class Group {
     });
   }
 
-  /** Members that do not lead. */
+  /** Returns the running nodes other than `leader`. */
   others(leader: RaftNode<number>): RaftNode<number>[] {
     return this.nodes.filter((node) => node !== leader);
   }
 
-  /** Waits until all of these hold these lines. */
+  /** Waits until the given members have applied exactly these lines. */
   async agree(
     lines: readonly string[],
     ids: readonly string[] = [...this.members.keys()],
   ): Promise<void> {
     const wanted = JSON.stringify(lines);
     await this.time.until(
-      `everybody holds ${wanted.slice(0, 200)}`,
+      `all members have ${wanted.slice(0, 200)}`,
       () => ids.every((id) => JSON.stringify(this.members.get(id)!.journal.lines) === wanted),
     );
   }
 
-  /** Cuts a member off from the others. */
+  /** Partitions a member from the others. */
   isolate(id: string): void {
     const address = `${id}:1`;
-    this.#cut.add(address);
+    this.#isolated.add(address);
     for (const { from, to, conn } of [...this.#conns]) {
-      if (from === address || to === address) conn.abort(new Error("cut"));
+      if (from === address || to === address) conn.abort(new Error("partitioned"));
     }
   }
 
-  /** Ends that. */
+  /** Reconnects an isolated member. */
   heal(id: string): void {
-    this.#cut.delete(`${id}:1`);
+    this.#isolated.delete(`${id}:1`);
   }
 
-  /** The network as it is at an address. */
+  /** Returns a transport that is subject to partitions and latency. */
   transport(address: string): Transport {
     const inner = this.#network.transport(address);
     return {
@@ -260,10 +260,10 @@ export class Group {
       serve: (handlers: TransportHandlers) => inner.serve(handlers),
       send: () => {},
       dial: async (to: string, options?: DialOptions) => {
-        if (this.#cut.has(address) || this.#cut.has(to)) {
-          throw new UnreachableError(to, "The network is cut");
+        if (this.#isolated.has(address) || this.#isolated.has(to)) {
+          throw new UnreachableError(to, "The network is partitioned");
         }
-        const conn = this.#far(await inner.dial(to, options));
+        const conn = this.#withLatency(await inner.dial(to, options));
         this.#conns.add({ from: address, to, conn });
         return conn;
       },
@@ -272,8 +272,8 @@ export class Group {
     };
   }
 
-  /** Writes arrive later, in order; those on their way are lost with the connection. */
-  #far(conn: Conn): Conn {
+  /** Delays writes in order. In-flight writes are lost if the connection closes. */
+  #withLatency(conn: Conn): Conn {
     const { latencyMs, time } = this;
     if (latencyMs === undefined) return conn;
     const later = time.inOrder(latencyMs);
@@ -287,11 +287,11 @@ export class Group {
   }
 }
 
-/** A group's names. */
+/** The IDs of a three-member group. */
 export const abc: readonly string[] = ["a", "b", "c"];
 
-/** Founders of these names. */
-export function founders(ids: readonly string[]): readonly Founder[] {
+/** Returns a `bootstrap` list. */
+export function initialVoters(ids: readonly string[]): readonly Founder[] {
   return ids.map((id) => ({ id, address: `${id}:1` }));
 }
 
@@ -302,7 +302,7 @@ export async function refused<T>(group: Group, promise: Promise<T>): Promise<Pro
   throw new Error(`Expected a ProposalError: current value is ${error}`);
 }
 
-/** Something that is as another thing is, but for some of it. */
+/** Returns a proxy of `target` with some members overridden. */
 export function wrapped<T extends object>(target: T, over: Partial<T>): T {
   return new Proxy(target, {
     get(_, name) {

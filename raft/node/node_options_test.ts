@@ -24,13 +24,13 @@ const resolve = (options: Partial<RaftNodeOptions<number>>) =>
     ...options,
   }, () => {});
 
-/** The largest value that is taken, found by what the refusal of a larger one says. */
-function most(name: keyof RaftNodeOptions): number {
+/** Returns an option's maximum, parsed from its range error. */
+function maximumOf(name: keyof RaftNodeOptions): number {
   const { message } = assertThrows(() => resolve({ [name]: Infinity }), RangeError, `'${name}'`);
   return Number(/from 1 to (\d+)/.exec(message)![1]);
 }
 
-/** Writes that the log would refuse, which ends a node. Only the length of the data counts. */
+/** Throws if the log would reject a batch with entries of these lengths. */
 const fits = (lengths: readonly number[]) =>
   persistBytes({
     type: "persist",
@@ -43,13 +43,13 @@ const fits = (lengths: readonly number[]) =>
   });
 
 describe("resolveRaftNodeOptions()", () => {
-  it("takes no batch that the log would refuse", () => {
-    fits([most("maxCommandBytes") + COMMAND_OVERHEAD_BYTES]);
-    const count = most("maxBatchCommands");
-    fits(new Array(count).fill(most("maxBatchBytes") / count));
+  it("allows no batch size that the log would reject", () => {
+    fits([maximumOf("maxCommandBytes") + COMMAND_OVERHEAD_BYTES]);
+    const count = maximumOf("maxBatchCommands");
+    fits(new Array(count).fill(maximumOf("maxBatchBytes") / count));
   });
 
-  it("takes whatever the core takes: nothing is refused once the stores are open", () => {
+  it("allows only values that the core accepts", () => {
     const opened = {
       hardState: { term: 0, votedFor: undefined, commit: 0 },
       snapshot: undefined,
@@ -59,7 +59,7 @@ describe("resolveRaftNodeOptions()", () => {
       knownStorages: [],
     };
     for (const name of ["maxCommandBytes", "maxBatchBytes", "maxBatchCommands"] as const) {
-      createCore(resolve({ [name]: most(name) }), opened);
+      createCore(resolve({ [name]: maximumOf(name) }), opened);
     }
     const boundless = {
       maxQueuedBytes: Infinity,
@@ -75,7 +75,7 @@ describe("resolveRaftNodeOptions()", () => {
     assertThrows(() => resolve({ electionTimeoutMs: Infinity }), RangeError, "'electionTimeoutMs'");
   });
 
-  it("looks into the limits of the transport", () => {
+  it("validates transportLimits", () => {
     assertThrows(
       () => resolve({ transportLimits: { maxStream: 1 } as never }),
       TypeError,
@@ -83,12 +83,12 @@ describe("resolveRaftNodeOptions()", () => {
     );
     assertThrows(() => resolve({ transportLimits: { maxStreams: 0 } }), RangeError, "maxStreams");
     resolve({ transportLimits: { maxStreams: 1 } });
-    // Slower, and a receiver would take each pause between two pieces for the end.
+    // At a lower rate, the receiver would time out between two chunks.
     const transportLimits = { maxSnapshotBytesPerSecond: 6_000 };
     assertThrows(() => resolve({ transportLimits }), RangeError, "of at least 65536");
   });
 
-  it("refuses the log of another member, or of another group", () => {
+  it("rejects the log of another member or group", () => {
     const logOf = (nodeId: string, cluster: string) => ({
       log: new FileLogStore({ directory: "d", nodeId, cluster }),
     });
@@ -114,7 +114,7 @@ describe("resolveRaftNodeOptions()", () => {
     for (const address of ["raft-0.raft:8080", "[::1]:8080"]) resolve({ address });
   });
 
-  it("says which options there are, and what a part lacks", () => {
+  it("lists the known options and a component's required methods", () => {
     assertThrows(
       () => resolve({ port: 1 } as never),
       TypeError,
@@ -132,7 +132,7 @@ describe("resolveRaftNodeOptions()", () => {
 });
 
 describe("File stores", () => {
-  it("say which option is missing or unknown", () => {
+  it("name a missing or unknown option", () => {
     const log = (options: object) => () => new FileLogStore(options as FileLogStoreOptions);
     const known = { directory: "d", cluster: "c", nodeId: "a" };
     assertThrows(log({ ...known, dir: "d" }), TypeError, "no option 'dir': known are directory");

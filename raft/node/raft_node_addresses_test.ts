@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { abc, founders, Group, line, refused } from "./_harness_nodes.ts";
+import { abc, Group, initialVoters, line, refused } from "./_harness_nodes.ts";
 import { moveMembers } from "../move_members.ts";
 import { recoverCluster } from "../recover_cluster.ts";
 import { MemorySnapshotStore } from "../snapshot/memory_snapshot_store.ts";
 import { MemoryLogStore } from "../wal/memory_log_store.ts";
 
-/** Where nobody can be dialled. */
+/** Addresses that cannot be dialed. */
 const WRONG = [
   "http://10.0.0.2",
   "http://10.0.0.2:80",
@@ -19,33 +19,33 @@ const WRONG = [
   "0:80",
 ];
 
-async function founded(ids = abc) {
+async function bootstrapped(ids = abc) {
   const group = new Group();
-  await group.found(ids);
+  await group.bootstrap(ids);
   const leader = await group.leader();
   await group.time.value(leader.propose(line("x")));
   await group.agree(["x"]);
   return { group, leader };
 }
 
-/** A member starts again, somewhere else. */
+/** Restarts a member at another address. */
 async function move(group: Group, id: string, address: string, options = {}) {
   await group.stop(id);
   await group.start(id, { address, ...options });
 }
 
-describe("addresses of members", () => {
+describe("member addresses", () => {
   it("are rejected before proposing if they cannot be dialed", async () => {
-    const { group, leader } = await founded();
+    const { group, leader } = await bootstrapped();
     const { configIndex, lastIndex } = leader.status;
     for (const address of WRONG) {
       const voter = { type: "addVoter", id: "d", address } as const;
-      const asked = [
+      const calls = [
         () => leader.addLearner("d", address),
         () => leader.changeMembership([voter]),
       ];
-      for (const ask of asked) {
-        const { outcome, reason, message } = await refused(group, ask());
+      for (const call of calls) {
+        const { outcome, reason, message } = await refused(group, call());
         assertEquals([outcome, reason], ["not-proposed", "configIllegal"]);
         assert(message.includes("an address must"), message);
       }
@@ -55,8 +55,8 @@ describe("addresses of members", () => {
     await group.close();
   });
 
-  it("are refused where another member is, however they are spelled", async () => {
-    const { group, leader } = await founded();
+  it("are rejected if another member uses them, in any spelling", async () => {
+    const { group, leader } = await bootstrapped();
     const other = group.others(leader)[0]!.id;
     for (const address of [`${leader.id}:1`, `${other}:1`, `${other.toUpperCase()}.:1`]) {
       const { message } = await refused(group, leader.addLearner("d", address));
@@ -71,7 +71,7 @@ describe("addresses of members", () => {
   });
 
   it("can be reused by a dead member's replacement", async () => {
-    const { group, leader } = await founded();
+    const { group, leader } = await bootstrapped();
     const gone = group.others(leader)[0]!.id;
     await group.stop(gone);
     const address = `${gone}:1`;
@@ -86,7 +86,7 @@ describe("addresses of members", () => {
 
   it("of initial voters are validated only at the first bootstrap", async () => {
     const group = new Group();
-    const shared = [...founders(["a"]), { id: "b", address: "A:1" }];
+    const shared = [...initialVoters(["a"]), { id: "b", address: "A:1" }];
     const listening = [{ id: "a", address: "0.0.0.0:1" }];
     for (const bootstrap of [shared, listening]) {
       await assertRejects(
@@ -95,7 +95,7 @@ describe("addresses of members", () => {
         "Cannot bootstrap a Raft group",
       );
     }
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     await group.leader();
     await group.stop("a");
     await group.start("a", { bootstrap: listening });
@@ -119,19 +119,19 @@ describe("addresses of members", () => {
 
 describe("a change that would stop the group", () => {
   it("is rejected when removing a healthy voter of three while another is down", async () => {
-    const { group, leader } = await founded();
+    const { group, leader } = await bootstrapped();
     const [healthy, down] = group.others(leader).map(({ id }) => id) as [string, string];
     await group.stop(down);
     await group.time.pass(200);
     const learner = { type: "addLearner", id: healthy, address: `${healthy}:1` } as const;
     for (
-      const ask of [
+      const call of [
         () => leader.remove(healthy),
         () => leader.changeMembership([learner]),
         () => leader.remove(leader.id),
       ]
     ) {
-      const { outcome, reason, message } = await refused(group, ask());
+      const { outcome, reason, message } = await refused(group, call());
       assertEquals([outcome, reason], ["not-proposed", "configIllegal"]);
       assert(message.includes(`as ${down} did not respond`), message);
     }
@@ -140,21 +140,21 @@ describe("a change that would stop the group", () => {
     await group.close();
   });
 
-  it("is made when it is forced, and is committed once a majority is back", async () => {
-    const { group, leader } = await founded();
+  it("is applied with `force`, and recovers once a majority returns", async () => {
+    const { group, leader } = await bootstrapped();
     const [healthy, down] = group.others(leader).map(({ id }) => id) as [string, string];
     await group.stop(down);
     await group.time.pass(200);
     const change = leader.remove(healthy, { force: true, timeoutMs: 30_000 });
     change.catch(() => {});
-    await group.time.until("it is in force", () => leader.status.config.voters.length === 2);
+    await group.time.until("the change is active", () => leader.status.config.voters.length === 2);
     await group.start(down);
     await group.leader([leader.id, down]);
     await group.close();
   });
 
   it("is rejected when adding a voter that is down or never responded", async () => {
-    const { group, leader } = await founded(["a"]);
+    const { group, leader } = await bootstrapped(["a"]);
     const vote = [{ type: "addVoter", id: "b", address: "b:1" }] as const;
     const { message } = await refused(group, leader.changeMembership(vote));
     assert(message.includes("as b did not respond"), message);
@@ -172,14 +172,14 @@ describe("a change that would stop the group", () => {
 
 describe("members at new addresses", () => {
   it("find each other unaided when they move one at a time", async () => {
-    const { group } = await founded();
+    const { group } = await bootstrapped();
     for (const round of [1, 2]) {
       for (const id of abc) {
         await move(group, id, `${id}${round}:1`);
         const leader = await group.leader();
         await group.time.value(leader.propose(line(`${id}${round}`)));
         await group.time.until(
-          "all have it",
+          "all members have applied the command",
           () =>
             abc.every((one) => group.members.get(one)!.journal.lines.at(-1) === `${id}${round}`),
         );
@@ -188,8 +188,8 @@ describe("members at new addresses", () => {
     await group.close();
   });
 
-  it("find each other where each has the address that another one had", async () => {
-    const { group } = await founded();
+  it("find each other after swapping addresses", async () => {
+    const { group } = await bootstrapped();
     for (const id of abc) await group.stop(id);
     const bootstrap = abc.map((id, i) => ({ id, address: `${abc[(i + 1) % 3]}:1` }));
     for (const { id, address } of bootstrap) await move(group, id, address, { bootstrap });
@@ -199,7 +199,7 @@ describe("members at new addresses", () => {
   });
 
   it("are found by a `bootstrap` list with the new addresses", async () => {
-    const { group } = await founded();
+    const { group } = await bootstrapped();
     for (const id of abc) await group.stop(id);
     const bootstrap = abc.map((id) => ({ id, address: `new-${id}:1` }));
     for (const { id, address } of bootstrap) await move(group, id, address, { bootstrap });
@@ -209,8 +209,8 @@ describe("members at new addresses", () => {
     await group.close();
   });
 
-  it("are found where their addresses were written down offline, and keep their data", async () => {
-    const { group, leader: first } = await founded();
+  it("are found after moveMembers(), and keep their data", async () => {
+    const { group, leader: first } = await bootstrapped();
     await group.start("d");
     await group.time.value(first.addLearner("d", "d:1"));
     await group.agree(["x"]);
@@ -235,7 +235,7 @@ describe("members at new addresses", () => {
   });
 
   it("are not recorded if invalid or for a non-member", async () => {
-    const { group } = await founded();
+    const { group } = await bootstrapped();
     await group.stop("a");
     const { log } = group.members.get("a")!;
     for (const addresses of [{ a: "0.0.0.0:1" }, { a: "n:1", b: "N:1" }, { d: "d:1" }]) {

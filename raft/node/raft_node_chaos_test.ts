@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { founders, Group, line, type MemberOptions, wrapped } from "./_harness_nodes.ts";
+import { Group, initialVoters, line, type MemberOptions, wrapped } from "./_harness_nodes.ts";
 import type { MemberChange } from "../core/contract.ts";
 import { ProposalError } from "../errors.ts";
 import type { LogStore } from "../log_store.ts";
@@ -8,16 +8,18 @@ import type { RaftNode } from "./raft_node.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 
 /** A command's outcome. */
-type Fate = { readonly place: number } | "not-proposed" | "dropped" | "unknown";
+type Outcome = { readonly position: number } | "not-proposed" | "dropped" | "unknown";
 
 /**
- * Whole nodes under partitions, restarts, transfers and snapshots, while everybody proposes and reads.
+ * Runs real nodes through partitions, restarts, transfers and snapshots while all propose and read.
  *
- * With `wipes`, a minority comes back with empty disks, under their old names and founding the group again, and callers try again with
- * their sessions what they know nothing of. With `changes`, three found the group, and members come, go and are replaced. With `slow`,
- * network, disks and state machines take their time, some callers do not wait for long, and who stops loses what was not written yet.
+ * - `wipes`: a minority re-bootstraps with empty disks under its old IDs, and callers retry unknown
+ *   outcomes with sessions.
+ * - `changes`: three nodes bootstrap the group, and members are added, removed and replaced.
+ * - `slow`: the network, disks and state machines add latency, some calls have short timeouts, and
+ *   stopped nodes lose their in-flight writes.
  */
-async function play(
+async function runSeed(
   seed: number,
   { wipes = false, changes = false, slow = false } = {},
 ): Promise<void> {
@@ -27,8 +29,8 @@ async function play(
   const first = changes ? ids.slice(0, 3) : ids;
   const group = new Group();
   const { time } = group;
-  /** Up to 12 ms, which is drawn once, and now and then much more. */
-  const slowness = (most = random() * 12) => () => random() * (random() < 0.003 ? 300 : most);
+  /** Returns a latency source with a random bound of up to 12 ms, and rare spikes. */
+  const slowness = (maxMs = random() * 12) => () => random() * (random() < 0.003 ? 300 : maxMs);
   const diskMs = slow ? slowness() : () => 0;
   if (slow) group.latencyMs = slowness();
   const options: MemberOptions = {
@@ -40,15 +42,15 @@ async function play(
     enqueueTimeoutMs: slow ? 2_000 : 400,
     leaseReads: seed % 3 === 0,
   };
-  const met = new Map<string, number>();
+  const knownCounts = new Map<string, number>();
   const optionsOf = (id: string): MemberOptions => ({
     ...options,
-    ...(first.includes(id) && { bootstrap: founders(first) }),
+    ...(first.includes(id) && { bootstrap: initialVoters(first) }),
     wrapLog: (log) => {
       const remember = log.remember.bind(log);
       log.remember = async (storages) => {
         await remember(storages);
-        met.set(id, storages.length);
+        knownCounts.set(id, storages.length);
       };
       return slow ? slowed(log) : log;
     },
@@ -64,14 +66,14 @@ async function play(
   };
   for (const id of ids) await time.value(group.start(id, optionsOf(id)));
   const wiped = new Set<string>();
-  if (wipes) { // whoever never met a member cannot tell that it was wiped
+  if (wipes) { // a wipe is detectable only after storage IDs are exchanged
     await time.until(
-      "all have met",
-      () => ids.every((id) => met.get(id) === ids.length - 1),
+      "all storage IDs are known",
+      () => ids.every((id) => knownCounts.get(id) === ids.length - 1),
     );
   }
 
-  const fates = new Map<string, Fate>();
+  const outcomes = new Map<string, Outcome>();
   const acknowledged = new Set<string>();
   const calls = new Set<Promise<void>>();
   const faults: string[] = [];
@@ -90,13 +92,13 @@ async function play(
           ...(session && { session }),
           ...(slow && random() < 0.3 && { timeoutMs: 1 + random() * 300 }),
         });
-        fates.set(text, { place: result });
+        outcomes.set(text, { position: result });
         acknowledged.add(text);
         return;
       } catch (error) {
         assert(error instanceof ProposalError, String(error));
-        // Of an earlier try, nothing more is known than before.
-        if (fates.get(text) !== "unknown") fates.set(text, error.outcome);
+        // An earlier attempt's outcome stays unknown.
+        if (outcomes.get(text) !== "unknown") outcomes.set(text, error.outcome);
         if (session !== undefined) id = pick(ids);
       }
     }
@@ -120,7 +122,7 @@ async function play(
   const change = async (leader: RaftNode<number>) => {
     const { voters } = leader.status.config;
     const [one, other] = [pick(ids), pick(ids)];
-    const asked: MemberChange[] = [
+    const requested: MemberChange[] = [
       pick([
         { type: "remove", id: one },
         { type: "addVoter", id: one, address: `${one}:1` },
@@ -128,13 +130,13 @@ async function play(
       ]),
     ];
     if (one !== other && random() < 0.5) {
-      asked.push({ type: "addVoter", id: other, address: `${other}:1` });
+      requested.push({ type: "addVoter", id: other, address: `${other}:1` });
     }
     const left = new Set(voters);
-    for (const { type, id } of asked) type === "addVoter" ? left.add(id) : left.delete(id);
+    for (const { type, id } of requested) type === "addVoter" ? left.add(id) : left.delete(id);
     if (left.size < 2) return;
     try {
-      await leader.changeMembership(asked);
+      await leader.changeMembership(requested);
       changed++;
     } catch (error) {
       assert(error instanceof ProposalError, String(error));
@@ -174,16 +176,16 @@ async function play(
     }
     if (slow && random() < 0.1) {
       const { journal } = group.members.get(pick(running))!;
-      journal.gate = new Promise<void>((resolve) => void time.setTimer(random() * 200, resolve))
-        .then(() => void (journal.gate = undefined));
+      journal.blocker = new Promise<void>((resolve) => void time.setTimer(random() * 200, resolve))
+        .then(() => void (journal.blocker = undefined));
     }
     await time.pass(Math.floor(random() * 40));
   }
   for (const id of isolated) group.heal(id);
   if (stopped !== undefined) await time.value(group.start(stopped, optionsOf(stopped)));
   await time.until("all calls end", () => calls.size === 0);
-  await time.pass(500); // a transfer under way ends
-  const leader = await time.until("somebody leads for good", () => {
+  await time.pass(500); // lets any leadership transfer finish
+  const leader = await time.until("a stable leader exists", () => {
     const leaders = group.nodes.filter(({ status }) => status.role === "leader");
     const latest = leaders.sort((a, b) => b.status.term - a.status.term)[0];
     return latest?.status.configCommitted && latest;
@@ -192,15 +194,18 @@ async function play(
   const { lines } = group.members.get(leader.id)!.journal;
   const { voters, learners } = leader.status.config;
   await group.agree(lines, [...voters, ...learners].filter((id) => !wiped.has(id)));
-  for (const id of wiped) assertEquals(group.members.get(id)!.journal.lines, [], `${id} is nobody`);
+  for (const id of wiped) assertEquals(group.members.get(id)!.journal.lines, [], `${id} is fenced`);
 
   assertEquals(faults, []);
-  assert(acknowledged.size > (changes ? 0 : 10), `something was committed: ${acknowledged.size}`);
+  assert(acknowledged.size > (changes ? 0 : 10), `too few commits: ${acknowledged.size}`);
   assert(!changes || changed > 0, "members changed");
   assertEquals(new Set(lines).size, lines.length, "nothing is applied twice");
-  for (const [text, fate] of fates) {
-    if (typeof fate === "object") assertEquals(lines[fate.place - 1], text, `place of ${text}`);
-    else if (fate !== "unknown") assert(!lines.includes(text), `${text} was ${fate} and is there`);
+  for (const [text, recorded] of outcomes) {
+    if (typeof recorded === "object") {
+      assertEquals(lines[recorded.position - 1], text, `position of ${text}`);
+    } else if (recorded !== "unknown") {
+      assert(!lines.includes(text), `${text} was ${recorded} but applied`);
+    }
   }
   for (const node of group.nodes) assertEquals(node.failure, undefined);
   await time.value(group.close());
@@ -208,18 +213,18 @@ async function play(
 
 describe("RaftNode under faults", () => {
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`keeps every promise, however slow (seed ${seed})`, () =>
-      play(seed, { slow: true, wipes: seed % 3 === 1, changes: seed % 3 === 2 }));
+    it(`stays consistent with slow I/O (seed ${seed})`, () =>
+      runSeed(seed, { slow: true, wipes: seed % 3 === 1, changes: seed % 3 === 2 }));
   }
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`keeps every promise (seed ${seed})`, () => play(seed));
+    it(`stays consistent (seed ${seed})`, () => runSeed(seed));
   }
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`keeps every promise, wiped disks and retries included (seed ${seed})`, () =>
-      play(seed, { wipes: true }));
+    it(`stays consistent with wiped disks and retries (seed ${seed})`, () =>
+      runSeed(seed, { wipes: true }));
   }
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`keeps every promise, changes of the members included (seed ${seed})`, () =>
-      play(seed, { changes: true }));
+    it(`stays consistent with membership changes (seed ${seed})`, () =>
+      runSeed(seed, { changes: true }));
   }
 });

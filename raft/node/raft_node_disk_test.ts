@@ -6,7 +6,7 @@ import { SimDisk } from "../../sim/disk/disk.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { needs } from "../../tests/_needs.ts";
 import { memoryNetwork } from "../../transport/memory/memory.ts";
-import { founders, Group, Journal, line, type MemberOptions } from "./_harness_nodes.ts";
+import { Group, initialVoters, Journal, line, type MemberOptions } from "./_harness_nodes.ts";
 import { ProposalError } from "../errors.ts";
 import { RaftNode } from "./raft_node.ts";
 import { FileSnapshotStore } from "../snapshot/file_snapshot_store.ts";
@@ -23,7 +23,7 @@ import { FileLogStore } from "../wal/file_log_store.ts";
 function on(disk: SimDisk): MemberOptions {
   const files = filesOn(disk);
   return {
-    bootstrap: founders(["a"]),
+    bootstrap: initialVoters(["a"]),
     snapshotEntries: 10,
     trailingEntries: 2,
     log: new FileLogStore({
@@ -40,9 +40,13 @@ function on(disk: SimDisk): MemberOptions {
 }
 
 /** Proposes until the node rejects. */
-async function fill(group: Group, acknowledged: string[], most: number): Promise<unknown> {
+async function proposeUntilFailure(
+  group: Group,
+  acknowledged: string[],
+  limit: number,
+): Promise<unknown> {
   const node = await group.leader();
-  for (let i = 0; i < most; i++) {
+  for (let i = 0; i < limit; i++) {
     const text = `${i}`.padEnd(100, ".");
     const { error } = await group.time.settled(node.propose(line(text)));
     if (error !== undefined) return error;
@@ -51,7 +55,7 @@ async function fill(group: Group, acknowledged: string[], most: number): Promise
   return undefined;
 }
 
-/** Starts the node again, on a disk that works, and looks for what was acknowledged. */
+/** Restarts the node on a healthy disk and verifies all acknowledged commands. */
 async function reopened(disk: SimDisk, acknowledged: readonly string[], where: string) {
   const group = new Group();
   const node = await group.start("a", on(disk));
@@ -60,23 +64,23 @@ async function reopened(disk: SimDisk, acknowledged: readonly string[], where: s
   const { lines } = group.members.get("a")!.journal;
   assertEquals(lines.slice(0, acknowledged.length), acknowledged, where);
   assert(lines.length <= acknowledged.length + 1, where);
-  await group.time.value(node.propose(line("goes on")));
+  await group.time.value(node.propose(line("after restart")));
   await group.close();
 }
 
 describe("RaftNode on a disk", () => {
-  it("that is full, wherever it gets full: refuses to start, or ends, and what was acknowledged is there", async () => {
+  it("fails to start or halts when the disk fills, and loses no acknowledged command", async () => {
     const seen = new Set<string>();
-    for (let room = 0; room <= 40_000; room += 1_000) {
-      const disk = new SimDisk(new Streams(room).named("disk"), { capacityBytes: room });
+    for (let capacity = 0; capacity <= 40_000; capacity += 1_000) {
+      const disk = new SimDisk(new Streams(capacity).named("disk"), { capacityBytes: capacity });
       const group = new Group();
       const acknowledged: string[] = [];
-      const where = `${room} bytes`;
+      const where = `${capacity} bytes`;
       const opened = await group.start("a", on(disk)).catch((error: unknown) => error);
       if (opened instanceof RaftNode) {
         let halted: Error | undefined;
         opened.events.addEventListener("halted", ({ detail }) => halted = detail);
-        const error = await fill(group, acknowledged, 60);
+        const error = await proposeUntilFailure(group, acknowledged, 60);
         if (error !== undefined) {
           assert(error instanceof ProposalError, where);
           seen.add(`${error.outcome} ${error.reason}`);
@@ -97,7 +101,7 @@ describe("RaftNode on a disk", () => {
     }
   });
 
-  it("that is read-only: refuses to start and changes nothing, or ends when it becomes so", async () => {
+  it("fails to start or halts on a read-only disk, and changes nothing", async () => {
     const disk = new SimDisk(new Streams(1).named("disk"));
     const readOnly = () => disk.fault = ({ type }) => type === "sync" ? undefined : "EROFS";
     readOnly();
@@ -109,13 +113,13 @@ describe("RaftNode on a disk", () => {
     disk.fault = () => undefined;
     const node = await group.start("a", on(disk));
     const acknowledged: string[] = [];
-    assertEquals(await fill(group, acknowledged, 25), undefined);
+    assertEquals(await proposeUntilFailure(group, acknowledged, 25), undefined);
     readOnly();
-    const error = await fill(group, [], 1);
+    const error = await proposeUntilFailure(group, [], 1);
     assert(error instanceof ProposalError);
     assertEquals([error.outcome, error.reason], ["unknown", "halted"]);
     assert(node.failure instanceof StoragePoisonedError && node.failure.message.includes("EROFS"));
-    await group.stop("a").catch(() => {}); // the lock stays, too
+    await group.stop("a").catch(() => {}); // the lock file cannot be removed either
 
     const before = disk.files();
     await assertRejects(() => group.start("a", on(disk)), StorageUnusableError);
@@ -126,8 +130,8 @@ describe("RaftNode on a disk", () => {
 });
 
 describe("a second process on one directory", needs("read", "write", "run", "sys", "env"), () => {
-  /** Names and sizes below a directory, and what the first process does not write by itself: contents and times. */
-  async function everything(directory: string): Promise<unknown> {
+  /** Lists names and sizes, plus contents and times for files other than live segments. */
+  async function listing(directory: string): Promise<unknown> {
     const names = (await readdir(directory, { recursive: true })).sort();
     return await Promise.all(names.map(async (name) => {
       const path = `${directory}/${name}`;
@@ -137,7 +141,7 @@ describe("a second process on one directory", needs("read", "write", "run", "sys
     }));
   }
 
-  it("is refused before it touches anything, unfinished snapshots included", async () => {
+  it("is rejected before it modifies any file, including partial snapshots", async () => {
     const directory = await mkdtemp(`${tmpdir()}/raft-`);
     const network = memoryNetwork();
     const open = (journal: Journal, address: string) =>
@@ -155,7 +159,7 @@ describe("a second process on one directory", needs("read", "write", "run", "sys
         }),
         snapshots: new FileSnapshotStore({ directory: `${directory}/snap` }),
         stateMachine: journal,
-        bootstrap: founders(["a"]),
+        bootstrap: initialVoters(["a"]),
         heartbeatIntervalMs: 5,
         electionTimeoutMs: 20,
       });
@@ -165,11 +169,11 @@ describe("a second process on one directory", needs("read", "write", "run", "sys
       await first.propose(line("x"));
       await first.snapshot();
       await first.barrier();
-      // One that the first process is about to write.
+      // Simulate a snapshot that the first process is writing.
       await writeFile(`${directory}/snap/00000000000009-1.snap.tmp`, "half of it");
-      const before = await everything(directory);
+      const before = await listing(directory);
       await assertRejects(() => open(new Journal(), "a:2"), DirectoryLockedError);
-      assertEquals(await everything(directory), before);
+      assertEquals(await listing(directory), before);
       await first.propose(line("y"));
       await first.close();
       const journal = new Journal();

@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { abc, founders, Group, Journal, line, refused, wrapped } from "./_harness_nodes.ts";
+import { abc, Group, initialVoters, Journal, line, refused, wrapped } from "./_harness_nodes.ts";
 import type { LogFields } from "../../kit/logger.ts";
 import { AlreadyBootstrappedError, ReadError } from "../errors.ts";
 import type { LogStore, SnapshotStore } from "../log_store.ts";
 import type { RaftNodeOptions } from "./node_options.ts";
 import { RaftNode } from "./raft_node.ts";
 
-describe("RaftNode failures", () => {
-  /** Fails every write from some moment on. */
+describe("RaftNode failure handling", () => {
+  /** Fails every write while `fail` is set. */
   function failing(): { readonly wrapLog: (log: LogStore) => LogStore; fail: boolean } {
     const state = {
       fail: false,
@@ -20,11 +20,11 @@ describe("RaftNode failures", () => {
     return state;
   }
 
-  it("end a leader whose disk fails, and nothing is acknowledged any more", async () => {
+  it("halts a leader whose disk fails, and acknowledges nothing more", async () => {
     const group = new Group();
     const disks = new Map(abc.map((id) => [id, failing()]));
     for (const id of abc) {
-      await group.start(id, { bootstrap: founders(abc), wrapLog: disks.get(id)!.wrapLog });
+      await group.start(id, { bootstrap: initialVoters(abc), wrapLog: disks.get(id)!.wrapLog });
     }
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
@@ -41,14 +41,14 @@ describe("RaftNode failures", () => {
     const rest = abc.filter((id) => id !== leader.id);
     const next = await group.leader(rest);
     await group.time.value(next.propose(line("w")));
-    await group.time.until("the rest agrees", () => {
+    await group.time.until("the remaining members converge", () => {
       const [one, two] = rest.map((id) => group.members.get(id)!.journal.lines.join());
       return one === two && one!.endsWith("w");
     });
     await group.close();
   });
 
-  it("of listeners and of the logger do not end a node", async () => {
+  it("survives failing listeners and a rejecting logger", async () => {
     const group = new Group();
     const errors = new Set<unknown>();
     const write = (_: string, fields?: LogFields) => {
@@ -57,7 +57,7 @@ describe("RaftNode failures", () => {
     };
     const logger = { debug: write, info: write, warn: write, error: write };
     for (const id of abc) {
-      await group.start(id, { bootstrap: founders(abc), logger });
+      await group.start(id, { bootstrap: initialVoters(abc), logger });
       const { events } = group.members.get(id)!.node!;
       events.addEventListener("role", () => {
         if (id === "a") return Promise.reject("rejected");
@@ -69,9 +69,9 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
-  it("end a node whose state machine throws", async () => {
+  it("halts when the state machine throws", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
     group.members.get("a")!.journal.apply = () => {
       throw new Error("a fault");
@@ -83,11 +83,11 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
-  it("reach a listener added immediately after open", async () => {
+  it("reports a halt to a listener added immediately after open", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     await group.time.value((await group.leader()).propose(line("x")));
-    await group.time.pass(50); // the log learns what is committed
+    await group.time.pass(50); // lets the commit index be persisted
     await group.stop("a");
     const stateMachine = new Journal();
     stateMachine.apply = () => {
@@ -96,41 +96,45 @@ describe("RaftNode failures", () => {
     const node = await group.start("a", { stateMachine });
     let halted: Error | undefined;
     node.events.addEventListener("halted", ({ detail }) => halted = detail);
-    await group.time.until("it ends", () => node.failure !== undefined);
+    await group.time.until("the node halts", () => node.failure !== undefined);
     assertEquals(halted?.message, "The state machine failed");
     await group.close();
   });
 
-  it("to reach a member are in the log, with the reason, and not each of them", async () => {
+  it("logs an unreachable member with the cause, throttled", async () => {
     const group = new Group();
     const warned: unknown[] = [];
     const warn = (message: string, fields?: LogFields) =>
       warned.push([message, fields?.member, fields?.error]);
-    await group.found(abc, { logger: { debug() {}, info() {}, warn, error() {} } });
+    await group.bootstrap(abc, { logger: { debug() {}, info() {}, warn, error() {} } });
     const leader = await group.leader();
-    const [away] = group.others(leader);
-    group.isolate(away!.id);
+    const [offline] = group.others(leader);
+    group.isolate(offline!.id);
     warned.length = 0;
-    await group.time.pass(15_000); // it may have been told while they started, and is told every 10 s
-    const lines = warned.filter((line) => (line as unknown[])[1] === away!.id);
-    assertEquals(lines[0], ["a member cannot be reached", away!.id, "The network is cut"]);
-    assert(lines.length <= 2, `${lines.length} lines`); // each of the others has one
+    await group.time.pass(15_000); // the 10 s throttle may have started during startup
+    const lines = warned.filter((line) => (line as unknown[])[1] === offline!.id);
+    assertEquals(lines[0], [
+      "a member cannot be reached",
+      offline!.id,
+      "The network is partitioned",
+    ]);
+    assert(lines.length <= 2, `${lines.length} lines`); // one per remaining member
     await group.close();
   });
 
-  it("are none when the logger throws", async () => {
+  it("survives a throwing logger", async () => {
     const group = new Group();
     const broken = () => {
-      throw new Error("a fault of the logger's");
+      throw new Error("the logger failed");
     };
     const logger = { debug: broken, info: broken, warn: broken, error: broken };
-    await group.found(["a"], { logger });
+    await group.bootstrap(["a"], { logger });
     const { result } = await group.time.value((await group.leader()).propose(line("x")));
     assertEquals(result, 1);
     await group.close();
   });
 
-  it("leave nothing open where an option is wrong, or a part is missing", async () => {
+  it("closes all resources when an option is invalid or missing", async () => {
     const open = async (over: Partial<RaftNodeOptions>) => {
       const closed: string[] = [];
       const closable = (name: string) => ({ close: () => Promise.resolve(closed.push(name)) });
@@ -155,7 +159,7 @@ describe("RaftNode failures", () => {
     assertEquals(await open({ snapshots: undefined as never }), ["transport", "log"]);
   });
 
-  it("give the log's lock back last, as it covers the snapshots", async () => {
+  it("closes the log last, since its lock covers the snapshots", async () => {
     const group = new Group();
     const closed: string[] = [];
     const noting = <T extends { close(): Promise<void> }>(name: string, store: T): T =>
@@ -170,20 +174,20 @@ describe("RaftNode failures", () => {
       wrapLog: (log: LogStore) => noting("log", log),
       wrapSnapshots: (snapshots: SnapshotStore) => noting("snapshots", snapshots),
     };
-    await group.found(["a"], options);
+    await group.bootstrap(["a"], options);
     await group.close();
     await assertRejects(
-      () => group.start("a", { ...options, bootstrap: founders(["a", "b"]) }),
+      () => group.start("a", { ...options, bootstrap: initialVoters(["a", "b"]) }),
       AlreadyBootstrappedError,
     );
     assertEquals(closed, ["snapshots", "log", "snapshots", "log"]);
   });
 
-  it("end a snapshot that waits for the state machine, when its caller or the node gives up", async () => {
+  it("rejects a snapshot blocked on the state machine on abort or close", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
-    group.members.get("a")!.journal.gate = new Promise(() => {});
+    group.members.get("a")!.journal.blocker = new Promise(() => {});
     node.propose(line("x")).catch(() => {});
     await group.time.pass(1);
     const abort = new AbortController();
@@ -191,17 +195,17 @@ describe("RaftNode failures", () => {
     const other = node.snapshot();
     one.catch(() => {});
     other.catch(() => {});
-    abort.abort(new Error("no patience"));
-    await assertRejects(() => one, Error, "no patience");
-    await assertRejects(() => node.snapshot({ signal: abort.signal }), Error, "no patience");
+    abort.abort(new Error("cancelled"));
+    await assertRejects(() => one, Error, "cancelled");
+    await assertRejects(() => node.snapshot({ signal: abort.signal }), Error, "cancelled");
     await node.close();
     await assertRejects(() => other, Error, "has stopped");
     await group.close();
   });
 
-  it("end a snapshot whose disk hangs when the node closes", async () => {
+  it("rejects a snapshot blocked on the disk on close", async () => {
     const group = new Group();
-    await group.found(["a"], {
+    await group.bootstrap(["a"], {
       wrapSnapshots: (snapshots) => wrapped(snapshots, { create: () => new Promise(() => {}) }),
     });
     const node = await group.leader();
@@ -212,9 +216,9 @@ describe("RaftNode failures", () => {
     assertEquals(String(error), "Error: Cannot take a snapshot as the node has stopped");
   });
 
-  it("end what is pending when a node closes, and what comes after", async () => {
+  it("fails pending and later calls on close", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     for (const node of group.others(leader)) group.isolate(node.id);
@@ -234,9 +238,9 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
-  it("take a call back when its signal aborts", async () => {
+  it("fails a call when its signal aborts", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     for (const node of group.others(leader)) group.isolate(node.id);
@@ -258,9 +262,9 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
-  it("let go of a signal that outlives its calls", async () => {
+  it("removes its listeners from a long-lived signal", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
     const { signal } = new AbortController();
     let listeners = 0;
@@ -282,9 +286,9 @@ describe("RaftNode failures", () => {
     await group.close();
   });
 
-  it("refuse commands that are too large, and more than the queue holds", async () => {
+  it("rejects oversized commands and queue overflow", async () => {
     const group = new Group();
-    await group.found(["a"], { maxCommandBytes: 100, maxQueuedBytes: 250 });
+    await group.bootstrap(["a"], { maxCommandBytes: 100, maxQueuedBytes: 250 });
     const node = await group.leader();
     assertEquals((await refused(group, node.propose(new Uint8Array(101)))).reason, "tooLarge");
     const many = Array.from({ length: 3 }, () => node.propose(new Uint8Array(100)));

@@ -19,7 +19,7 @@ interface Member {
   readonly gossip: Node;
 }
 
-/** Waits for what a node announces. */
+/** Waits until a status change satisfies `wanted`. */
 async function seen(nodes: readonly RaftNode<number>[], wanted: () => boolean): Promise<void> {
   const stop = new AbortController();
   const watched = nodes.map(async (node) => {
@@ -66,7 +66,7 @@ async function group(ids: readonly string[]): Promise<readonly Member[]> {
 }
 
 describe("RaftNode over HTTP/2", needs("net", "sys", "env", "read"), () => {
-  it("agrees beside gossip on one port, and survives its leader", async () => {
+  it("replicates on a port shared with gossip, and survives the leader's loss", async () => {
     const members = await group(["a", "b", "c"]);
     const nodes = members.map(({ node }) => node);
     await Promise.all(nodes.map((node) => node.propose(line(`from ${node.id}`))));

@@ -6,18 +6,24 @@ import type { RaftNode } from "./raft_node.ts";
 
 const T = 100;
 
-/** A group of three that leads, has committed a line, and was left alone for a while. */
-async function calm(options: MemberOptions): Promise<{ group: Group; leader: RaftNode<number> }> {
+/** Returns an idle group of three with a leader and one committed command. */
+async function idleGroup(
+  options: MemberOptions,
+): Promise<{ group: Group; leader: RaftNode<number> }> {
   const group = new Group();
-  await group.found(["a", "b", "c"], { electionTimeoutMs: T, heartbeatIntervalMs: 10, ...options });
+  await group.bootstrap(["a", "b", "c"], {
+    electionTimeoutMs: T,
+    heartbeatIntervalMs: 10,
+    ...options,
+  });
   const leader = await group.leader();
   await group.time.value(leader.propose(line("x")));
   await group.time.pass(300);
   return { group, leader };
 }
 
-/** For how long a leader that hears nobody any more goes on answering reads, in milliseconds of its clock. */
-async function answersFor(group: Group, leader: RaftNode<number>): Promise<number> {
+/** Isolates the leader and returns the milliseconds for which it still serves reads. */
+async function servesReadsForMs(group: Group, leader: RaftNode<number>): Promise<number> {
   group.isolate(leader.id);
   const from = group.time.now();
   for (let last = 0;; last = group.time.now() - from) {
@@ -32,26 +38,26 @@ async function answersFor(group: Group, leader: RaftNode<number>): Promise<numbe
 
 describe("RaftNode with lease reads", () => {
   it("is opt-in: by default a leader needs a quorum for reads", async () => {
-    const { group, leader } = await calm({});
-    assertEquals(await answersFor(group, leader), 0);
+    const { group, leader } = await idleGroup({});
+    assertEquals(await servesReadsForMs(group, leader), 0);
     await group.close();
   });
 
-  it("a leader answers alone for an election timeout less the drift, and no longer", async () => {
+  it("serves reads without a quorum for the election timeout minus the drift", async () => {
     for (const [maxClockDrift, lastsMs] of [[undefined, 90], [0.5, 50], [0, 100]] as const) {
-      const { group, leader } = await calm({
+      const { group, leader } = await idleGroup({
         leaseReads: true,
         ...(maxClockDrift !== undefined && { maxClockDrift }),
       });
-      const answered = await answersFor(group, leader);
-      // A lease counts from the last heartbeat that was answered, at most an interval ago.
-      assert(answered < lastsMs && answered >= lastsMs - 15, `${answered} ms of ${lastsMs}`);
+      const servedMs = await servesReadsForMs(group, leader);
+      // The lease starts at the last acknowledged heartbeat, at most one interval ago.
+      assert(servedMs < lastsMs && servedMs >= lastsMs - 15, `${servedMs} ms of ${lastsMs}`);
       await group.close();
     }
   });
 
-  it("a leader that is cut off reads nothing old: another one commits only after its lease", async () => {
-    const { group, leader } = await calm({ leaseReads: true });
+  it("lets a new leader commit only after a partitioned leader's lease expires", async () => {
+    const { group, leader } = await idleGroup({ leaseReads: true });
     const [one, other] = group.others(leader);
     group.isolate(leader.id);
     const from = group.time.now();
@@ -62,9 +68,9 @@ describe("RaftNode with lease reads", () => {
     while (committedAt === 0) {
       const { error } = await group.time.settled(leader.readIndex({ timeoutMs: 1 }));
       const now = group.time.now() - from;
-      assert(now < 1000, "nobody else leads");
+      assert(now < 1000, "no new leader was elected");
       if (error === undefined) lastRead = now;
-      // A round of pre-votes takes less than what a new one lets it have.
+      // A pre-vote round completes before the next campaign restarts it.
       one!.campaign();
       await group.time.pass(2);
       if (one!.status.role === "leader" && one!.status.commitIndex > 3) committedAt = now;
@@ -73,13 +79,13 @@ describe("RaftNode with lease reads", () => {
     assert(committedAt > lastRead, `committed after ${committedAt} ms, read at ${lastRead}`);
     assert(
       committedAt < 2 * T,
-      "who campaigns all the time leads as soon as the promises are over",
+      "a persistent candidate wins as soon as the lease expires",
     );
     await group.close();
   });
 
-  it("followers read by the leader's lease, and everybody sees what was committed before", async () => {
-    const { group, leader } = await calm({ leaseReads: true });
+  it("serves linearizable follower reads under the leader's lease", async () => {
+    const { group, leader } = await idleGroup({ leaseReads: true });
     const [one, other] = group.others(leader);
     group.isolate(other!.id);
     const { index } = await group.time.value(leader.propose(line("y")));
@@ -88,8 +94,8 @@ describe("RaftNode with lease reads", () => {
     await group.close();
   });
 
-  it("verifyLeader() asks the others all the same", async () => {
-    const { group, leader } = await calm({ leaseReads: true });
+  it("still requires a quorum for verifyLeader()", async () => {
+    const { group, leader } = await idleGroup({ leaseReads: true });
     await group.time.value(leader.verifyLeader());
     group.isolate(leader.id);
     const both = Promise.all([
@@ -102,18 +108,18 @@ describe("RaftNode with lease reads", () => {
     await group.close();
   });
 
-  it("a transfer that was begun ends the lease, whether or not anybody takes over", async () => {
-    const { group, leader } = await calm({ leaseReads: true });
+  it("ends the lease when a transfer starts, even if it fails", async () => {
+    const { group, leader } = await idleGroup({ leaseReads: true });
     const [successor] = group.others(leader);
-    const word = group.time.settled(leader.transferLeadership(successor!.id, { timeoutMs: 5 }));
+    const transfer = group.time.settled(leader.transferLeadership(successor!.id, { timeoutMs: 5 }));
     group.isolate(leader.id);
     const { error } = await group.time.settled(leader.readIndex({ timeoutMs: 1 }));
-    assert(error instanceof ReadError, "the successor may have been told");
-    await word;
+    assert(error instanceof ReadError, "the target may have received TimeoutNow");
+    await transfer;
     await group.close();
   });
 
-  it("refuses what cannot hold", async () => {
+  it("rejects invalid lease options", async () => {
     const group = new Group();
     let opened = 0;
     const open = (options: MemberOptions) => group.start(`n${++opened}`, options);
@@ -122,7 +128,7 @@ describe("RaftNode with lease reads", () => {
       await assertRejects(
         () => open({ leaseReads: true, maxClockDrift }),
         RangeError,
-        "'maxClockDrift' must be 0 to below 1",
+        "'maxClockDrift' must be a number of at least 0 and below 1",
       );
     }
     await assertRejects(() => open({ maxClockDrift: 0.1 }), RangeError, "'leaseReads'");

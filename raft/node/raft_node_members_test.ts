@@ -1,13 +1,16 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import type { ChangeOptions } from "./call_options.ts";
-import { abc, founders, Group, line, refused, wrapped } from "./_harness_nodes.ts";
+import { abc, Group, initialVoters, line, refused, wrapped } from "./_harness_nodes.ts";
 import { decodeConfig } from "../core/group/config.ts";
 import type { Entry } from "../core/entry.ts";
 import type { ProposalError } from "../errors.ts";
 import type { LogStore } from "../log_store.ts";
 
-/** A group in which the beginning of a joint phase is committed after `begunAfterMs`, and its end never. */
+/**
+ * Returns a group where a joint configuration commits after `begunAfterMs`, and the final one never
+ * does.
+ */
 async function endlessJoint({ begunAfterMs = 0 } = {}) {
   const group = new Group();
   const beginsJoint = ({ kind, data }: Entry) =>
@@ -15,20 +18,20 @@ async function endlessJoint({ begunAfterMs = 0 } = {}) {
   const endsJoint = ({ index, kind, data }: Entry) =>
     kind === "config" && index > 1 && decodeConfig(data).votersOutgoing.length === 0;
   const wrapLog = (log: LogStore) => {
-    let stands = false;
+    let isStalled = false;
     let begun: Promise<void> | undefined;
     return wrapped(log, {
       persist: (effect) => {
-        stands ||= effect.entries.some(endsJoint);
+        isStalled ||= effect.entries.some(endsJoint);
         if (effect.entries.some(beginsJoint)) {
           begun ??= new Promise((resolve) => void group.time.setTimer(begunAfterMs, resolve));
         }
-        if (stands) return new Promise(() => {});
+        if (isStalled) return new Promise(() => {});
         return begun === undefined ? log.persist(effect) : begun.then(() => log.persist(effect));
       },
     });
   };
-  await group.found(abc, { wrapLog });
+  await group.bootstrap(abc, { wrapLog });
   await group.start("d", { wrapLog });
   const leader = await group.leader(abc);
   const replace = (options: ChangeOptions) =>
@@ -39,7 +42,7 @@ async function endlessJoint({ begunAfterMs = 0 } = {}) {
   return { group, replace };
 }
 
-/** A signal that aborts as soon as nobody listens any more: between two phases of a call. */
+/** Returns a signal that aborts when a listener is removed, between two phases of a call. */
 function abortedOnRelease(): AbortSignal {
   const abort = new AbortController();
   const { signal } = abort;
@@ -51,10 +54,10 @@ function abortedOnRelease(): AbortSignal {
   return signal;
 }
 
-/** A group that took out a member which is down. */
-async function removedWhileAway() {
+/** Returns a group that has removed a stopped member. */
+async function removedWhileOffline() {
   const group = new Group();
-  await group.found(abc);
+  await group.bootstrap(abc);
   const leader = await group.leader();
   const gone = group.others(leader)[0]!.id;
   await group.stop(gone);
@@ -63,9 +66,9 @@ async function removedWhileAway() {
 }
 
 describe("RaftNode membership", () => {
-  it("adds a learner, gives it a vote, and takes a member out", async () => {
+  it("adds a learner, promotes it and removes a voter", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     await group.start("d");
@@ -86,9 +89,9 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("does not say that nothing happened when a listener asks for a change and takes it back", async () => {
+  it("reports `unknown` for a change that a listener proposes and aborts", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     const abort = new AbortController();
@@ -104,11 +107,11 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("takes from a leader what a member would not propose itself", async () => {
+  it("accepts commands from a leader that exceed the local maxCommandBytes", async () => {
     const group = new Group();
-    await group.start("a", { bootstrap: founders(abc) });
+    await group.start("a", { bootstrap: initialVoters(abc) });
     for (const id of ["b", "c"]) {
-      await group.start(id, { bootstrap: founders(abc), maxCommandBytes: 10 });
+      await group.start(id, { bootstrap: initialVoters(abc), maxCommandBytes: 10 });
     }
     await group.time.value((await group.leader()).transferLeadership("a"));
     const long = "x".repeat(5_000);
@@ -117,9 +120,9 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("replaces a voter in one step, through a joint phase", async () => {
+  it("replaces a voter atomically through joint consensus", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const gone = group.others(leader)[0]!.id;
     await group.start("d");
@@ -134,9 +137,9 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("finds a member that has moved, once it is told", async () => {
+  it("replicates to a member after its address is updated", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const { id } = group.others(leader)[0]!;
     await group.stop(id);
@@ -149,7 +152,7 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("does not call a change done whose joint phase may go on", async () => {
+  it("does not report success while the configuration is still joint", async () => {
     const { group, replace } = await endlessJoint();
     const error = await refused(group, replace({ timeoutMs: 300 }));
     assertEquals([error.outcome, error.reason], ["unknown", "timeout"]);
@@ -160,7 +163,7 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("gives a change and the end of its joint phase one deadline", async () => {
+  it("applies one timeout to both phases of a joint change", async () => {
     const { group, replace } = await endlessJoint({ begunAfterMs: 200 });
     const begunAt = group.time.now();
     const error = await refused(group, replace({ timeoutMs: 300 }));
@@ -172,7 +175,7 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("tells of an abort in a joint phase as of one", async () => {
+  it("reports an abort while joint as `aborted`", async () => {
     const { group, replace } = await endlessJoint();
     const signal = abortedOnRelease();
     const error = await refused(group, replace({ signal, timeoutMs: 300 }));
@@ -185,9 +188,9 @@ describe("RaftNode membership", () => {
     await group.close();
   });
 
-  it("changes only the configuration that was looked at", async () => {
+  it("rejects a change with a stale expectedConfigIndex", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     const { configIndex } = leader.status;
@@ -197,30 +200,33 @@ describe("RaftNode membership", () => {
       leader.remove("d", { expectedConfigIndex: configIndex }),
     );
     assertEquals([error.outcome, error.reason], ["not-proposed", "configChanged"]);
-    assertEquals((await refused(group, leader.promote("nobody"))).reason, "configIllegal");
+    assertEquals((await refused(group, leader.promote("missing"))).reason, "configIllegal");
     await group.close();
   });
 
   it("replicates a removal to a member that returns soon", async () => {
-    const { group, gone } = await removedWhileAway();
+    const { group, gone } = await removedWhileOffline();
     const node = await group.start(gone);
-    await group.time.until("it knows", () => !node.status.config.voters.includes(gone));
+    await group.time.until(
+      "it learns of its removal",
+      () => !node.status.config.voters.includes(gone),
+    );
     await group.time.pass(1_000);
     assertEquals([node.status.role, node.status.configCommitted], ["follower", true]);
     await group.close();
   });
 
   it("notifies a member removed while offline, and admits it once re-added", async () => {
-    const { group, leader, gone } = await removedWhileAway();
+    const { group, leader, gone } = await removedWhileOffline();
     const { term } = leader.status;
-    await group.time.pass(2_000); // the leader gives up to tell it
+    await group.time.pass(2_000); // the leader stops replicating to it
     const node = await group.start(gone);
-    const told: string[] = [];
+    const notices: string[] = [];
     node.events.addEventListener("refused", ({ detail }) => {
-      if (detail.reason === "removed") told.push(detail.detail);
+      if (detail.reason === "removed") notices.push(detail.detail);
     });
-    await group.time.until("it is told", () => told.length > 0);
-    assert(told[0]!.startsWith(`Member '${gone}' was removed from the group`), told[0]);
+    await group.time.until("it is notified", () => notices.length > 0);
+    assert(notices[0]!.startsWith(`Member '${gone}' was removed from the group`), notices[0]);
     await group.time.pass(1_000);
     assertEquals([node.status.role, node.status.leader], ["preCandidate", undefined]);
     assertEquals([leader.status.role, leader.status.term], ["leader", term]);
@@ -228,15 +234,15 @@ describe("RaftNode membership", () => {
     await group.time.value(leader.propose(line("x")));
     await group.agree(["x"]);
     await group.time.value(leader.promote(gone));
-    const before = told.length;
+    const before = notices.length;
     await group.time.pass(1_000);
-    assertEquals(told.length, before);
+    assertEquals(notices.length, before);
     await group.close();
   });
 
-  it("lets a leader take itself out", async () => {
+  it("lets a leader remove itself", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     await group.time.value(leader.remove(leader.id));

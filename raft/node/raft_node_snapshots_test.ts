@@ -8,13 +8,13 @@ import { FileSnapshotStore } from "../snapshot/file_snapshot_store.ts";
 import { filesOn } from "../wal/_harness_files.ts";
 
 describe("RaftNode snapshots", () => {
-  it("brings a member that was away too long up to date", async () => {
+  it("catch up a member that needs compacted entries", async () => {
     const group = new Group();
-    await group.found(abc, { snapshotEntries: 20, trailingEntries: 0 });
+    await group.bootstrap(abc, { snapshotEntries: 20, trailingEntries: 0 });
     const leader = await group.leader();
-    const away = group.others(leader)[0]!.id;
+    const offline = group.others(leader)[0]!.id;
     await group.time.value(leader.propose(line("0")));
-    await group.stop(away);
+    await group.stop(offline);
     const lines = Array.from({ length: 100 }, (_, i) => `${i}`);
     await group.time.value(
       Promise.all(lines.slice(1, 50).map((text) => leader.propose(line(text)))),
@@ -22,15 +22,15 @@ describe("RaftNode snapshots", () => {
     for (const text of lines.slice(50)) await group.time.value(leader.propose(line(text)));
     const configIndex = await group.time.value(leader.addLearner("d", "d:1"));
     const { index } = await group.time.value(leader.snapshot());
-    await group.time.until("a cut", () => leader.stats.log.firstIndex > configIndex);
-    const node = await group.start(away, { snapshotEntries: 1_000, trailingEntries: 0 });
-    assertEquals(await group.time.value(node.readIndex()), index, "no entry comes after it");
+    await group.time.until("the log is compacted", () => leader.stats.log.firstIndex > configIndex);
+    const node = await group.start(offline, { snapshotEntries: 1_000, trailingEntries: 0 });
+    assertEquals(await group.time.value(node.readIndex()), index, "no entry follows the snapshot");
     await group.agree(lines, abc);
     assertEquals([node.stats.snapshots.received, node.status.snapshot?.index], [1, index]);
     await group.time.value(leader.propose(line("more")));
     await group.agree([...lines, "more"], abc);
-    const own = await group.time.value(node.snapshot());
-    assertEquals([own.index, own.config.learners, own.configIndex], [
+    const local = await group.time.value(node.snapshot());
+    assertEquals([local.index, local.config.learners, local.configIndex], [
       index + 1,
       ["d"],
       configIndex,
@@ -38,10 +38,10 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("brings a new member up to date though the group writes more meanwhile than it keeps", async () => {
+  it("catch up a new member while writes exceed trailingEntries", async () => {
     const group = new Group();
     const transportLimits = { maxSnapshotBytesPerSecond: 100_000 };
-    await group.found(abc, { snapshotEntries: 30, trailingEntries: 5, transportLimits });
+    await group.bootstrap(abc, { snapshotEntries: 30, trailingEntries: 5, transportLimits });
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x".repeat(50_000)))); // takes half a second to send
     await group.time.value(leader.snapshot());
@@ -66,10 +66,10 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("go on where they were when the member that receives one starts again", async () => {
+  it("resume after the receiver restarts", async () => {
     const group = new Group();
     const bytes = 100_000;
-    await group.found(["a"], {
+    await group.bootstrap(["a"], {
       trailingEntries: 0,
       transportLimits: { maxSnapshotBytesPerSecond: bytes },
     });
@@ -85,7 +85,10 @@ describe("RaftNode snapshots", () => {
     const before = await start();
     await group.time.value(leader.addLearner("b", "b:1"));
     const received = (node: typeof before) => node.stats.transport.snapshotBytesReceived;
-    await group.time.until("most of it is there", () => received(before) > 0.7 * bytes);
+    await group.time.until(
+      "most of the snapshot is received",
+      () => received(before) > 0.7 * bytes,
+    );
     await group.stop("b");
     const after = await start();
     await group.agree([text]);
@@ -93,12 +96,12 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("drops none that the log durably names, though the name of a newer one is being written", async () => {
+  it("are retained until a newer snapshot's mark is durable", async () => {
     const group = new Group();
     const marks: number[] = [];
     const retained: number[] = [];
     const never = new Promise<void>(() => {});
-    await group.found(["a"], {
+    await group.bootstrap(["a"], {
       wrapLog: (log) =>
         wrapped(log, {
           persist: (effect) => {
@@ -124,24 +127,24 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("are as many as are to be kept, also while the log is too short to be cut", async () => {
+  it("are pruned to retainedSnapshots even without compaction", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
     for (const text of ["x", "y", "z", "w"]) {
       await group.time.value(node.propose(line(text)));
       await group.time.value(node.snapshot());
     }
-    const held = group.members.get("a")!.snapshots;
+    const snapshotStore = group.members.get("a")!.snapshots;
     await group.time.pass(100);
-    assertEquals((await held.open()).length, 2);
+    assertEquals((await snapshotStore.open()).length, 2);
     assertEquals(node.stats.log.firstIndex, 1);
     await group.close();
   });
 
-  it("are as many as are to be kept where they come from a leader", async () => {
+  it("are pruned to retainedSnapshots when received from a leader", async () => {
     const group = new Group();
-    await group.found(abc, { trailingEntries: 0 });
+    await group.bootstrap(abc, { trailingEntries: 0 });
     const leader = await group.leader();
     const { id } = group.others(leader)[0]!;
     const lines = ["x", "y", "z", "w"];
@@ -149,7 +152,10 @@ describe("RaftNode snapshots", () => {
       group.isolate(id);
       await group.time.value(leader.propose(line(text)));
       await group.time.value(leader.snapshot());
-      await group.time.until("a cut", () => leader.stats.log.firstIndex > leader.status.lastIndex);
+      await group.time.until(
+        "the log is compacted",
+        () => leader.stats.log.firstIndex > leader.status.lastIndex,
+      );
       group.heal(id);
       await group.agree(lines.slice(0, lines.indexOf(text) + 1));
     }
@@ -158,9 +164,9 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("are taken after a restart as well", async () => {
+  it("can be taken after a restart", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const lines = ["x", "y", "z"];
     for (const text of lines) {
       const node = await group.leader();
@@ -175,9 +181,9 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("is all that a member needs for reads after a restart", async () => {
+  it("suffice to serve reads after a restart", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     await group.agree(["x"]);
@@ -192,9 +198,9 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("name the configuration where the state machine stands, not one that may be rolled back", async () => {
+  it("contain the applied configuration, not an uncommitted one", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     for (const { id } of group.others(leader)) group.isolate(id);
@@ -205,35 +211,35 @@ describe("RaftNode snapshots", () => {
     await group.close();
   });
 
-  it("that a member cannot take is tried and complained of now and then, not with every heartbeat", async () => {
+  it("are retried with backoff and throttled logging when the receiver fails", async () => {
     const group = new Group();
     const quiet = { debug: () => {}, info: () => {}, error: () => {} };
     const warned: string[] = [];
     const logger = { ...quiet, warn: (message: string) => warned.push(message) };
-    await group.found(abc, { trailingEntries: 0, logger });
+    await group.bootstrap(abc, { trailingEntries: 0, logger });
     const leader = await group.leader();
     const { id } = group.others(leader)[0]!;
     await group.stop(id);
     await group.time.value(leader.propose(line("x")));
     await group.time.value(leader.snapshot());
-    let room = false;
+    let hasSpace = false;
     await group.start(id, {
       wrapSnapshots: (snapshots) =>
         wrapped(snapshots, {
-          receive: (...asked) =>
-            room ? snapshots.receive(...asked) : Promise.reject(new Error("ENOSPC")),
+          receive: (...args) =>
+            hasSpace ? snapshots.receive(...args) : Promise.reject(new Error("ENOSPC")),
         }),
     });
     await group.time.pass(9_000);
-    assertEquals(leader.stats.snapshots.failed, 7, "each after twice the pause");
-    const complaints = warned.filter((message) => message !== "a member cannot be reached");
-    assertEquals(complaints, [`could not send a snapshot to ${id}`]);
-    room = true;
+    assertEquals(leader.stats.snapshots.failed, 7, "the backoff doubles");
+    const warnings = warned.filter((message) => message !== "a member cannot be reached");
+    assertEquals(warnings, [`could not send a snapshot to ${id}`]);
+    hasSpace = true;
     await group.agree(["x"]);
     await group.close();
   });
 
-  it("goes on when one cannot be stored", async () => {
+  it("that cannot be stored do not halt the node", async () => {
     const group = new Group();
     const wrapSnapshots = (store: SnapshotStore): SnapshotStore =>
       new Proxy(store, {
@@ -243,7 +249,7 @@ describe("RaftNode snapshots", () => {
           return typeof value === "function" ? value.bind(target) : value;
         },
       });
-    await group.found(["a"], { wrapSnapshots });
+    await group.bootstrap(["a"], { wrapSnapshots });
     const node = await group.leader();
     await group.time.value(node.propose(line("x")));
     const { error } = await group.time.settled(node.snapshot());

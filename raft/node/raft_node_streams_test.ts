@@ -2,16 +2,16 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Group, line } from "./_harness_nodes.ts";
 
-/** So many members of one letter. */
+/** Returns `count` node IDs with a common prefix. */
 const many = (letter: string, count: number) =>
   Array.from({ length: count }, (_, i) => `${letter}${String(i).padStart(3, "0")}`);
 
 describe("streams of a large group", () => {
-  it("are opened to voters only: a learner that does nothing holds few", async () => {
+  it("are not opened between learners", async () => {
     const group = new Group();
     const voters = many("v", 3);
     const learners = many("w", 12);
-    await group.found(voters);
+    await group.bootstrap(voters);
     const leader = await group.leader();
     for (const id of learners) await group.start(id);
     await group.time.value(leader.changeMembership(
@@ -27,11 +27,11 @@ describe("streams of a large group", () => {
     await group.close();
   });
 
-  it("are not refused, however many members there are", async () => {
+  it("are accepted from all members regardless of maxStreams", async () => {
     const group = new Group();
     const voters = many("v", 9);
     const refusals: string[] = [];
-    await group.found(voters, { transportLimits: { maxStreams: 2 } });
+    await group.bootstrap(voters, { transportLimits: { maxStreams: 2 } });
     for (const node of group.nodes) {
       node.events.addEventListener("refused", ({ detail }) => refusals.push(detail.detail));
     }

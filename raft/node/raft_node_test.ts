@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { setImmediate } from "node:timers";
-import { abc, founders, Group, line, refused, wrapped } from "./_harness_nodes.ts";
+import { abc, Group, initialVoters, line, refused, wrapped } from "./_harness_nodes.ts";
 import { five } from "../core/rules/_harness_logs.ts";
 import {
   AlreadyBootstrappedError,
@@ -12,16 +12,16 @@ import {
 import type { LogStore } from "../log_store.ts";
 import { MemoryLogStore } from "../wal/memory_log_store.ts";
 
-describe("RaftNode alone", () => {
-  it("commits, applies and answers, and has all of it after a restart", async () => {
+describe("a single RaftNode", () => {
+  it("commits commands, returns their results and recovers them on restart", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
-    const answers = await group.time.value(
+    const results = await group.time.value(
       Promise.all(["x", "y", "z"].map((text) => node.propose(line(text)))),
     );
-    assertEquals(answers.map(({ result }) => result), [1, 2, 3]);
-    assertEquals(answers[1]!.index, answers[0]!.index + 1);
+    assertEquals(results.map(({ result }) => result), [1, 2, 3]);
+    assertEquals(results[1]!.index, results[0]!.index + 1);
     assertEquals(node.stats.proposalsCommitted, 3);
     await group.stop("a");
     await group.start("a");
@@ -30,14 +30,14 @@ describe("RaftNode alone", () => {
     await group.close();
   });
 
-  it("cuts its log behind snapshots and starts from the newest", async () => {
+  it("compacts its log and restarts from the newest snapshot", async () => {
     const group = new Group();
-    await group.found(["a"], { snapshotEntries: 10, trailingEntries: 2 });
+    await group.bootstrap(["a"], { snapshotEntries: 10, trailingEntries: 2 });
     const node = await group.leader();
     const lines = Array.from({ length: 35 }, (_, i) => `${i}`);
     for (const text of lines) await group.time.value(node.propose(line(text)));
     await group.time.until("a snapshot", () => (node.status.snapshot?.index ?? 0) >= 30);
-    await group.time.until("a cut", () => node.stats.log.firstIndex > 20);
+    await group.time.until("the log is compacted", () => node.stats.log.firstIndex > 20);
     await group.stop("a");
     const again = await group.start("a");
     assert((again.status.snapshot?.index ?? 0) >= 30);
@@ -48,19 +48,19 @@ describe("RaftNode alone", () => {
 
   it("accepts a repeated bootstrap only with the same list", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     await group.leader();
     await group.stop("a");
     await assertRejects(
-      () => group.start("a", { bootstrap: founders(["a", "b"]) }),
+      () => group.start("a", { bootstrap: initialVoters(["a", "b"]) }),
       AlreadyBootstrappedError,
     );
-    await group.start("a", { bootstrap: founders(["a"]) });
+    await group.start("a", { bootstrap: initialVoters(["a"]) });
     await group.leader();
     await group.close();
   });
 
-  it("refuses to bootstrap a group where it has voted in another", async () => {
+  it("refuses to bootstrap after voting in another group", async () => {
     const group = new Group();
     const log = new MemoryLogStore();
     const hardState = { term: 3, votedFor: "x", commit: 0 };
@@ -68,7 +68,7 @@ describe("RaftNode alone", () => {
     await log.persist({ type: "persist", token: 1, entries: [], hardState, sync: true });
     await log.close();
     const error = await assertRejects(
-      () => group.start("a", { log: new MemoryLogStore(log), bootstrap: founders(["a"]) }),
+      () => group.start("a", { log: new MemoryLogStore(log), bootstrap: initialVoters(["a"]) }),
       AlreadyBootstrappedError,
     );
     assert(error.message.includes("it waits to be added there"));
@@ -79,13 +79,13 @@ describe("RaftNode alone", () => {
 
   it("does not mix with a group that was bootstrapped with another list", async () => {
     const group = new Group();
-    const alone = await group.start("c", { bootstrap: founders(["c"]) }); // forgot the others
+    const alone = await group.start("c", { bootstrap: initialVoters(["c"]) }); // omits a and b
     await group.leader(["c"]);
     await group.time.value(alone.propose(line("mine")));
     const refusals: string[] = [];
     alone.events.addEventListener("refused", ({ detail }) => refusals.push(detail.detail));
-    for (const id of ["a", "b"]) await group.start(id, { bootstrap: founders(abc) });
-    // Terms and indexes are the same as there; with the next term the others' entries would follow its own.
+    for (const id of ["a", "b"]) await group.start(id, { bootstrap: initialVoters(abc) });
+    // Both logs have the same terms and indexes, so the next term's appends would match on c.
     for (const text of ["x", "y"]) {
       const leader = await group.leader(["a", "b"]);
       await group.time.value(leader.propose(line(text)));
@@ -102,11 +102,11 @@ describe("RaftNode alone", () => {
     await group.close();
   });
 
-  it("refuses options that are none", async () => {
+  it("rejects invalid options", async () => {
     const group = new Group();
     await assertRejects(() => group.start("a", { electionTimeoutMs: 5 }), RangeError);
     await assertRejects(() => group.start("b", { maxBatchBytes: 0.5 }), RangeError);
-    await assertRejects(() => group.start("c", { bootstrap: founders(["x"]) }), RangeError);
+    await assertRejects(() => group.start("c", { bootstrap: initialVoters(["x"]) }), RangeError);
     await assertRejects(() => group.start("d", { sesion: 1 } as never), TypeError);
   });
 
@@ -121,9 +121,9 @@ describe("RaftNode alone", () => {
 });
 
 describe("RaftNode in a group", () => {
-  it("replicates, and points to the leader from elsewhere", async () => {
+  it("replicates commands, and returns a leader hint on followers", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     await group.agree(["x"]);
@@ -134,25 +134,25 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("hands commands on when asked to, also across a change of leader", async () => {
+  it("forwards proposals across a leader change", async () => {
     const group = new Group();
-    await group.found(abc, { forwardProposals: true });
+    await group.bootstrap(abc, { forwardProposals: true });
     const leader = await group.leader();
     const [other] = group.others(leader);
     const { result } = await group.time.value(other!.propose(line("x")));
     assertEquals(result, 1);
     group.isolate(leader.id);
     const pending = ["y", "z"].map((text) => other!.propose(line(text)));
-    const answers = await group.time.value(Promise.all(pending));
-    assertEquals(answers.map(({ result }) => result), [2, 3]);
+    const results = await group.time.value(Promise.all(pending));
+    assertEquals(results.map(({ result }) => result), [2, 3]);
     group.heal(leader.id);
     await group.agree(["x", "y", "z"]);
     await group.close();
   });
 
-  it("elects another leader, and what the old one could not commit is dropped", async () => {
+  it("elects a new leader and drops the old one's uncommitted proposal", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const old = await group.leader();
     await group.time.value(old.propose(line("x")));
     group.isolate(old.id);
@@ -169,11 +169,11 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("does not call dropped what was cut off its log, and is committed by a later leader (Figure 8)", async () => {
+  it("completes a truncated proposal that a later leader commits (Figure 8)", async () => {
     const group = new Group();
     const slow = new Set<string>();
     const options = (id: string) => ({
-      bootstrap: founders(five),
+      bootstrap: initialVoters(five),
       wrapLog: (log: LogStore): LogStore => {
         let stuck = false;
         return wrapped(log, {
@@ -189,20 +189,20 @@ describe("RaftNode in a group", () => {
     await group.time.value(old.propose(line("x")));
     await group.agree(["x"]);
     const [witness, ...rest] = group.others(old);
-    // In its reign y reaches one other.
+    // The old leader replicates y to one follower.
     for (const { id } of rest) group.isolate(id);
     const pending = old.propose(line("y"), { timeoutMs: 50_000 });
     const { lastIndex } = old.status;
-    await group.time.until("y is copied", () => witness!.status.lastIndex > lastIndex);
-    // The others elect a leader whose first entry stays on its way, but for one place: that of y in the old leader's log.
+    await group.time.until("y is replicated", () => witness!.status.lastIndex > lastIndex);
+    // The others elect a leader whose no-op is durable only on the old leader, where it replaces y.
     for (const { id } of [old, witness!]) group.isolate(id);
     for (const { id } of rest) {
       slow.add(id);
       group.heal(id);
     }
-    const between = await group.leader(rest.map(({ id }) => id));
+    const interim = await group.leader(rest.map(({ id }) => id));
     group.heal(old.id);
-    await group.time.until("y is cut off", () => old.status.leader?.id === between.id);
+    await group.time.until("y is truncated", () => old.status.leader?.id === interim.id);
     await group.time.pass(50);
     assertEquals(old.status.lastIndex, lastIndex + 1);
     group.isolate(old.id);
@@ -219,9 +219,9 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("says unknown of what it could not commit in time", async () => {
+  it("reports `unknown` when a proposal times out", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.value(leader.propose(line("x")));
     group.isolate(leader.id);
@@ -232,7 +232,7 @@ describe("RaftNode in a group", () => {
 
   it("serves linearizable reads everywhere, and none without a majority", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const { index } = await group.time.value(leader.propose(line("x")));
     for (const node of group.nodes) {
@@ -253,13 +253,13 @@ describe("RaftNode in a group", () => {
 
   it("reports the leader on every node, and hints only at other nodes", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     await group.time.until(
-      "all follow",
+      "all members know the leader",
       () => group.others(leader).every(({ status }) => status.leader !== undefined),
     );
-    const [address] = founders([leader.id]).map(({ address }) => address);
+    const [address] = initialVoters([leader.id]).map(({ address }) => address);
     for (const { status } of [leader, ...group.others(leader)]) {
       assertEquals(status.leader, { id: leader.id, address });
     }
@@ -270,9 +270,9 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("says in its errors where to ask instead", async () => {
+  it("names the leader in its error messages", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const early = await refused(group, group.node("a").propose(line("x")));
     assertStringIncludes(early.message, "(notLeader, not-proposed): no leader is known yet");
     const leader = await group.leader();
@@ -285,9 +285,9 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("refuses a command that is no bytes", async () => {
+  it("rejects a command that is not a Uint8Array", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
     for (const command of ["x", { x: 1 }, [1]]) {
       const { error } = await group.time.settled(node.propose(command as never));
@@ -297,13 +297,13 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("does not take the next leader's word for its own leadership", async () => {
+  it("fails verifyLeader() when a new leader serves the read", async () => {
     const group = new Group();
     let isHeld = false;
     const held: (() => void)[] = [];
     const defer = (callback: () => void) =>
       isHeld ? void held.push(callback) : void setImmediate(callback);
-    await group.found(abc, { defer });
+    await group.bootstrap(abc, { defer });
     const leader = await group.leader();
     isHeld = true;
     const verified = group.time.settled(leader.verifyLeader());
@@ -318,7 +318,7 @@ describe("RaftNode in a group", () => {
 
   it("serves reads after a restart, though nothing is left to apply", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const { index } = await group.time.value(leader.propose(line("x")));
     await group.agree(["x"]);
@@ -334,7 +334,7 @@ describe("RaftNode in a group", () => {
 
   it("applies a command with a session once across leader changes", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const old = await group.leader();
     const session = { client: "me", sequence: 1 };
     const first = await group.time.value(old.propose(line("x"), { session }));
@@ -349,40 +349,40 @@ describe("RaftNode in a group", () => {
 
   it("applies a forwarded command once when retried on any node after a lost response", async () => {
     const group = new Group();
-    let cut: string | undefined;
+    let toIsolate: string | undefined;
     const wrapLog = (log: LogStore): LogStore =>
       wrapped(log, {
         persist: (effect) => {
-          // Whoever writes the command first leads, and has told nobody yet.
-          if (cut !== undefined && effect.entries.length > 0) group.isolate(cut);
+          // The leader writes the command first, before any follower has it.
+          if (toIsolate !== undefined && effect.entries.length > 0) group.isolate(toIsolate);
           return log.persist(effect);
         },
       });
-    await group.found(abc, { forwardProposals: true, wrapLog });
+    await group.bootstrap(abc, { forwardProposals: true, wrapLog });
     const leader = await group.leader();
-    const [asked, other] = group.others(leader);
+    const [follower, other] = group.others(leader);
     const session = { client: "caller", sequence: 1 };
-    cut = asked!.id;
-    const first = asked!.propose(line("x"), { session, timeoutMs: 300 });
+    toIsolate = follower!.id;
+    const first = follower!.propose(line("x"), { session, timeoutMs: 300 });
     const error = await refused(group, first);
     assertEquals([error.outcome, error.reason], ["unknown", "timeout"]);
     const again = await group.time.value(other!.propose(line("x"), { session }));
     assertEquals(again.result, 1);
-    cut = undefined;
-    group.heal(asked!.id);
-    const third = await group.time.value(asked!.propose(line("x"), { session }));
+    toIsolate = undefined;
+    group.heal(follower!.id);
+    const third = await group.time.value(follower!.propose(line("x"), { session }));
     assertEquals(third.result, 1);
     await group.agree(["x"]);
     await assertRejects(
-      () => asked!.propose(line("y"), { session: { client: "", sequence: 1 } }),
+      () => follower!.propose(line("y"), { session: { client: "", sequence: 1 } }),
       RangeError,
     );
     await group.close();
   });
 
-  it("refuses times that are none, which no timer would end", async () => {
+  it("rejects invalid timeouts", async () => {
     const group = new Group();
-    await group.found(["a"]);
+    await group.bootstrap(["a"]);
     const node = await group.leader();
     for (const timeoutMs of [NaN, -1, "5" as never]) {
       const message = `'timeoutMs' must be a number of at least 0: current value is ${timeoutMs}`;
@@ -395,14 +395,14 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("hands leadership over", async () => {
+  it("transfers leadership", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const [other] = group.others(leader);
     await group.time.value(leader.transferLeadership(other!.id));
     await group.time.until("the successor leads", () => other!.status.role === "leader");
-    const { error } = await group.time.settled(leader.transferLeadership("nobody"));
+    const { error } = await group.time.settled(leader.transferLeadership("missing"));
     assert(error instanceof TransferError);
     group.isolate(leader.id);
     const from = group.time.now();
@@ -410,13 +410,13 @@ describe("RaftNode in a group", () => {
       other!.transferLeadership(leader.id, { timeoutMs: 20 }),
     );
     assertEquals((late.error as TransferError).reason, "timeout");
-    assert(group.time.now() - from < 50, "before the core gives it up");
+    assert(group.time.now() - from < 50, "the call times out before the core does");
     await group.close();
   });
 
-  it("has a barrier behind all that was proposed", async () => {
+  it("resolves a barrier after all earlier proposals", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const proposals = ["x", "y"].map((text) => leader.propose(line(text)));
     const index = await group.time.value(leader.barrier());
@@ -425,9 +425,9 @@ describe("RaftNode in a group", () => {
     await group.close();
   });
 
-  it("tells watchers and listeners", async () => {
+  it("notifies watchers and listeners", async () => {
     const group = new Group();
-    await group.found(abc);
+    await group.bootstrap(abc);
     const leader = await group.leader();
     const [other] = group.others(leader);
     const seen: string[] = [];

@@ -18,9 +18,9 @@ const pem = (name: string) =>
 const ca = pem("ca-old-cert");
 const member = { ca, cert: pem("node-old-cert"), key: pem("node-old-key") };
 const ids = ["a", "b", "c"];
-const strangers: readonly (readonly [string, ClientTlsOptions])[] = [
+const untrusted: readonly (readonly [string, ClientTlsOptions])[] = [
   ["no certificate", { ca }],
-  ["another authority's", { ca, cert: pem("node-new-cert"), key: pem("node-new-key") }],
+  ["a certificate from another CA", { ca, cert: pem("node-new-cert"), key: pem("node-new-key") }],
 ];
 
 async function group() {
@@ -32,7 +32,7 @@ async function group() {
     requestClientCert: true,
     onHandshakeFailed: () => {
       refusals++;
-      if (refusals === strangers.length) refused.resolve();
+      if (refusals === untrusted.length) refused.resolve();
     },
   };
   const listeners = await Promise.all(transports.map(({ fetch }) => listen({ fetch, tls })));
@@ -80,11 +80,11 @@ describe("RaftNode over mutual TLS", needs("net", "sys", "env", "read"), () => {
     const { term } = nodes[0]!.status;
     const received = () => nodes.map(({ stats }) => stats.transport.streamsAccepted);
     const before = received();
-    for (const [what, tls] of strangers) {
-      // It says what a member says, in the name of one, of a term that nobody could ignore.
-      const stranger = end({ transport: http2({ tls }), id: "a", address: "127.0.0.1:1" });
-      stranger.raft.members(new Map([["b", bootstrap[1]!.address]]));
-      stranger.raft.send({
+    for (const [what, tls] of untrusted) {
+      // Impersonate a member, with a term high enough to depose the leader.
+      const client = end({ transport: http2({ tls }), id: "a", address: "127.0.0.1:1" });
+      client.raft.members(new Map([["b", bootstrap[1]!.address]]));
+      client.raft.send({
         type: "heartbeat",
         from: "a",
         to: "b",
@@ -92,13 +92,13 @@ describe("RaftNode over mutual TLS", needs("net", "sys", "env", "read"), () => {
         commit: 0,
         round: 1,
       });
-      await stranger.until((heard) => heard === "unreachable b");
-      const { streamsOpened, streamsFailed, framesSent } = stranger.raft.stats;
+      await client.until((event) => event === "unreachable b");
+      const { streamsOpened, streamsFailed, framesSent } = client.raft.stats;
       assertEquals([streamsOpened, framesSent], [0, 0], what);
       assert(streamsFailed > 0, what);
-      await stranger.raft.close();
+      await client.raft.close();
     }
-    await refused; // the server was told of all of them
+    await refused; // the server reported every failed handshake
     assertEquals(received(), before);
     await nodes[1]!.propose(line("after"));
     assert(nodes.every(({ status }) => status.term < term + 100));

@@ -7,27 +7,26 @@ import type { SnapshotStore } from "../log_store.ts";
 import { SnapshotCorruptError } from "../storage_error.ts";
 import { snapshotAt } from "../wal/_conformance.ts";
 
-/** A place where stores come and go, as processes do on one disk. */
-export interface SnapshotPlace {
-  /** A store over what the last one, closed or not, has left. */
+/** Storage that successive stores share, like processes on one disk. */
+export interface SnapshotFixture {
+  /** Creates a store over the previous one's data, whether or not it was closed. */
   store(): SnapshotStore;
-  /** Cleans up. */
   clean(): Promise<void>;
 }
 
-/** Bytes that differ by position. */
+/** Returns deterministic test data. */
 export function stateOf(bytes: number, seed = 1): Uint8Array {
   return Uint8Array.from({ length: bytes }, (_, i) => (i * 31 + seed * 17 + (i >> 8)) & 0xff);
 }
 
-/** All that a source gives. */
+/** Concatenates a source's chunks. */
 export async function collected(source: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const bytes: number[] = [];
   for await (const chunk of source) bytes.push(...chunk);
   return Uint8Array.from(bytes);
 }
 
-/** Writes a whole one. */
+/** Writes and commits a snapshot. */
 export async function store(
   to: SnapshotStore,
   meta: SnapshotMeta,
@@ -41,22 +40,22 @@ export async function store(
 /** Describes the suite for one implementation. */
 export function snapshotStoreConformance(
   name: string,
-  place: () => Promise<SnapshotPlace>,
+  createFixture: () => Promise<SnapshotFixture>,
   options: { readonly skip?: string | false } = {},
 ): void {
-  async function at(work: (place: SnapshotPlace) => Promise<void>): Promise<void> {
-    const here = await place();
+  async function at(work: (createFixture: SnapshotFixture) => Promise<void>): Promise<void> {
+    const fixture = await createFixture();
     try {
-      await work(here);
+      await work(fixture);
     } finally {
-      await here.clean();
+      await fixture.clean();
     }
   }
 
   describe(`${name} as a snapshot store`, { skip: options.skip ?? false }, () => {
-    it("gives back what was stored, after a restart too", () =>
-      at(async (here) => {
-        const before = here.store();
+    it("returns stored snapshots after a restart", () =>
+      at(async (fixture) => {
+        const before = fixture.store();
         assertEquals(await before.open(), []);
         assertEquals(before.latest(), undefined);
         for (const [i, bytes] of [0, 1, 1023, 1024, 1025, 5000].entries()) {
@@ -64,7 +63,7 @@ export function snapshotStoreConformance(
         }
         assertEquals(before.latest()?.index, 6);
         await before.close();
-        const after = here.store();
+        const after = fixture.store();
         assertEquals((await after.open()).map(({ index }) => index), [6, 5, 4, 3, 2, 1]);
         assertEquals(after.latest(6), snapshotAt(6, 2));
         assertEquals(after.latest(7), undefined);
@@ -76,106 +75,111 @@ export function snapshotStoreConformance(
         await after.close();
       }));
 
-    it("reads from any byte on", () =>
-      at(async (here) => {
-        const one = here.store();
-        await one.open();
-        await store(one, snapshotAt(1, 1), stateOf(3000));
+    it("reads from any offset", () =>
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
+        await store(snapshots, snapshotAt(1, 1), stateOf(3000));
         for (const offset of [0, 1, 1023, 1024, 1025, 2048, 2999, 3000]) {
-          const source = await one.read(snapshotAt(1, 1).id, { offset });
+          const source = await snapshots.read(snapshotAt(1, 1).id, { offset });
           assertEquals(await collected(source), stateOf(3000).subarray(offset), `${offset}`);
         }
-        await assertRejects(() => one.read(snapshotAt(1, 1).id, { offset: 3001 }), RangeError);
-        await assertRejects(() => one.read("none"), RangeError);
-        await one.close();
+        await assertRejects(
+          () => snapshots.read(snapshotAt(1, 1).id, { offset: 3001 }),
+          RangeError,
+        );
+        await assertRejects(() => snapshots.read("none"), RangeError);
+        await snapshots.close();
       }));
 
-    it("shows nothing before commit, and nothing after abort", () =>
-      at(async (here) => {
-        const one = here.store();
-        await one.open();
-        const dropped = await one.create(snapshotAt(1, 1));
+    it("hides uncommitted and aborted snapshots", () =>
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
+        const dropped = await snapshots.create(snapshotAt(1, 1));
         await dropped.write(stateOf(2000));
-        assertEquals(one.latest(), undefined);
+        assertEquals(snapshots.latest(), undefined);
         await dropped.abort();
         await dropped.abort();
         await assertRejects(() => dropped.write(stateOf(1)), TypeError);
-        const unfinished = await one.create(snapshotAt(2, 1));
+        const unfinished = await snapshots.create(snapshotAt(2, 1));
         await unfinished.write(stateOf(2000));
-        const after = here.store();
+        const after = fixture.store();
         assertEquals(await after.open(), []);
         await after.close();
-        await one.close();
+        await snapshots.close();
       }));
 
-    it("refuses an id that could not name a file", () =>
-      at(async (here) => {
-        const one = here.store();
-        await one.open();
+    it("rejects an ID that is unsafe in a file name", () =>
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
         for (const id of ["", "../x", "A", "a".repeat(65)]) {
-          await assertRejects(() => one.create({ ...snapshotAt(1, 1), id }), RangeError);
+          await assertRejects(() => snapshots.create({ ...snapshotAt(1, 1), id }), RangeError);
         }
-        await one.close();
+        await snapshots.close();
       }));
 
-    it("resumes what it received from the same leader, term and id, and only that", () =>
-      at(async (here) => {
-        const one = here.store();
-        await one.open();
+    it("resumes a transfer only for the same leader, term and ID", () =>
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
         const meta = snapshotAt(9, 3);
         const state = stateOf(5000);
         const origin = { leader: "a", term: 3 };
-        const first = await one.receive(meta, origin);
+        const first = await snapshots.receive(meta, origin);
         await first.write(state.subarray(0, 1500));
         await first.suspend();
-        const second = await one.receive(meta, origin);
+        const second = await snapshots.receive(meta, origin);
         assertEquals(second.offset, 1500);
         await second.write(state.subarray(1500));
         await second.commit({ sizeBytes: 5000, sha256: sha256(state) });
-        assertEquals(await collected(await one.read(meta.id)), state);
-        const other = await one.receive(snapshotAt(10, 3), origin);
+        assertEquals(await collected(await snapshots.read(meta.id)), state);
+        const other = await snapshots.receive(snapshotAt(10, 3), origin);
         await other.write(state);
         await other.suspend();
-        const anew = await one.receive(snapshotAt(10, 3), { leader: "a", term: 4 });
-        assertEquals(anew.offset, 0);
-        await anew.abort();
-        await one.close();
+        const restarted = await snapshots.receive(snapshotAt(10, 3), { leader: "a", term: 4 });
+        assertEquals(restarted.offset, 0);
+        await restarted.abort();
+        await snapshots.close();
       }));
 
-    it("refuses a received one that is not what the sender said", () =>
-      at(async (here) => {
-        const one = here.store();
-        await one.open();
-        const sink = await one.receive(snapshotAt(9, 3), { leader: "a", term: 3 });
+    it("rejects a transfer whose digest does not match", () =>
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
+        const sink = await snapshots.receive(snapshotAt(9, 3), { leader: "a", term: 3 });
         await sink.write(stateOf(100));
         const digest = { sizeBytes: 100, sha256: sha256(stateOf(100, 2)) };
         await assertRejects(() => sink.commit(digest), SnapshotCorruptError);
-        assertEquals(one.latest(), undefined);
-        const again = await one.receive(snapshotAt(9, 3), { leader: "a", term: 3 });
+        assertEquals(snapshots.latest(), undefined);
+        const again = await snapshots.receive(snapshotAt(9, 3), { leader: "a", term: 3 });
         assertEquals(again.offset, 0);
-        await one.close();
+        await snapshots.close();
       }));
 
     it("retains the newest at or before the mark, and all after it", () =>
-      at(async (here) => {
-        const one = here.store();
-        await one.open();
-        for (const index of [1, 2, 3, 4, 5]) await store(one, snapshotAt(index, 1), stateOf(10));
-        await one.retain(2, 4);
-        assertEquals(await indexes(one, 5), [3, 4, 5]);
-        await one.retain(0, 5);
-        assertEquals(await indexes(one, 5), [5]);
-        await one.remove(snapshotAt(5, 1).id);
-        await one.remove("none");
-        assertEquals(one.latest(), undefined);
-        await one.close();
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
+        for (const index of [1, 2, 3, 4, 5]) {
+          await store(snapshots, snapshotAt(index, 1), stateOf(10));
+        }
+        await snapshots.retain(2, 4);
+        assertEquals(await indexes(snapshots, 5), [3, 4, 5]);
+        await snapshots.retain(0, 5);
+        assertEquals(await indexes(snapshots, 5), [5]);
+        await snapshots.remove(snapshotAt(5, 1).id);
+        await snapshots.remove("none");
+        assertEquals(snapshots.latest(), undefined);
+        await snapshots.close();
       }));
   });
 }
 
-async function indexes(from: SnapshotStore, most: number): Promise<number[]> {
+async function indexes(from: SnapshotStore, maxIndex: number): Promise<number[]> {
   const found: number[] = [];
-  for (let index = 1; index <= most; index++) {
+  for (let index = 1; index <= maxIndex; index++) {
     try {
       const source = await from.read(snapshotAt(index, 1).id);
       await source.close();

@@ -24,17 +24,17 @@ const onDisk = (disk: SimDisk, onCorrupt?: () => void) =>
     ...(onCorrupt && { onCorrupt }),
   });
 
-/** A disk whose writes wait from `hold` on until `release`; `writing` tells of the first of them. */
+/** Blocks writes between `hold` and `release`. `writing` resolves on the first blocked write. */
 function slowDisk(disk: SimDisk) {
   const files = filesOn(disk);
-  const [began, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const [began, blocker] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let held = false;
   const open = async (path: string, mode: OpenMode): Promise<OpenFile> => {
     const file = await files.open(path, mode);
     const write = async (bytes: Uint8Array, offset: number) => {
       if (held) {
         began.resolve();
-        await gate.promise;
+        await blocker.promise;
       }
       await file.write(bytes, offset);
     };
@@ -48,7 +48,7 @@ function slowDisk(disk: SimDisk) {
     }),
     hold: () => void (held = true),
     writing: began.promise,
-    release: () => gate.resolve(),
+    release: () => blocker.resolve(),
   };
 }
 
@@ -66,7 +66,7 @@ snapshotStoreConformance("FileSnapshotStore on real files", async () => {
 }, needs("read", "write", "sys", "env"));
 
 describe("FileSnapshotStore", () => {
-  it("has the old or the new one after a stop at any step, and the new one once committed", async () => {
+  it("commits atomically despite a crash at any step", async () => {
     for (let seed = 1; seed <= 40; seed++) {
       for (let stop = 1;; stop++) {
         const disk = new SimDisk(random());
@@ -93,7 +93,7 @@ describe("FileSnapshotStore", () => {
     }
   });
 
-  it("does not use a file with a flipped bit or a missing end, whichever byte it is", async () => {
+  it("ignores a file that is corrupt or truncated at any byte", async () => {
     const disk = new SimDisk(random());
     const before = onDisk(disk);
     await before.open();
@@ -112,67 +112,67 @@ describe("FileSnapshotStore", () => {
     }
   });
 
-  it("notices rot while it is being read", async () => {
+  it("detects corruption during a read", async () => {
     const disk = new SimDisk(random());
-    const one = onDisk(disk);
-    await one.open();
-    await store(one, snapshotAt(1, 1), stateOf(3000));
+    const snapshots = onDisk(disk);
+    await snapshots.open();
+    await store(snapshots, snapshotAt(1, 1), stateOf(3000));
     const path = `snap/${snapshotFileName(snapshotAt(1, 1))}`;
     const bytes = disk.read(path)!.slice();
     bytes[2000]! ^= 1;
     disk.plant(path, bytes);
-    const source = await one.read(snapshotAt(1, 1).id);
+    const source = await snapshots.read(snapshotAt(1, 1).id);
     await assertRejects(() => collected(source), SnapshotCorruptError);
   });
 
   it("fails only the snapshot when the disk is full", async () => {
     const disk = new SimDisk(random());
-    const one = onDisk(disk);
-    await one.open();
-    await store(one, snapshotAt(1, 1), stateOf(1000));
+    const snapshots = onDisk(disk);
+    await snapshots.open();
+    await store(snapshots, snapshotAt(1, 1), stateOf(1000));
     disk.capacityBytes = 3000;
-    await assertRejects(() => store(one, snapshotAt(2, 1), stateOf(5000)), Error, "ENOSPC");
-    assertEquals(one.latest()?.index, 1);
+    await assertRejects(() => store(snapshots, snapshotAt(2, 1), stateOf(5000)), Error, "ENOSPC");
+    assertEquals(snapshots.latest()?.index, 1);
     assertEquals(disk.names.length, 1);
     disk.capacityBytes = Infinity;
-    await store(one, snapshotAt(3, 1), stateOf(5000));
-    assertEquals(one.latest()?.index, 3);
+    await store(snapshots, snapshotAt(3, 1), stateOf(5000));
+    assertEquals(snapshots.latest()?.index, 3);
   });
 
-  it("gives the file of a broken transfer to one stream at a time", async () => {
-    const one = onDisk(new SimDisk(random()));
-    await one.open();
+  it("revokes the old sink when a transfer resumes", async () => {
+    const snapshots = onDisk(new SimDisk(random()));
+    await snapshots.open();
     const origin = { leader: "a", term: 3 };
-    const first = await one.receive(snapshotAt(9, 3), origin);
+    const first = await snapshots.receive(snapshotAt(9, 3), origin);
     await first.write(stateOf(10));
-    const second = await one.receive(snapshotAt(9, 3), origin);
+    const second = await snapshots.receive(snapshotAt(9, 3), origin);
     await assertRejects(() => first.write(stateOf(10)), TypeError);
     await first.abort();
     assertEquals(second.offset, 10);
     await second.commit();
-    assertEquals(one.latest()?.index, 9);
+    assertEquals(snapshots.latest()?.index, 9);
   });
 
-  it("goes on behind what the broken stream was still writing", async () => {
-    const { store: one, hold, writing, release } = slowDisk(new SimDisk(random()));
-    await one.open();
+  it("resumes after the old stream's pending write", async () => {
+    const { store: snapshots, hold, writing, release } = slowDisk(new SimDisk(random()));
+    await snapshots.open();
     const origin = { leader: "a", term: 3 };
     const state = stateOf(5000);
-    const first = await one.receive(snapshotAt(9, 3), origin);
+    const first = await snapshots.receive(snapshotAt(9, 3), origin);
     hold();
     const broken = first.write(state.subarray(0, 1500));
-    await writing; // one chunk is full, the rest of the bytes is not taken yet
-    const resumed = one.receive(snapshotAt(9, 3), origin);
+    await writing; // one chunk is being written, and the remaining bytes are not yet counted
+    const resumed = snapshots.receive(snapshotAt(9, 3), origin);
     release();
     const second = await resumed;
     await second.write(state.subarray(second.offset));
     await broken;
     await second.commit({ sizeBytes: 5000, sha256: sha256(state) });
-    assertEquals(await collected(await one.read(snapshotAt(9, 3).id)), state);
-    await one.close();
+    assertEquals(await collected(await snapshots.read(snapshotAt(9, 3).id)), state);
+    await snapshots.close();
   });
 
-  it("goes on behind the last whole chunk after a restart, and only with the same leader's", async () => {
+  it("resumes after the last complete chunk on restart, for the same leader only", async () => {
     const [meta, state, origin] = [snapshotAt(9, 3), stateOf(5000), { leader: "a", term: 3 }];
     for (const end of ["closed", "killed"]) {
       const disk = new SimDisk(random());
@@ -192,12 +192,12 @@ describe("FileSnapshotStore", () => {
       await after.close();
       const last = onDisk(disk);
       await last.open();
-      const anew = await last.receive(snapshotAt(10, 3), { leader: "b", term: 4 });
-      assertEquals([anew.offset, disk.names.length], [0, 2], end);
+      const restarted = await last.receive(snapshotAt(10, 3), { leader: "b", term: 4 });
+      assertEquals([restarted.offset, disk.names.length], [0, 2], end);
     }
   });
 
-  it("goes on with what a power failure left whole", async () => {
+  it("resumes from the valid prefix after a power failure", async () => {
     const [meta, state, origin] = [snapshotAt(9, 3), stateOf(9000), { leader: "a", term: 3 }];
     const offsets = new Set<number>();
     for (let seed = 1; seed <= 200; seed++) {
@@ -221,7 +221,7 @@ describe("FileSnapshotStore", () => {
     assert(offsets.has(0) && offsets.has(8192) && offsets.size > 3, [...offsets].join());
   });
 
-  it("drops a part of what it has no use for any more", async () => {
+  it("deletes an obsolete partial transfer on open", async () => {
     const disk = new SimDisk(random());
     const before = onDisk(disk);
     await before.open();
@@ -233,29 +233,33 @@ describe("FileSnapshotStore", () => {
     assertEquals(disk.names, [`snap/${snapshotFileName(snapshotAt(9, 4))}`]);
   });
 
-  it("leaves nothing behind that was begun while it closed", async () => {
+  it("deletes a snapshot that was being created during close", async () => {
     const disk = new SimDisk(random());
-    const { store: one, hold, writing, release } = slowDisk(disk);
-    await one.open();
+    const { store: snapshots, hold, writing, release } = slowDisk(disk);
+    await snapshots.open();
     hold();
-    const begun = assertRejects(() => one.create(snapshotAt(1, 1)), TypeError, "must be open");
+    const begun = assertRejects(
+      () => snapshots.create(snapshotAt(1, 1)),
+      TypeError,
+      "must be open",
+    );
     await writing;
-    const closed = one.close();
+    const closed = snapshots.close();
     release();
     await begun;
     await closed;
     assertEquals(disk.names, []);
   });
 
-  it("receive() waits for a commit of the same snapshot, which stays whole", async () => {
+  it("finishes a pending commit before receiving the same snapshot again", async () => {
     const disk = new SimDisk(random());
     const files = filesOn(disk);
-    const [began, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const [began, blocker] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const open = async (path: string, mode: OpenMode): Promise<OpenFile> => {
       const file = await files.open(path, mode);
       const sync = async () => {
         began.resolve();
-        await gate.promise;
+        await blocker.promise;
         await file.sync();
       };
       return { ...file, sync };
@@ -267,10 +271,10 @@ describe("FileSnapshotStore", () => {
     await first.write(state);
     const committing = first.commit();
     await began.promise;
-    // The stream broke, and a leader of another term sends the same one.
+    // The stream broke, and the next term's leader sends the same snapshot.
     const second = slow.receive(meta, { leader: "b", term: 2 });
     for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
-    gate.resolve();
+    blocker.resolve();
     await committing;
     await (await second).write(state.subarray(0, 100));
     disk.crash(loseAll);

@@ -1,5 +1,5 @@
 /**
- * Transports with ears, for tests.
+ * Transports that record their events, for tests.
  *
  * @module
  */
@@ -25,19 +25,19 @@ export const heartbeat = (term: number): Message => ({
   round: 0,
 });
 
-/** One node's end. */
+/** One node's transport and recorded events. */
 export interface End {
   readonly raft: RaftTransport;
   readonly snapshots: MemorySnapshotStore;
   /** Received events, as `type` or `type detail`. */
-  readonly heard: string[];
+  readonly events: string[];
   /** Every message in full. */
   readonly messages: unknown[];
-  /** Resolves once something heard satisfies `wanted`. */
+  /** Resolves once a recorded event satisfies `wanted`. */
   until(wanted: (line: string) => boolean): Promise<string>;
   /** The response to an incoming snapshot, which by default goes to `snapshots`. */
-  intake: ((message: SnapshotMessage) => Promise<SnapshotDestination>) | undefined;
-  /** Whether its disk has enough to write. */
+  destination: ((message: SnapshotMessage) => Promise<SnapshotDestination>) | undefined;
+  /** Simulates a full write backlog. */
   full: boolean;
 }
 
@@ -52,13 +52,13 @@ export interface EndOptions {
   readonly clock?: Clock;
 }
 
-/** Creates a transport that serves. */
+/** Creates and starts a transport. */
 export function end(options: EndOptions): End {
-  const heard: string[] = [];
+  const events: string[] = [];
   const messages: unknown[] = [];
   const waiting: { wanted: (line: string) => boolean; resolve: (line: string) => void }[] = [];
-  const hear = (line: string) => {
-    heard.push(line);
+  const record = (line: string) => {
+    events.push(line);
     for (const one of [...waiting]) {
       if (!one.wanted(line)) continue;
       waiting.splice(waiting.indexOf(one), 1);
@@ -67,13 +67,13 @@ export function end(options: EndOptions): End {
   };
   const snapshots = new MemorySnapshotStore();
   const self: End = {
-    heard,
+    events,
     messages,
     snapshots,
-    intake: undefined,
+    destination: undefined,
     full: false,
     until: (wanted) => {
-      const line = heard.find(wanted);
+      const line = events.find(wanted);
       if (line !== undefined) return Promise.resolve(line);
       return new Promise((resolve) => waiting.push({ wanted, resolve }));
     },
@@ -89,23 +89,23 @@ export function end(options: EndOptions): End {
       handlers: {
         message: (message) => {
           messages.push(message);
-          hear(`${message.type} ${message.term}`);
+          record(`${message.type} ${message.term}`);
         },
         forwarded: (from, forwarded) => {
           messages.push(forwarded);
-          hear(`${forwarded.type} ${forwarded.request} from ${from}`);
+          record(`${forwarded.type} ${forwarded.request} from ${from}`);
         },
         snapshot: async (message): Promise<SnapshotDestination> =>
-          self.intake?.(message) ?? {
+          self.destination?.(message) ?? {
             type: "sink",
             sink: await snapshots.receive(message.meta, {
               leader: message.from,
               term: message.term,
             }),
           },
-        snapshotReceived: ({ meta }) => hear(`taken ${meta.id}`),
-        unreachable: (node) => hear(`unreachable ${node}`),
-        refused: (reason, detail) => hear(`refused ${reason} ${detail}`),
+        snapshotReceived: ({ meta }) => record(`taken ${meta.id}`),
+        unreachable: (node) => record(`unreachable ${node}`),
+        refused: (reason, detail) => record(`refused ${reason} ${detail}`),
         full: () => self.full,
       },
     }),
@@ -114,7 +114,7 @@ export function end(options: EndOptions): End {
   return self;
 }
 
-/** Puts a state of this many bytes into an end's store. */
+/** Stores a snapshot of the given size. */
 export async function stored(store: MemorySnapshotStore, bytes: number): Promise<SnapshotMeta> {
   const meta: SnapshotMeta = {
     index: 7,
@@ -138,7 +138,7 @@ export async function stored(store: MemorySnapshotStore, bytes: number): Promise
   return meta;
 }
 
-/** The state of a stored snapshot. */
+/** Returns a stored snapshot's data. */
 export async function bytesOf(store: MemorySnapshotStore, id: string): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of await store.read(id)) chunks.push(chunk);

@@ -25,20 +25,20 @@ function setUp() {
     send: ({ to, prevIndex, commit, entries }) =>
       sent.push(`${to} ${prevIndex}+${entries.length} commit ${commit}`),
   });
-  /** Lets one turn of the event loop pass. */
+  /** Runs one event loop turn. */
   const turn = () => deferred.splice(0).forEach((callback) => callback());
   return { held, sent, turn, deferred };
 }
 
 describe("HeldAppends", () => {
-  it("sends entries at once", () => {
+  it("sends entries immediately", () => {
     const { held, sent, deferred } = setUp();
     held.push(append({ prevIndex: 3, commit: 2, count: 2 }));
     assertEquals(sent, ["b 3+2 commit 2"]);
     assertEquals(deferred, []);
   });
 
-  it("holds what only tells of a commit for two turns", () => {
+  it("delays an empty append for two turns", () => {
     const { held, sent, turn, deferred } = setUp();
     held.push(append({ prevIndex: 4, commit: 4 }));
     held.push(append({ to: "c", prevIndex: 4, commit: 4 }));
@@ -49,7 +49,7 @@ describe("HeldAppends", () => {
     assertEquals(deferred, []);
   });
 
-  it("lets entries that come within that time tell it", () => {
+  it("drops an empty append that entries supersede", () => {
     const { held, sent, turn } = setUp();
     held.push(append({ prevIndex: 4, commit: 4 }));
     held.push(append({ to: "c", prevIndex: 4, commit: 4 }));
@@ -62,7 +62,7 @@ describe("HeldAppends", () => {
     assertEquals(sent.length, 2);
   });
 
-  it("holds the latest of several, no longer than the first", () => {
+  it("keeps the latest empty append without extending the delay", () => {
     const { held, sent, turn } = setUp();
     held.push(append({ prevIndex: 4, commit: 4 }));
     turn();
@@ -75,7 +75,7 @@ describe("HeldAppends", () => {
     assertEquals(sent, ["b 5+0 commit 5", "b 6+0 commit 6"]);
   });
 
-  it("sends what a later message does not say, before it", () => {
+  it("sends a held append before one that does not supersede it", () => {
     for (
       const later of [
         append({ prevIndex: 3, commit: 4, count: 1 }),
@@ -93,7 +93,7 @@ describe("HeldAppends", () => {
     }
   });
 
-  it("forgets what waits", () => {
+  it("drops held appends on clear()", () => {
     const { held, sent, turn } = setUp();
     held.push(append({ prevIndex: 4, commit: 4 }));
     held.clear();

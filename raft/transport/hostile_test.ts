@@ -39,8 +39,8 @@ const HELLO: Hello = {
   memberAsOf: 0,
 };
 
-/** A group of one, over HTTP/2, and somebody with its own opinion of the protocol. */
-async function world(transportLimits: RaftTransportLimits = {}) {
+/** Creates a single-node group over HTTP/2 and a client that sends it malformed traffic. */
+async function setUp(transportLimits: RaftTransportLimits = {}) {
   const transport = http2();
   const listener = await listen({ fetch: transport.fetch });
   const journal = new Journal();
@@ -60,7 +60,7 @@ async function world(transportLimits: RaftTransportLimits = {}) {
   });
   for await (const { role } of node.watch()) if (role === "leader") break;
   const hostile = http2();
-  /** Opens a stream as a member does, with this hello. */
+  /** Opens a stream and completes the handshake. */
   const stream = async (over: Partial<Hello> = {}): Promise<Conn> => {
     const conn = await hostile.dial(listener.addr);
     await conn.write(encodeHello({ ...HELLO, lane: "append", ...over }));
@@ -68,17 +68,17 @@ async function world(transportLimits: RaftTransportLimits = {}) {
     assertEquals(decodeHelloReply(reply!).ok, true);
     return conn;
   };
-  /** Resolves once the node has refused something for this reason, `times` in all. */
+  /** Resolves once the node has counted `times` rejections with this reason. */
   const refused = (reason: string, times: number) => {
     const count = () => node.stats.refused[reason] ?? 0;
     return new Promise<void>((resolve) => {
-      const look = () => {
+      const check = () => {
         if (count() < times) return;
-        node.events.removeEventListener("refused", look);
+        node.events.removeEventListener("refused", check);
         resolve();
       };
-      node.events.addEventListener("refused", look);
-      look();
+      node.events.addEventListener("refused", check);
+      check();
     });
   };
   return {
@@ -98,7 +98,7 @@ async function world(transportLimits: RaftTransportLimits = {}) {
   };
 }
 
-/** Whether the other end has ended a stream. */
+/** Whether the peer has closed the stream. */
 async function ended(conn: Conn): Promise<boolean> {
   try {
     return await conn.read() === undefined;
@@ -109,16 +109,16 @@ async function ended(conn: Conn): Promise<boolean> {
 
 const good = MESSAGES.map((message) => wireBytes(encodeMessage(message)));
 
-/** A frame with one thing that is not right. */
+/** Returns a heartbeat frame modified by `change`. */
 function broken(change: (bytes: Uint8Array) => void): Uint8Array {
   const bytes = wireBytes(encodeMessage(heartbeat(3)));
   change(bytes);
   return bytes;
 }
 
-describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"), () => {
-  it("is closed and counted at the first frame that is none, and the node goes on", async () => {
-    const { stream, refused, close } = await world();
+describe("a Raft stream from a misbehaving peer", needs("net", "sys", "env", "read"), () => {
+  it("is closed and counted on a malformed frame, without harming the node", async () => {
+    const { stream, refused, close } = await setUp();
     const random = seeded(20_261);
     const isFrame = (bytes: Uint8Array) => {
       try {
@@ -130,7 +130,7 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
     const frames: Uint8Array[] = [];
     while (frames.length < 40) {
       const bytes = fuzzInput(good, random);
-      // With bytes behind it, what a frame lacks is there, and what it announces is not what comes.
+      // The filler sent below completes a truncated frame with invalid bytes.
       if (bytes.length > 0 && !isFrame(bytes)) frames.push(bytes);
     }
     let times = 0;
@@ -145,7 +145,7 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
       conn.abort();
     }
     assertEquals(times, 40);
-    // Those that announced more than came ended as broken streams, which is no fault of a codec.
+    // Frames longer than the filler count as reset streams, not as decode errors.
     const conn = await stream();
     await conn.write(broken((bytes) => bytes[19]! ^= 1));
     await refused("decode", 20);
@@ -153,8 +153,8 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
     await close();
   });
 
-  it("is closed at a frame of another version, type, lane or length", async () => {
-    const { stream, refused, close } = await world();
+  it("is closed on a frame with a wrong version, type, lane or length", async () => {
+    const { stream, refused, close } = await setUp();
     const faults: readonly Uint8Array[] = [
       broken((bytes) => bytes[0] = 0x50),
       broken((bytes) => bytes[1] = 9),
@@ -171,14 +171,14 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
       assert(await ended(conn), `fault ${i}`);
     }
     const snapshot = await stream({ lane: "control" });
-    await snapshot.write(good[11]!); // a snapshot belongs on a stream of its own
+    await snapshot.write(good[11]!); // a snapshot message on the control lane
     await refused("stream", 1);
     assert(await ended(snapshot));
     await close();
   });
 
-  it("goes on after a sound frame that says what cannot be, which is counted", async () => {
-    const { stream, refused, node, close } = await world();
+  it("stays open after a well-formed but invalid message, which is counted", async () => {
+    const { stream, refused, node, close } = await setUp();
     const conn = await stream();
     const { term } = node.status;
     const impossible: readonly Message[] = [
@@ -220,9 +220,9 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
     await conn.write(
       wireBytes(encodeForwarded({ type: "propose", request: 1, data: Uint8Array.of(0, 1) }, 1)),
     );
-    const command = encodeCommand(line("a stranger's"), { client: "x", sequence: 1 });
+    const command = encodeCommand(line("from a non-member"), { client: "x", sequence: 1 });
     await conn.write(wireBytes(encodeForwarded({ type: "propose", request: 2, data: command }, 1)));
-    await refused("forwarded", 2); // without a session it could be applied twice; and `a` is no member
+    await refused("forwarded", 2); // one has no session, and the other is from a non-member
     assertEquals(node.stats.refused, { malformed: impossible.length, forwarded: 2 });
     assertEquals(node.status.term, term);
     assertEquals(node.stats.transport.streamsAccepted, 1);
@@ -230,8 +230,8 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
     await close();
   });
 
-  it("takes the place of an older one, and is one of a bounded number", async () => {
-    const { stream, hostile, addr, refused, close } = await world({ maxStreams: 2 });
+  it("replaces the peer's previous stream, and counts toward maxStreams", async () => {
+    const { stream, hostile, addr, refused, close } = await setUp({ maxStreams: 2 });
     const first = await stream();
     const second = await stream();
     assert(await ended(first));
@@ -245,8 +245,8 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
     await close();
   });
 
-  it("sends no more of a snapshot than it announced, and does not fall silent", async () => {
-    const { stream, refused, close } = await world({ snapshotSilenceTimeoutMs: 50 });
+  it("is rejected when a snapshot exceeds its announced size or stalls", async () => {
+    const { stream, refused, close } = await setUp({ snapshotSilenceTimeoutMs: 50 });
     const config = { ...emptyConfig, voters: ["b"], addresses: [["b", "b:1"]] as const };
     const meta = { index: 900, term: 1, id: "s", config, configIndex: 1 };
     const message = { type: "snapshot", from: "a", to: "b", term: 1, meta } as const;
@@ -256,21 +256,24 @@ describe("a Raft stream with a hostile end", needs("net", "sys", "env", "read"),
       await conn.write(encodeSnapshotBegin(begin, 1));
       if (bytes !== undefined) await conn.write(wireBytes(encodeSnapshotChunk(bytes, 1)));
       const replies = new FrameReader(conn);
-      const said = [];
+      const responses = [];
       for (let frame; (frame = await replies.next()) !== undefined;) {
-        said.push(decodeSnapshotReply(frame, 1));
+        responses.push(decodeSnapshotReply(frame, 1));
       }
-      assertEquals(said.map(({ type }) => type), ["continue", "refused"]);
+      assertEquals(responses.map(({ type }) => type), ["continue", "refused"]);
       if (bytes !== undefined) {
-        assert(said[1]!.type === "refused" && said[1]!.detail.includes("more than it announced"));
+        assert(
+          responses[1]!.type === "refused" &&
+            responses[1]!.detail.includes("more than it announced"),
+        );
       }
     }
     await refused("snapshot", 2);
     await close();
   });
 
-  it("does not begin with another name of the cluster or the receiver, or another version", async () => {
-    const { node, hostile, addr, refused, close } = await world();
+  it("is rejected in the handshake for a wrong cluster, node or version", async () => {
+    const { node, hostile, addr, refused, close } = await setUp();
     const attempts = [{ cluster: "prod" }, { to: "c" }, { from: "b" }, {
       versions: [7, 9] as const,
     }];

@@ -7,9 +7,9 @@ import { FrameReader } from "./frames.ts";
 import { Lane } from "./lane.ts";
 
 describe("Lane", () => {
-  it("stays closed when its last write ends as it is closed", async () => {
+  it("stays closed when a write completes during close()", async () => {
     for (let late = 0; late < 12; late++) {
-      const [own, other] = memConnPair({ maxBufferBytes: 1 });
+      const [local, other] = memConnPair({ maxBufferBytes: 1 });
       let opened = 0;
       const counts = {
         framesSent: 0,
@@ -25,8 +25,8 @@ describe("Lane", () => {
         open: () => {
           opened++;
           return Promise.resolve({
-            conn: own,
-            reader: new FrameReader(own),
+            conn: local,
+            reader: new FrameReader(local),
             version: MAX_VERSION,
             storage: "",
           });
@@ -39,7 +39,7 @@ describe("Lane", () => {
       });
       const frame = { head: Uint8Array.of(1, 2, 3), body: EMPTY_BODY };
       lane.send(frame);
-      await other.read(); // there is room again: the write is over, and the lane hears of it soon
+      await other.read(); // frees the buffer, so the write completes within a few microtasks
       for (let turn = 0; turn < late; turn++) await Promise.resolve();
       lane.close();
       for (let turn = 0; turn < 20; turn++) await Promise.resolve();

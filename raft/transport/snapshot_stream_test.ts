@@ -4,7 +4,7 @@ import { memoryNetwork } from "../../transport/memory/memory.ts";
 import { end, stored } from "./_harness.ts";
 
 describe("raft transport snapshots", () => {
-  it("leave nothing behind that lives as long as the transport", async () => {
+  it("leak no listeners on the transport's abort signal", async () => {
     const listeners = new Map<AbortSignal, number>();
     const { prototype } = AbortSignal;
     const counted = (by: number, inner: (...args: never[]) => void) =>
@@ -12,7 +12,7 @@ describe("raft transport snapshots", () => {
         listeners.set(this, (listeners.get(this) ?? 0) + by);
         inner.apply(this, args as never[]);
       };
-    const own = {
+    const spies = {
       addEventListener: counted(1, prototype.addEventListener),
       removeEventListener: counted(-1, prototype.removeEventListener),
     };
@@ -21,7 +21,7 @@ describe("raft transport snapshots", () => {
     const b = end({ transport: network.transport("b:1"), id: "b", address: "b:1" });
     a.raft.members(new Map([["b", "b:1"]]));
     const meta = await stored(a.snapshots, 1_000);
-    Object.assign(prototype, own);
+    Object.assign(prototype, spies);
     try {
       for (let i = 0; i < 5; i++) {
         await a.raft.sendSnapshot(
@@ -30,7 +30,7 @@ describe("raft transport snapshots", () => {
         );
       }
     } finally {
-      for (const name of Object.keys(own)) Reflect.deleteProperty(prototype, name);
+      for (const name of Object.keys(spies)) Reflect.deleteProperty(prototype, name);
     }
     assert(Math.max(...listeners.values()) < 5, `${[...listeners.values()]}`);
     await a.raft.close();

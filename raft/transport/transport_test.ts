@@ -84,7 +84,7 @@ describe("raft transport, commit notifications", () => {
     a.raft.send(append(7, 0, 0));
     for (let turn = 0; turn < 2; turn++) deferred.splice(0).forEach((callback) => callback());
     await b.until((line) => line === "append 7");
-    assertEquals(b.heard, ["append 6", "append 7"]);
+    assertEquals(b.events, ["append 6", "append 7"]);
     a.raft.send(append(8, 0, 0));
     await a.raft.close();
     assertEquals(deferred.splice(0).length, 1);
@@ -94,7 +94,7 @@ describe("raft transport, commit notifications", () => {
 
 for (const { name, pair, needed } of kinds) {
   describe(`raft transport over ${name}`, needed, () => {
-    it("carries messages in order, on their lanes", async () => {
+    it("delivers each lane's messages in order", async () => {
       const { a, b, close } = await pair();
       for (let term = 5; term < 25; term++) a.raft.send(append(term, 10, 300));
       await b.until((line) => line === "append 24");
@@ -114,20 +114,20 @@ for (const { name, pair, needed } of kinds) {
       await close();
     });
 
-    it("carries appends of megabytes, and drops them while the disk has enough to write", async () => {
+    it("delivers large appends, and drops them while the write backlog is full", async () => {
       const { a, b, close } = await pair();
       for (let i = 0; i < 4; i++) a.raft.send(append(6 + i, 2, 2_000_000));
       await b.until((line) => line === "append 9");
       b.full = true;
       for (let i = 0; i < 4; i++) a.raft.send(append(20 + i, 2, 2_000_000));
-      a.raft.send(append(30, 0, 0)); // a probe is no burden
+      a.raft.send(append(30, 0, 0)); // empty appends are never dropped
       await b.until((line) => line === "append 30");
       assertEquals(b.raft.stats.appendsDropped, 4);
-      assert(!b.heard.includes("append 23"));
+      assert(!b.events.includes("append 23"));
       await close();
     });
 
-    it("lets heartbeats pass megabytes of appends that were sent before", async () => {
+    it("lets heartbeats overtake large appends", async () => {
       const { a, b, close } = await pair();
       a.raft.send(append(5, 1, 1));
       a.raft.send(heartbeat(1));
@@ -136,17 +136,17 @@ for (const { name, pair, needed } of kinds) {
       for (let i = 0; i < 10; i++) a.raft.send(append(6 + i, 1, 3_000_000));
       a.raft.send(heartbeat(2));
       await b.until((line) => line === "append 15");
-      const at = (line: string) => b.heard.indexOf(line);
-      assert(at("heartbeat 2") >= 0 && at("heartbeat 2") < at("append 15"), b.heard.join());
+      const at = (line: string) => b.events.indexOf(line);
+      assert(at("heartbeat 2") >= 0 && at("heartbeat 2") < at("append 15"), b.events.join());
       await close();
     });
 
-    it("lets heartbeats pass a snapshot whose receiver's disk stands still", async () => {
+    it("delivers heartbeats while a snapshot's receiver is stalled", async () => {
       const { a, b, close } = await pair();
       const meta = await stored(a.snapshots, 8_000_000);
       const stuck = Promise.withResolvers<void>();
       let writes = 0;
-      b.intake = async () => {
+      b.destination = async () => {
         const sink = await b.snapshots.receive(meta, { leader: "a", term: 3 });
         const slow: SnapshotSink = {
           meta,
@@ -168,7 +168,7 @@ for (const { name, pair, needed } of kinds) {
         { type: "snapshot", from: "a", to: "b", term: 3, meta },
         (offset) => a.snapshots.read(meta.id, { offset }),
       );
-      // Nothing more leaves once the window is full: as many heartbeats as it takes to be sure all arrive.
+      // The snapshot stops at its window, so heartbeats must keep arriving.
       for (let term = 1; term <= 50; term++) {
         a.raft.send(heartbeat(term));
         await b.until((line) => line === `heartbeat ${term}`);
@@ -181,7 +181,7 @@ for (const { name, pair, needed } of kinds) {
       await close();
     });
 
-    it("hands commands on", async () => {
+    it("forwards proposals and their rejections", async () => {
       const { a, b, close } = await pair();
       a.raft.forward("b", { type: "propose", request: 3, data: Uint8Array.of(1, 2, 3) });
       await b.until((line) => line === "propose 3 from a");
@@ -190,11 +190,11 @@ for (const { name, pair, needed } of kinds) {
       await close();
     });
 
-    it("sends snapshots, and resumes one that broke off", async () => {
+    it("resumes an interrupted snapshot transfer", async () => {
       const { a, b, close } = await pair();
       const meta = await stored(a.snapshots, 1_234_567);
       const message = { type: "snapshot", from: "a", to: "b", term: 3, meta } as const;
-      b.intake = async () => {
+      b.destination = async () => {
         const sink = await b.snapshots.receive(meta, { leader: "a", term: 3 });
         const full: SnapshotSink = {
           meta,
@@ -215,23 +215,23 @@ for (const { name, pair, needed } of kinds) {
         a.raft.sendSnapshot(message, (offset) => a.snapshots.read(meta.id, { offset }))
       );
       assert(String(failure).includes("full for a moment"));
-      b.intake = undefined;
+      b.destination = undefined;
       const offsets: number[] = [];
       await a.raft.sendSnapshot(message, (offset) => {
         offsets.push(offset);
         return a.snapshots.read(meta.id, { offset });
       });
-      assertEquals(offsets.length, 2, "it went on from what was there");
+      assertEquals(offsets.length, 2, "the transfer resumed");
       assert(offsets[1]! >= 500_000);
       assertEquals(await bytesOf(b.snapshots, meta.id), await bytesOf(a.snapshots, meta.id));
-      assertEquals(b.heard.filter((line) => line === `taken ${meta.id}`).length, 1);
+      assertEquals(b.events.filter((line) => line === `taken ${meta.id}`).length, 1);
       await close();
     });
 
-    it("tells why a snapshot is refused", async () => {
+    it("reports why a snapshot was rejected", async () => {
       const { a, b, close } = await pair();
       const meta = await stored(a.snapshots, 1_000);
-      b.intake = () => Promise.resolve({ type: "refused", detail: "not now" });
+      b.destination = () => Promise.resolve({ type: "refused", detail: "not now" });
       const error = await assertRejects(() =>
         a.raft.sendSnapshot(
           { type: "snapshot", from: "a", to: "b", term: 3, meta },
@@ -244,34 +244,34 @@ for (const { name, pair, needed } of kinds) {
   });
 }
 
-describe("raft transport hellos", () => {
-  const meet = async (over: { cluster?: string; id?: string }) => {
+describe("raft transport handshakes", () => {
+  const handshake = async (over: { cluster?: string; id?: string }) => {
     const network = memoryNetwork();
     const a = end({ transport: network.transport("a:1"), id: "a", address: "a:1" });
     const b = end({ transport: network.transport("b:1"), id: "b", address: "b:1", ...over });
     a.raft.members(new Map([["b", "b:1"]]));
     a.raft.send(heartbeat(1));
-    const told = await a.until((line) => line.startsWith("refused"));
+    const senderEvent = await a.until((line) => line.startsWith("refused"));
     await a.until((line) => line === "unreachable b");
-    const seen = await b.until((line) => line.startsWith("refused"));
+    const receiverEvent = await b.until((line) => line.startsWith("refused"));
     assertEquals(b.messages, []);
     await a.raft.close();
     await b.raft.close();
-    return { told, seen };
+    return { senderEvent, receiverEvent };
   };
 
-  it("refuse another cluster", async () => {
-    const { told, seen } = await meet({ cluster: "prod" });
-    assertEquals(told, "refused cluster This is cluster 'prod', not 'test'");
-    assertEquals(seen, "refused hello a at a:1: This is cluster 'prod', not 'test'");
+  it("reject another cluster", async () => {
+    const { senderEvent, receiverEvent } = await handshake({ cluster: "prod" });
+    assertEquals(senderEvent, "refused cluster This is cluster 'prod', not 'test'");
+    assertEquals(receiverEvent, "refused hello a at a:1: This is cluster 'prod', not 'test'");
   });
 
-  it("refuse to be taken for another node", async () => {
-    const { told } = await meet({ id: "c" });
-    assertEquals(told, "refused wrongNode This is node 'c', not 'b'");
+  it("reject a wrong receiver ID", async () => {
+    const { senderEvent } = await handshake({ id: "c" });
+    assertEquals(senderEvent, "refused wrongNode This is node 'c', not 'b'");
   });
 
-  it("refuse what is no hello", async () => {
+  it("reject another protocol", async () => {
     const network = memoryNetwork();
     const b = end({ transport: network.transport("b:1"), id: "b", address: "b:1" });
     const peer = network.transport("x:1");
@@ -284,7 +284,7 @@ describe("raft transport hellos", () => {
 });
 
 describe("raft transport queues", () => {
-  it("are bounded: the newest is dropped and the member counts as unreachable", async () => {
+  it("drop the newest frames on overflow and report the peer as unreachable", async () => {
     const network = memoryNetwork();
     const a = end({
       transport: network.transport("a:1"),
@@ -303,7 +303,7 @@ describe("raft transport queues", () => {
     await a.raft.close();
   });
 
-  it("are bounded in number where names are made up: the oldest is forgotten", async () => {
+  it("evict the oldest non-member at the peer limit", async () => {
     const network = memoryNetwork();
     const a = end({ transport: network.transport("a:1"), id: "a", address: "a:1" });
     network.hold("b:1");
@@ -318,7 +318,7 @@ describe("raft transport queues", () => {
     await a.raft.close();
   });
 
-  it("reconnect to a member that comes back", async () => {
+  it("reconnect to a member that returns", async () => {
     const network = memoryNetwork();
     const limits = { minBackoffMs: 1, maxBackoffMs: 2 };
     const a = end({ transport: network.transport("a:1"), id: "a", address: "a:1", limits });
@@ -333,7 +333,7 @@ describe("raft transport queues", () => {
     await b.raft.close();
   });
 
-  it("are given up once their member left the group: one whose machine is gone ends none", async () => {
+  it("close a removed member's streams, which a dead host never would", async () => {
     const network = memoryNetwork();
     const clock = new VirtualClock();
     const a = end({ transport: network.transport("a:1"), id: "a", address: "a:1" });
@@ -349,7 +349,7 @@ describe("raft transport queues", () => {
     members.delete("a");
     b.raft.members(members);
     await settle();
-    assertEquals(b.raft.stats.streamsAccepted, 2); // it is still told that it left
+    assertEquals(b.raft.stats.streamsAccepted, 2); // kept open to replicate the removal
     await clock.advance(30_000);
     b.raft.members(members);
     await settle();
@@ -358,7 +358,7 @@ describe("raft transport queues", () => {
     await b.raft.close();
   });
 
-  it("give a stream up whose member went away", async () => {
+  it("report a peer that closed its stream as unreachable", async () => {
     const { a, b, close } = await memoryPair();
     a.raft.send(heartbeat(1));
     await b.until((line) => line === "heartbeat 1");
@@ -390,7 +390,7 @@ describe("a shared transport", () => {
     assertEquals(await packet.promise, Uint8Array.of(9));
     conn.abort();
     await sharedA.gossip.close();
-    a.raft.send(heartbeat(5)); // the other half lives on
+    a.raft.send(heartbeat(5)); // closing gossip leaves Raft's half open
     await b.until((line) => line === "heartbeat 5");
     await a.raft.close();
     await b.raft.close();

@@ -7,32 +7,30 @@ import type { LogStore, Persist } from "../log_store.ts";
 import { WalCorruptError } from "../storage_error.ts";
 import { LogImage } from "./core/log_image.ts";
 
-/** A place where stores come and go, as processes do on one disk. */
-export interface LogPlace {
-  /** A store over what the last one, closed, has left. */
+/** Storage that successive stores share, like processes on one disk. */
+export interface LogFixture {
+  /** Creates a store over the data of the previous, closed one. */
   store(): LogStore;
-  /** Cleans up. */
   clean(): Promise<void>;
 }
 
 let token = 0;
 
-/** An entry with some bytes that depend on where it stands. */
+/** Returns an entry whose data depends on its index and term. */
 export function entryAt(index: Index, term: Term, bytes = 8): Entry {
   return { index, term, kind: "command", data: new Uint8Array(bytes).fill(index * 7 + term) };
 }
 
-/** Some entries in a row. */
+/** Returns consecutive entries. */
 export function entriesFrom(first: Index, count: number, term: Term, bytes = 8): Entry[] {
   return Array.from({ length: count }, (_, i) => entryAt(first + i, term, bytes));
 }
 
-/** An effect with defaults. */
+/** Returns a `persist` effect with defaults. */
 export function persistOf(parts: Partial<Persist>): Persist {
   return { type: "persist", token: ++token, entries: [], sync: true, ...parts };
 }
 
-/** A hard state. */
 export function hard(term: Term, commit: Index, votedFor?: string): HardState {
   return { term, votedFor, commit };
 }
@@ -46,7 +44,6 @@ const config: ClusterConfig = {
   addresses: [],
 };
 
-/** A snapshot's meta. */
 export function snapshotAt(index: Index, term: Term): SnapshotMeta {
   return { index, term, config, configIndex: 0, id: `s-${index}-${term}` };
 }
@@ -54,24 +51,24 @@ export function snapshotAt(index: Index, term: Term): SnapshotMeta {
 /** Describes the suite for one implementation. */
 export function logStoreConformance(
   name: string,
-  place: () => Promise<LogPlace>,
+  createFixture: () => Promise<LogFixture>,
   options: { readonly skip?: string | false; readonly runs?: number } = {},
 ): void {
   const { skip = false, runs = 20 } = options;
 
-  async function at(work: (place: LogPlace) => Promise<void>): Promise<void> {
-    const here = await place();
+  async function at(work: (createFixture: LogFixture) => Promise<void>): Promise<void> {
+    const fixture = await createFixture();
     try {
-      await work(here);
+      await work(fixture);
     } finally {
-      await here.clean();
+      await fixture.clean();
     }
   }
 
   describe(`${name} as a log store`, { skip }, () => {
-    it("begins empty", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("starts empty", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         const { storageId, ...opened } = await store.open();
         assertEquals(opened, {
           hardState: { term: 0, votedFor: undefined, commit: 0 },
@@ -84,9 +81,9 @@ export function logStoreConformance(
         await store.close();
       }));
 
-    it("keeps its own id and the storages of the others", () =>
-      at(async (here) => {
-        const before = here.store();
+    it("persists its storage ID and those of other members", () =>
+      at(async (fixture) => {
+        const before = fixture.store();
         const { storageId } = await before.open();
         const b = { id: "b", storageId: "0b", since: 1, address: "new-b:1" };
         await before.remember([{ id: "__proto__", storageId: "0a", since: 1 }]);
@@ -94,16 +91,16 @@ export function logStoreConformance(
         await before.persist(persistOf({ entries: entriesFrom(1, 1, 1) }));
         await before.close();
         await assertRejects(() => before.remember([b]), TypeError);
-        const after = here.store();
+        const after = fixture.store();
         const opened = await after.open();
         assertEquals(opened.storageId, storageId);
         assertEquals(opened.knownStorages, [b, { id: "cé", storageId: "0c", since: 7 }]);
         await after.close();
       }));
 
-    it("asks for the snapshots while it opens", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("lists snapshots through a callback during open", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         const refused = new Error("the snapshots cannot be read");
         await assertRejects(
           () => store.open(() => Promise.reject(refused)),
@@ -111,37 +108,37 @@ export function logStoreConformance(
           "the snapshots",
         );
         await store.close();
-        const again = here.store();
-        let asked = 0;
+        const again = fixture.store();
+        let calls = 0;
         await again.open(() => {
-          asked++;
+          calls++;
           return Promise.resolve([]);
         });
-        assertEquals(asked, 1);
+        assertEquals(calls, 1);
         await again.close();
       }));
 
-    it("gives back what was persisted, data and kinds included", () =>
-      at(async (here) => {
+    it("recovers persisted entries and hard state", () =>
+      at(async (fixture) => {
         const entries: Entry[] = [
           { index: 1, term: 1, kind: "config", data: new Uint8Array([1, 2, 3]) },
           { index: 2, term: 2, kind: "noop", data: new Uint8Array() },
           { index: 3, term: 2, kind: "command", data: new Uint8Array(1000).fill(9) },
         ];
-        const before = here.store();
+        const before = fixture.store();
         await before.open();
         await before.persist(persistOf({ entries, hardState: hard(2, 1, "näme") }));
         await before.close();
-        const after = here.store();
+        const after = fixture.store();
         const opened = await after.open();
         assertEquals(opened.hardState, hard(2, 1, "näme"));
         assertEquals(opened.entries.map(plain), entries);
         await after.close();
       }));
 
-    it("answers in the order of the calls, barriers and unsynced ones included", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("resolves calls in order, including barriers and unsynced writes", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await store.open();
         const order: number[] = [];
         const effects = [
@@ -161,24 +158,24 @@ export function logStoreConformance(
         await store.close();
       }));
 
-    it("lets the last writer of an index win", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("keeps the latest write of each index", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await store.open();
         await store.persist(persistOf({ entries: entriesFrom(1, 5, 1) }));
         await store.persist(persistOf({ truncateFrom: 3, entries: entriesFrom(3, 1, 2) }));
         await store.persist(persistOf({ truncateFrom: 2 }));
         await store.persist(persistOf({ entries: entriesFrom(2, 1, 3) }));
         await store.close();
-        const after = here.store();
+        const after = fixture.store();
         const { entries } = await after.open();
         assertEquals(entries.map(({ index, term }) => [index, term]), [[1, 1], [2, 3]]);
         await after.close();
       }));
 
-    it("refuses a hole, and to overwrite what was not cut, before anything changes", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("rejects gaps and overwrites without truncation, leaving the log unchanged", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await store.open();
         await store.persist(persistOf({ entries: entriesFrom(1, 2, 1) }));
         await assertRejects(
@@ -196,41 +193,41 @@ export function logStoreConformance(
         await assertRejects(() => store.persist(persistOf({ resetLog: true })), RangeError);
         await store.persist(persistOf({ entries: entriesFrom(3, 1, 1) }));
         await store.close();
-        const after = here.store();
+        const after = fixture.store();
         assertEquals((await after.open()).entries.length, 3);
         await after.close();
       }));
 
-    it("finds the snapshot that it marked, and keeps entries before it", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("recovers the marked snapshot and its trailing entries", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await store.open();
         await store.persist(persistOf({ entries: entriesFrom(1, 10, 1), hardState: hard(1, 8) }));
         await store.persist(persistOf({ snapshot: snapshotAt(8, 1) }));
         await store.close();
-        const after = here.store();
+        const after = fixture.store();
         const opened = await after.open([snapshotAt(5, 1), snapshotAt(8, 1), snapshotAt(20, 1)]);
         assertEquals(opened.snapshot, snapshotAt(8, 1));
         assertEquals(opened.entries.length, 10);
         await after.close();
       }));
 
-    it("goes on from a snapshot that it holds the entry of, without a mark", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("recovers an unmarked snapshot that matches an entry", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await store.open();
         await store.persist(persistOf({ entries: entriesFrom(1, 10, 1), hardState: hard(1, 2) }));
         await store.close();
-        const after = here.store();
+        const after = fixture.store();
         const opened = await after.open([snapshotAt(5, 1), snapshotAt(7, 2)]);
         assertEquals(opened.snapshot, snapshotAt(5, 1));
         assertEquals(opened.hardState.commit, 5);
         await after.close();
       }));
 
-    it("begins anew after a received snapshot", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("resets the log to a received snapshot", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await store.open();
         await store.persist(persistOf({ entries: entriesFrom(1, 10, 1), hardState: hard(1, 3) }));
         await store.persist(persistOf({
@@ -240,18 +237,18 @@ export function logStoreConformance(
         }));
         await store.persist(persistOf({ entries: entriesFrom(7, 2, 3) }));
         await store.close();
-        const after = here.store();
+        const after = fixture.store();
         const opened = await after.open([snapshotAt(6, 3), snapshotAt(2, 1)]);
         assertEquals(opened.snapshot, snapshotAt(6, 3));
         assertEquals(opened.entries.map(({ index, term }) => [index, term]), [[7, 3], [8, 3]]);
         await after.close();
-        const lost = here.store();
+        const lost = fixture.store();
         await assertRejects(() => lost.open([snapshotAt(2, 1)]), WalCorruptError);
       }));
 
-    it("refuses use before open and after close", () =>
-      at(async (here) => {
-        const store = here.store();
+    it("rejects use before open and after close", () =>
+      at(async (fixture) => {
+        const store = fixture.store();
         await assertRejects(() => store.persist(persistOf({})), TypeError);
         await store.open();
         await assertRejects(() => store.open(), TypeError);
@@ -260,73 +257,78 @@ export function logStoreConformance(
         await assertRejects(() => store.persist(persistOf({})), TypeError);
       }));
 
-    it("equals a model through appends, cuts, snapshots, compaction and restarts", () =>
+    it("matches a model through appends, truncations, snapshots, compaction and restarts", () =>
       fc.assert(
-        fc.asyncProperty(fc.array(fc.tuple(fc.nat(9), fc.nat(1000)), { maxLength: 60 }), (acts) =>
-          at(async (here) => {
-            const model = new LogImage();
-            let snapshots: SnapshotMeta[] = [];
-            let store = here.store();
-            await store.open();
-            let term = 1;
-            const persist = async (parts: Partial<Persist>) => {
-              const effect = persistOf(parts);
-              model.persist(effect);
-              await store.persist(effect);
-            };
-            for (const [act, size] of acts) {
-              const last = model.nextIndex - 1;
-              if (act <= 4) {
-                await persist({ entries: entriesFrom(last + 1, 1 + act, term, size) });
-              } else if (act === 5 && last > model.hardState.commit) {
-                const from = Math.max(
-                  model.hardState.commit + 1,
-                  last - size % 3,
-                  model.firstIndex,
-                );
-                term++;
-                await persist({ truncateFrom: from, entries: entriesFrom(from, 1, term) });
-              } else if (act === 6) {
-                await persist({ hardState: hard(term, last), sync: false });
-              } else if (act === 7 && last >= model.firstIndex) {
-                const snapshot = snapshotAt(last, model.termAt(last)!);
-                snapshots = [
-                  ...snapshots.filter(({ id }) =>
-                    id !== snapshot.id
-                  ),
-                  snapshot,
-                ].slice(-3);
-                await persist({ snapshot, hardState: hard(term, last) });
-                await store.compact(last - size % 5);
-              } else if (act === 8 && size % 4 === 0) {
-                const snapshot = snapshotAt(last + 1 + size, ++term);
-                snapshots = [snapshot];
-                await persist({ snapshot, resetLog: true, hardState: hard(term, snapshot.index) });
-              } else if (act === 9) {
-                await store.close();
-                store = here.store();
-                const opened = await store.open(snapshots);
-                const wanted = model.snapshotAmong(snapshots);
-                assert(wanted !== "lost");
-                assertEquals(opened.snapshot?.index, wanted?.index);
-                assertEquals(opened.hardState.term, model.hardState.term);
-                // Compaction frees whole files: what was compacted may still be there.
-                const from = Math.max(model.firstIndex, (wanted?.index ?? 0) + 1);
-                assert((opened.entries[0]?.index ?? from) <= from);
-                assertEquals(
-                  opened.entries.filter(({ index }) => index >= from).map(plain),
-                  model.entries.filter(({ index }) => index >= from).map(plain),
-                );
+        fc.asyncProperty(
+          fc.array(fc.tuple(fc.nat(9), fc.nat(1000)), { maxLength: 60 }),
+          (acts) =>
+            at(async (fixture) => {
+              const model = new LogImage();
+              let snapshots: SnapshotMeta[] = [];
+              let store = fixture.store();
+              await store.open();
+              let term = 1;
+              const persist = async (parts: Partial<Persist>) => {
+                const effect = persistOf(parts);
+                model.persist(effect);
+                await store.persist(effect);
+              };
+              for (const [act, size] of acts) {
+                const last = model.nextIndex - 1;
+                if (act <= 4) {
+                  await persist({ entries: entriesFrom(last + 1, 1 + act, term, size) });
+                } else if (act === 5 && last > model.hardState.commit) {
+                  const from = Math.max(
+                    model.hardState.commit + 1,
+                    last - size % 3,
+                    model.firstIndex,
+                  );
+                  term++;
+                  await persist({ truncateFrom: from, entries: entriesFrom(from, 1, term) });
+                } else if (act === 6) {
+                  await persist({ hardState: hard(term, last), sync: false });
+                } else if (act === 7 && last >= model.firstIndex) {
+                  const snapshot = snapshotAt(last, model.termAt(last)!);
+                  snapshots = [
+                    ...snapshots.filter(({ id }) => id !== snapshot.id),
+                    snapshot,
+                  ].slice(-3);
+                  await persist({ snapshot, hardState: hard(term, last) });
+                  await store.compact(last - size % 5);
+                } else if (act === 8 && size % 4 === 0) {
+                  const snapshot = snapshotAt(last + 1 + size, ++term);
+                  snapshots = [snapshot];
+                  await persist({
+                    snapshot,
+                    resetLog: true,
+                    hardState: hard(term, snapshot.index),
+                  });
+                } else if (act === 9) {
+                  await store.close();
+                  store = fixture.store();
+                  const opened = await store.open(snapshots);
+                  const wanted = model.snapshotAmong(snapshots);
+                  assert(wanted !== "lost");
+                  assertEquals(opened.snapshot?.index, wanted?.index);
+                  assertEquals(opened.hardState.term, model.hardState.term);
+                  // Compaction frees whole segments, so compacted entries may remain.
+                  const from = Math.max(model.firstIndex, (wanted?.index ?? 0) + 1);
+                  assert((opened.entries[0]?.index ?? from) <= from);
+                  assertEquals(
+                    opened.entries.filter(({ index }) => index >= from).map(plain),
+                    model.entries.filter(({ index }) => index >= from).map(plain),
+                  );
+                }
               }
-            }
-            await store.close();
-          })),
+              await store.close();
+            }),
+        ),
         { numRuns: runs },
       ));
   });
 }
 
-/** An entry whose bytes are its own, for comparison. */
+/** Copies an entry's data into a plain `Uint8Array` for comparison. */
 export function plain({ index, term, kind, data }: Entry): Entry {
   return { index, term, kind, data: new Uint8Array(data) };
 }

@@ -1,10 +1,10 @@
-/** A simulated disk as a file system, for the stores that are driven with promises. */
+/** Adapts a simulated disk to the `FileSystem` interface. */
 import { DiskFault, type SimDisk } from "../../sim/disk/disk.ts";
 import type { FileSystem, OpenFile } from "../../kit/files/file_system.ts";
 
-/** Paths are names on the disk, as they are. */
+/** Uses paths verbatim as the disk's file names. */
 export function filesOn(disk: SimDisk): FileSystem {
-  // Open files follow their file to its new name.
+  // Open handles follow a rename.
   const handles = new Set<{ name: string }>();
   // deno-lint-ignore require-await -- converts exceptions to rejections
   const act = async (step: Parameters<SimDisk["perform"]>[0]): Promise<void> => disk.perform(step);

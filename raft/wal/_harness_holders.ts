@@ -1,4 +1,4 @@
-/** Processes that hold a directory, to be killed. */
+/** Child processes that lock a directory until they are killed. */
 import { spawnSync } from "node:child_process";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -10,23 +10,23 @@ const isDeno = "Deno" in globalThis;
 /**
  * A process's isolation: `inside` prefixes its command, and `permissions` are its Deno permissions.
  */
-export interface Sight {
+export interface Isolation {
   readonly inside?: readonly string[];
   readonly permissions?: (directory: string) => readonly string[];
-  /** Whether it has a child, which outlives it. */
+  /** Whether the process spawns a child that outlives it. */
   readonly parent?: boolean;
 }
 
-/** A process number 1 of its own, as in a container, which sees no other. */
+/** Runs a process as PID 1 of a new PID namespace, as in a container. */
 const container = ["unshare", "-Urpf", "--mount-proc", "--kill-child"];
 
 /** The isolation modes available on this machine and runtime. */
-export const sights: ReadonlyMap<string, Sight> = new Map<string, Sight>([
-  ["that sees the others", {}],
+export const isolations: ReadonlyMap<string, Isolation> = new Map<string, Isolation>([
+  ["without isolation", {}],
   ["with a child that outlives it", { parent: true }],
   ...isDeno
     ? [
-      ["that may only read and write the directory", {
+      ["with permissions for the directory only", {
         permissions: (directory: string) => [
           `--allow-read=${directory}`,
           `--allow-write=${directory}`,
@@ -35,16 +35,16 @@ export const sights: ReadonlyMap<string, Sight> = new Map<string, Sight>([
     ]
     : [],
   ...spawnSync(container[0]!, [...container.slice(1), "true"]).status === 0
-    ? [["that is number 1 of a container", { inside: container }] as const]
+    ? [["as PID 1 of a container", { inside: container }] as const]
     : [],
 ]);
 
-/** One process. */
+/** A process that tries to lock the directory. */
 export class Holder extends Program {
   /** The result of opening the directory: `open` or the error. */
-  readonly answer: Promise<string>;
+  readonly openResult: Promise<string>;
 
-  constructor(directory: string, { inside = [], permissions = () => ["-A"], parent }: Sight) {
+  constructor(directory: string, { inside = [], permissions = () => ["-A"], parent }: Isolation) {
     super([
       ...inside,
       process.execPath,
@@ -53,8 +53,8 @@ export class Holder extends Program {
       directory,
       ...parent ? ["parent"] : [],
     ], { echoErrors: true });
-    this.answer = this.waitFor("it opens the log", () => /.+(?=\n)/.exec(this.out)?.[0]).catch(() =>
-      "it printed no result"
+    this.openResult = this.waitFor("it opens the log", () => /.+(?=\n)/.exec(this.out)?.[0]).catch(
+      () => "it printed no result",
     );
   }
 }

@@ -1,4 +1,4 @@
-/** Kills a process that writes a log, and looks at what it left. */
+/** Kills a process while it writes a log, then verifies the log. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { assert, assertEquals } from "@std/assert";
@@ -9,10 +9,10 @@ import { entryAt, plain, snapshotAt } from "./_conformance.ts";
 import { FileLogStore } from "./file_log_store.ts";
 import { Program, thisRuntime } from "../../tests/support/program.ts";
 
-/** A snapshot is marked at every so many indexes. */
+/** The number of entries between snapshot marks. */
 export const SNAPSHOT_EVERY = 300;
 
-/** All that may have been marked. */
+/** Returns every snapshot that the writer may have marked. */
 export function snapshotsUpTo(last: number): SnapshotMeta[] {
   return Array.from(
     { length: Math.floor(last / SNAPSHOT_EVERY) },
@@ -24,11 +24,11 @@ export function snapshotsUpTo(last: number): SnapshotMeta[] {
 async function killedAfter(
   acknowledgements: number,
   directory: string,
-  most: number,
+  maxIndex: number,
 ): Promise<number> {
   const main = new URL("./testdata/kill_main.ts", import.meta.url);
   const lines: string[] = [];
-  await using writer = new Program([...thisRuntime(), main, directory, `${most}`], {
+  await using writer = new Program([...thisRuntime(), main, directory, `${maxIndex}`], {
     onLine: (line) => lines.push(line),
   });
   await writer.waitFor("it has written enough", () => lines.length > acknowledgements);
@@ -37,7 +37,8 @@ async function killedAfter(
 }
 
 /**
- * Kills the writer again and again, on one directory, and checks each time that what was acknowledged is there, whole and in order.
+ * Repeatedly kills the writer on one directory, and verifies that all acknowledged entries survive
+ * intact and in order.
  *
  * @returns The last index.
  */
@@ -50,10 +51,10 @@ export async function killRepeatedly(
   let last = 0;
   try {
     for (let time = 0; time < times; time++) {
-      const most = last + 100_000;
+      const maxIndex = last + 100_000;
       const acknowledged = Math.max(
         last,
-        await killedAfter(between(random, 0, 400), directory, most),
+        await killedAfter(between(random, 0, 400), directory, maxIndex),
       );
       const store = new FileLogStore({
         directory,
@@ -61,15 +62,15 @@ export async function killRepeatedly(
         nodeId: "a",
         segmentBytes: 65_536,
       });
-      const { entries, snapshot } = await store.open(snapshotsUpTo(most));
-      const held = entries.at(-1)?.index ?? 0;
-      assert(held >= acknowledged, `acknowledged ${acknowledged}, found ${held}`);
+      const { entries, snapshot } = await store.open(snapshotsUpTo(maxIndex));
+      const recovered = entries.at(-1)?.index ?? 0;
+      assert(recovered >= acknowledged, `acknowledged ${acknowledged}, found ${recovered}`);
       assert((entries[0]?.index ?? 1) <= (snapshot?.index ?? 0) + 1);
       entries.forEach((entry, i) => {
         assertEquals(plain(entry), entryAt(entries[0]!.index + i, 1, 100));
       });
       await store.close();
-      last = held;
+      last = recovered;
       each(last);
     }
   } finally {

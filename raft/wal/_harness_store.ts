@@ -10,9 +10,9 @@ import { filesOn } from "./_harness_files.ts";
 import { FileLogStore, type FileLogStoreOptions } from "./file_log_store.ts";
 
 /** The options shared by all test stores. */
-export const own = { cluster: "c", nodeId: "a", segmentBytes: 4096, reserveBytes: 0 };
+export const baseOptions = { cluster: "c", nodeId: "a", segmentBytes: 4096, reserveBytes: 0 };
 
-/** Processes of one machine, as a test wants them. */
+/** A fake process table. */
 export class Machine implements ProcessTable {
   static #locks = 0;
   readonly alive = new Set<number>();
@@ -27,7 +27,7 @@ export class Machine implements ProcessTable {
     return Promise.resolve({ pid: this.pid, began: "", boot: this.boot, nonce });
   }
 
-  /** Those of other machines are gone. */
+  /** Owners registered with another instance count as dead. */
   runs({ pid, boot, nonce }: LockOwner): Promise<boolean> {
     return Promise.resolve(boot === this.boot && this.alive.has(pid) && this.#nonces.has(nonce));
   }
@@ -46,5 +46,11 @@ export function onDisk(
   options: Partial<FileLogStoreOptions> = {},
   processes: ProcessTable = new Machine(),
 ): FileLogStore {
-  return new FileLogStore({ ...own, directory: "d", files: filesOn(disk), processes, ...options });
+  return new FileLogStore({
+    ...baseOptions,
+    directory: "d",
+    files: filesOn(disk),
+    processes,
+    ...options,
+  });
 }

@@ -13,7 +13,7 @@ import { decodeSegmentHeader, encodeSegmentHeader } from "./core/segment.ts";
 
 type Files = Map<string, Uint8Array>;
 
-/** A log of some segments, all of it durable, one batch a write. */
+/** Returns a fully durable log of several segments, with one batch per write. */
 function written(end: "sealed" | "idle" | "bare"): { files: Files; model: LogModel; tail: number } {
   const disk = new SimDisk(new Streams(1).named("disk"));
   const log = new LogOnDisk(disk, smallLog, { expected: false, snapshots: [] });
@@ -35,18 +35,18 @@ function written(end: "sealed" | "idle" | "bare"): { files: Files; model: LogMod
   if (end === "sealed") log.step({ type: "close" });
   run();
   const files = new Map(disk.files());
-  const { state } = recoverWal(found(files), smallLog, [ieee]);
+  const { state } = recoverWal(recoveryInput(files), smallLog, [ieee]);
   return { files, model, tail: state.tail };
 }
 
-function found(files: Files) {
+function recoveryInput(files: Files) {
   return { files, spareBytes: 0, expected: true, snapshots: [] };
 }
 
-/** Recovers, or says how it refused. */
-function verdict(files: Files): WalRecovery | "corrupt" | "foreign" {
+/** Returns the recovery result or the kind of error. */
+function tryRecover(files: Files): WalRecovery | "corrupt" | "foreign" {
   try {
-    return recoverWal(found(files), smallLog, [ieee, castagnoli]);
+    return recoverWal(recoveryInput(files), smallLog, [ieee, castagnoli]);
   } catch (error) {
     if (error instanceof WalCorruptError) return "corrupt";
     if (error instanceof ForeignStorageError) return "foreign";
@@ -64,18 +64,18 @@ function segmentsOf(files: Files): string[] {
   return [...files.keys()].filter((name) => name.startsWith("wal-")).sort();
 }
 
-describe("a damaged log", () => {
+describe("WAL recovery", () => {
   for (const end of ["sealed", "idle", "bare"] as const) {
-    it(`is refused for a flipped bit in any byte in use (${end})`, () => {
+    it(`detects a flipped bit in any byte in use (${end})`, () => {
       const { files, model, tail } = written(end);
       const names = segmentsOf(files);
       assert(names.length >= 3);
       let lost = 0;
       for (const name of names) {
         const last = name === names.at(-1);
-        // All bytes once; the other two ends share them.
+        // Only "bare" tests every byte, since the other endings share those bytes.
         for (let at = 0; at < files.get(name)!.length; at += end === "bare" ? 1 : 5) {
-          const result = verdict(withBytes(files, name, (bytes) => bytes[at]! ^= 1 << (at % 8)));
+          const result = tryRecover(withBytes(files, name, (bytes) => bytes[at]! ^= 1 << (at % 8)));
           if (typeof result === "string") continue;
           const count = model.countOf(result.opened, 0);
           if (count === model.effects.length) continue;
@@ -85,27 +85,27 @@ describe("a damaged log", () => {
           lost++;
         }
       }
-      // A batch that a later one vouches for is never taken for torn.
+      // A batch that a later one reports as durable is never treated as torn.
       assertEquals(lost > 0, end === "bare");
     });
 
-    it(`is refused when a segment is short, by whatever length (${end})`, () => {
+    it(`rejects a segment truncated to any length (${end})`, () => {
       const { files } = written(end);
       for (const name of segmentsOf(files)) {
         const whole = files.get(name)!;
         for (let length = 0; length < whole.length; length += end === "bare" ? 1 : 7) {
-          const result = verdict(new Map(files).set(name, whole.subarray(0, length)));
+          const result = tryRecover(new Map(files).set(name, whole.subarray(0, length)));
           assertEquals(result, "corrupt", `${name} ${length}`);
         }
       }
     });
 
-    it(`is refused when a sector reads as zeros, unless it holds the end (${end})`, () => {
+    it(`rejects a zeroed sector, except at the tail (${end})`, () => {
       const { files, model, tail } = written(end);
       const names = segmentsOf(files);
       for (const name of names) {
         for (let at = 0; at < files.get(name)!.length; at += SECTOR_BYTES) {
-          const result = verdict(
+          const result = tryRecover(
             withBytes(files, name, (bytes) => bytes.fill(0, at, at + SECTOR_BYTES)),
           );
           if (typeof result === "string") continue;
@@ -116,29 +116,29 @@ describe("a damaged log", () => {
       }
     });
 
-    it(`is refused when any segment is gone (${end})`, () => {
+    it(`rejects a missing segment (${end})`, () => {
       const { files } = written(end);
       for (const name of segmentsOf(files)) {
         const rest = new Map(files);
         rest.delete(name);
-        assertEquals(verdict(rest), "corrupt", name);
+        assertEquals(tryRecover(rest), "corrupt", name);
       }
-      assertEquals(verdict(new Map()), "corrupt");
+      assertEquals(tryRecover(new Map()), "corrupt");
     });
   }
 
-  it("is refused when sectors or segments change places", () => {
+  it("rejects swapped segments and misplaced sectors", () => {
     const { files, model } = written("sealed");
     const names = segmentsOf(files);
     for (const a of names) {
       for (const b of names.filter((name) => name > a)) {
         const swapped = new Map(files).set(a, files.get(b)!).set(b, files.get(a)!);
-        assertEquals(verdict(swapped), "corrupt");
-        assertEquals(verdict(new Map(files).set(a, files.get(b)!)), "corrupt");
+        assertEquals(tryRecover(swapped), "corrupt");
+        assertEquals(tryRecover(new Map(files).set(a, files.get(b)!)), "corrupt");
       }
       for (let from = 0; from < files.get(a)!.length; from += SECTOR_BYTES) {
         for (let to = 0; to < files.get(a)!.length; to += SECTOR_BYTES) {
-          const result = verdict(
+          const result = tryRecover(
             withBytes(files, a, (bytes) => bytes.copyWithin(to, from, from + SECTOR_BYTES)),
           );
           if (typeof result === "string") continue;
@@ -149,12 +149,12 @@ describe("a damaged log", () => {
     }
   });
 
-  it("says which file, where, which indexes and what to do", () => {
+  it("reports the file, offset, indexes and remedy", () => {
     const { files } = written("sealed");
     const [name] = segmentsOf(files);
-    const harmed = withBytes(files, name!, (bytes) => bytes[600]! ^= 1);
+    const corrupted = withBytes(files, name!, (bytes) => bytes[600]! ^= 1);
     const error = assertThrows(
-      () => recoverWal(found(harmed), smallLog, [ieee]),
+      () => recoverWal(recoveryInput(corrupted), smallLog, [ieee]),
       WalCorruptError,
       "join again under a new node id",
     );
@@ -164,10 +164,10 @@ describe("a damaged log", () => {
     assert(error.lastIndex < 60);
   });
 
-  it("writes its last batches again before it goes on: what a sync failed for may be in memory only", () => {
+  it("rewrites the last batches, which a failed sync may have left in the page cache", () => {
     const { files, tail } = written("bare");
     const last = segmentsOf(files).at(-1)!;
-    const { repair } = recoverWal(found(files), smallLog, [ieee]);
+    const { repair } = recoverWal(recoveryInput(files), smallLog, [ieee]);
     const at = repair.findIndex((step) =>
       step.type === "write" && step.file === last && step.offset + step.bytes.length === tail
     );
@@ -186,12 +186,12 @@ describe("a damaged log", () => {
       const old = files.get(first!)!.subarray(tail % SECTOR_BYTES);
       bytes.set(old.subarray(0, bytes.length - tail), tail);
     });
-    const result = verdict(stale);
+    const result = tryRecover(stale);
     assert(typeof result !== "string");
     assertEquals(model.countOf(result.opened, 0), model.effects.length);
   });
 
-  it("does not take a batch of another history of the same store for the next one", () => {
+  it("ignores a batch from a divergent history of the same store", () => {
     const history = (term: number): Files => {
       const disk = new SimDisk(new Streams(1).named("disk"));
       const log = new LogOnDisk(disk, smallLog, { expected: false, snapshots: [] });
@@ -204,18 +204,18 @@ describe("a damaged log", () => {
     };
     const [ours, theirs] = [history(1), history(2)];
     const [name] = segmentsOf(ours);
-    const { state } = recoverWal(found(ours), smallLog, [ieee]);
+    const { state } = recoverWal(recoveryInput(ours), smallLog, [ieee]);
     const last = state.tail - 72;
     const mixed = withBytes(ours, name!, (bytes) => {
       bytes.set(theirs.get(name!)!.subarray(last, state.tail), last);
     });
-    const result = verdict(mixed);
+    const result = tryRecover(mixed);
     assert(typeof result !== "string");
     assertEquals(result.opened.entries.map(({ term }) => term), [1]);
   });
 
   for (const by of [-1, 1, 0]) {
-    it(`is ${by === 0 ? "whole" : "refused"} with the index of its last entry changed by ${by}`, () => {
+    it(`${by === 0 ? "accepts" : "rejects"} a last entry whose index is changed by ${by}`, () => {
       const { files, model } = written("bare");
       const name = segmentsOf(files).at(-1)!;
       const salt = saltOf(smallLog.storageId, ieee);
@@ -227,7 +227,7 @@ describe("a damaged log", () => {
       const last = entries.pop()!;
       const forged = new BatchBuffer(ieee, salt);
       forged.append(header, [], [...entries, { ...last, index: last.index + by }], rest);
-      const result = verdict(withBytes(files, name, (bytes) => {
+      const result = tryRecover(withBytes(files, name, (bytes) => {
         bytes.set(forged.bytes.subarray(0, forged.length), at);
       }));
       if (by !== 0) return assertEquals(result, "corrupt");
@@ -236,21 +236,25 @@ describe("a damaged log", () => {
     });
   }
 
-  it("refuses another store's segment, and one of a later version", () => {
+  it("rejects a segment of another store or a later version", () => {
     const { files } = written("sealed");
     const [name] = segmentsOf(files);
     const { header } = decodeSegmentHeader(files.get(name!)!, [ieee])!;
     const foreign = { ...header, storageId: new Uint8Array(16) };
     assertEquals(
-      verdict(withBytes(files, name!, (bytes) => bytes.set(encodeSegmentHeader(foreign, ieee)))),
+      tryRecover(withBytes(files, name!, (bytes) => bytes.set(encodeSegmentHeader(foreign, ieee)))),
       "foreign",
     );
     const later = { ...header, version: 2 };
-    const harmed = withBytes(files, name!, (bytes) => bytes.set(encodeSegmentHeader(later, ieee)));
+    const corrupted = withBytes(
+      files,
+      name!,
+      (bytes) => bytes.set(encodeSegmentHeader(later, ieee)),
+    );
     const error = assertThrows(
-      () => recoverWal(found(harmed), smallLog, [ieee]),
+      () => recoverWal(recoveryInput(corrupted), smallLog, [ieee]),
       ForeignStorageError,
     );
-    assertEquals([error.field, error.found], ["version", "2"]);
+    assertEquals([error.field, error.recoveryInput], ["version", "2"]);
   });
 });

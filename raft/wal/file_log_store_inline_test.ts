@@ -6,7 +6,7 @@ import { entriesFrom, persistOf } from "./_conformance.ts";
 import { newDisk, onDisk } from "./_harness_store.ts";
 import type { FileLogStoreOptions } from "./file_log_store.ts";
 
-/** A disk whose syncs take as long as it is told, by a clock that only they move. */
+/** Returns a disk with configurable sync latency, and a clock that its syncs advance. */
 function timedDisk(options: Partial<FileLogStoreOptions> = {}) {
   const disk = newDisk();
   let now = 0;
@@ -27,15 +27,15 @@ function timedDisk(options: Partial<FileLogStoreOptions> = {}) {
   return Object.assign(timed, { store, write });
 }
 
-describe("FileLogStore, syncs in line", () => {
-  it("begin once the disk was measured to be fast", async () => {
+describe("FileLogStore's inline syncs", () => {
+  it("start once the disk is measured as fast", async () => {
     const { store, write } = timedDisk();
     await store.open();
     assertEquals([await write(), await write(), await write()], ["pool", "inline", "inline"]);
     await store.close();
   });
 
-  it("do not begin on a slow disk, or when they are turned off", async () => {
+  it("are not used on a slow disk or when disabled", async () => {
     const slow = timedDisk();
     slow.syncMs = 3;
     const off = timedDisk({ inlineSyncBelowMs: 0 });
@@ -47,13 +47,13 @@ describe("FileLogStore, syncs in line", () => {
     }
   });
 
-  it("end with one that stalls, and come back after a while of fast ones", async () => {
+  it("stop after a stall, and resume after enough fast syncs", async () => {
     const timed = timedDisk();
     const { store, write } = timed;
     await store.open();
     await write();
     timed.syncMs = 500;
-    assertEquals(await write(), "inline"); // nobody could know
+    assertEquals(await write(), "inline"); // the first stall cannot be predicted
     for (let i = 0; i < 5; i++) assertEquals(await write(), "pool");
     timed.syncMs = 0.2;
     timed.wait(60_000);
@@ -64,7 +64,7 @@ describe("FileLogStore, syncs in line", () => {
     await store.close();
   });
 
-  it("are for small writes", async () => {
+  it("are used only for small writes", async () => {
     const { store, write } = timedDisk();
     await store.open();
     await write();
@@ -72,14 +72,14 @@ describe("FileLogStore, syncs in line", () => {
     await store.close();
   });
 
-  it("are for writes that found the disk at rest", async () => {
+  it("are used only when the disk is idle", async () => {
     const { store, write, disk } = timedDisk();
     await store.open();
     await write();
     const { fault } = disk;
     let late: Promise<void> | undefined;
     disk.fault = (step) => {
-      // While a write of 40,000 bytes is under way, another comes.
+      // Submit another write while the 40,000-byte one is in flight.
       if (step.type === "write") {
         late ??= store.persist(persistOf({ entries: entriesFrom(3, 1, 1) }));
       }
@@ -91,7 +91,7 @@ describe("FileLogStore, syncs in line", () => {
     await store.close();
   });
 
-  it("are done before anything is acknowledged", async () => {
+  it("complete before the write is acknowledged", async () => {
     const { store, write, disk } = timedDisk();
     await store.open();
     await write();
@@ -109,14 +109,14 @@ describe("FileLogStore, syncs in line", () => {
     await after.close();
   });
 
-  it("poison the store when they fail, and so do writes in line", async () => {
+  it("poison the store when the write or sync fails", async () => {
     for (const [failing, code] of [["sync", "EIO"], ["write", "ENOSPC"]] as const) {
       const { store, write, disk } = timedDisk();
       await store.open();
       await write();
       const steps: string[] = [];
       disk.fault = ({ type }) => {
-        if (type !== "remove") steps.push(type); // of the reserve
+        if (type !== "remove") steps.push(type); // ignores deleting the reserve
         return type === failing ? code : undefined;
       };
       const waiting = [2, 3].map((index) =>
@@ -132,14 +132,14 @@ describe("FileLogStore, syncs in line", () => {
     }
   });
 
-  it("make room for a new segment through the pool", async () => {
+  it("leave segment creation to the thread pool", async () => {
     const { store, write } = timedDisk({ segmentBytes: 4096 });
     await store.open();
     const ways = new Set<string>();
     for (let i = 0; i < 40; i++) ways.add(await write(300));
     assertEquals(ways, new Set(["pool", "inline"]));
     assert(store.stats.segments > 2);
-    assert(store.stats.inlineSyncs > 20, `${store.stats.inlineSyncs} in line`);
+    assert(store.stats.inlineSyncs > 20, `${store.stats.inlineSyncs} inline`);
     await store.close();
   });
 });

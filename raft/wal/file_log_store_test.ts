@@ -13,7 +13,7 @@ import {
   WalCorruptError,
 } from "../storage_error.ts";
 import { entriesFrom, logStoreConformance, persistOf, snapshotAt } from "./_conformance.ts";
-import { Machine, newDisk, onDisk, own } from "./_harness_store.ts";
+import { baseOptions, Machine, newDisk, onDisk } from "./_harness_store.ts";
 import { filesOn } from "./_harness_files.ts";
 import { FileLogStore } from "./file_log_store.ts";
 import type { FileSystem } from "../../kit/files/file_system.ts";
@@ -29,13 +29,13 @@ logStoreConformance("FileLogStore on a simulated disk", () => {
 logStoreConformance("FileLogStore on real files", async () => {
   const directory = await mkdtemp(`${tmpdir()}/wal-`);
   return {
-    store: () => new FileLogStore({ ...own, directory }),
+    store: () => new FileLogStore({ ...baseOptions, directory }),
     clean: () => rm(directory, { recursive: true }),
   };
 }, { ...real, runs: 8 });
 
 describe("FileLogStore", () => {
-  it("commits many that wait with few syncs", async () => {
+  it("group-commits concurrent writes", async () => {
     const syncs: number[] = [];
     const store = onDisk(newDisk(), {
       segmentBytes: 2 ** 20,
@@ -68,7 +68,7 @@ describe("FileLogStore", () => {
     assert(calls >= 3);
   });
 
-  it("refuses a second start, and takes over from a process that is gone", async () => {
+  it("rejects a second process, and takes over a dead one's lock", async () => {
     const disk = newDisk();
     const machine = new Machine();
     const first = onDisk(disk, {}, machine);
@@ -88,7 +88,7 @@ describe("FileLogStore", () => {
     assert(!disk.names.some((name) => name.startsWith("d/lock")));
   });
 
-  it("refuses a directory of another member, cluster or version", async () => {
+  it("rejects a directory of another member, cluster or version", async () => {
     const disk = newDisk();
     const store = onDisk(disk);
     await store.open();
@@ -110,7 +110,7 @@ describe("FileLogStore", () => {
     assert(!disk.names.some((name) => name.startsWith("d/lock")));
   });
 
-  it("refuses to begin anew where there was a log", async () => {
+  it("does not reinitialize a directory that lost its identity or segments", async () => {
     const disk = newDisk();
     const store = onDisk(disk);
     await store.open();
@@ -134,7 +134,7 @@ describe("FileLogStore", () => {
     );
   });
 
-  it("begins after a stop at any step of its first start", async () => {
+  it("opens after a crash at any step of its initialization", async () => {
     for (let stop = 1;; stop++) {
       const disk = newDisk();
       let steps = 0;
@@ -152,7 +152,7 @@ describe("FileLogStore", () => {
     }
   });
 
-  it("is poisoned by any failure, for what waits and what comes", async () => {
+  it("fails pending and later writes after a disk error", async () => {
     const disk = newDisk();
     const store = onDisk(disk);
     await store.open();
@@ -172,15 +172,15 @@ describe("FileLogStore", () => {
     await after.close();
   });
 
-  it("keeps few files open, however many segments there are", async () => {
+  it("bounds its open files regardless of the segment count", async () => {
     const disk = newDisk();
     const files = filesOn(disk);
-    let [open, most] = [0, 0];
+    let [open, peak] = [0, 0];
     const counted: FileSystem = {
       ...files,
       open: async (path, mode) => {
         const file = await files.open(path, mode);
-        most = Math.max(most, ++open);
+        peak = Math.max(peak, ++open);
         return { ...file, close: () => file.close().finally(() => open--) };
       },
     };
@@ -190,7 +190,7 @@ describe("FileLogStore", () => {
       await store.persist(persistOf({ entries: entriesFrom(index, 1, 1, 3000) }));
     }
     assertEquals(store.stats.segments, 200);
-    assert(most <= 6, `${most} files were open at once`);
+    assert(peak <= 6, `${peak} files were open at once`);
     await store.close();
     assertEquals(open, 0);
     const after = onDisk(disk);
@@ -198,7 +198,7 @@ describe("FileLogStore", () => {
     await after.close();
   });
 
-  it("tells the first index that it holds, as the next start finds it", async () => {
+  it("reports the first index that a restart would recover", async () => {
     const disk = newDisk();
     const store = onDisk(disk);
     await store.open();
@@ -218,7 +218,7 @@ describe("FileLogStore", () => {
     await after.close();
   });
 
-  it("close() gives the directory back though a file cannot be closed", async () => {
+  it("releases the lock even if closing a file fails", async () => {
     const [disk, machine] = [newDisk(), new Machine()];
     const files = filesOn(disk);
     const broken: FileSystem = {
@@ -241,7 +241,7 @@ describe("FileLogStore", () => {
     await next.close();
   });
 
-  it("close() while it opens gives the directory back", async () => {
+  it("releases the lock when closed during open", async () => {
     const [disk, machine] = [newDisk(), new Machine()];
     const store = onDisk(disk, {}, machine);
     const opening = store.open();
@@ -253,7 +253,7 @@ describe("FileLogStore", () => {
     await next.close();
   });
 
-  it("leaves no part of a reserve that does not fit", async () => {
+  it("deletes a partial reserve that does not fit", async () => {
     const disk = newDisk();
     disk.capacityBytes = 6000;
     const refused = onDisk(disk, { reserveBytes: 3000 });
@@ -274,7 +274,7 @@ describe("FileLogStore", () => {
     assertEquals(disk.read("d/reserve"), undefined);
   });
 
-  it("refuses options out of range", () => {
+  it("rejects out-of-range options", () => {
     assertThrows(() => onDisk(newDisk(), { segmentBytes: 100 }), RangeError, "segmentBytes");
     for (const inlineSyncBelowMs of [-1, NaN]) {
       assertThrows(() => onDisk(newDisk(), { inlineSyncBelowMs }), RangeError, "inlineSync");
@@ -295,13 +295,13 @@ describe("FileLogStore on real files", real, () => {
     }
   }
 
-  it("holds the lock within one process, and gives it back", () =>
+  it("locks out a second store in the same process until closed", () =>
     inDirectory(async (directory) => {
-      const first = new FileLogStore({ ...own, directory, files: nodeFileSystem });
+      const first = new FileLogStore({ ...baseOptions, directory, files: nodeFileSystem });
       await first.open();
-      assertEquals((await locksIn(directory)).length, 2, "the lock, and a sign of life");
+      assertEquals((await locksIn(directory)).length, 2, "the lock and its liveness marker");
       const error = await assertRejects(
-        () => new FileLogStore({ ...own, directory }).open(),
+        () => new FileLogStore({ ...baseOptions, directory }).open(),
         DirectoryLockedError,
       );
       assertEquals(error.pid, process.pid);
@@ -309,15 +309,15 @@ describe("FileLogStore on real files", real, () => {
       assertEquals(await locksIn(directory), []);
     }));
 
-  it("says that a directory cannot be used", () =>
+  it("reports an unusable directory", () =>
     inDirectory(async (directory) => {
       await writeFile(`${directory}/file`, "");
-      const under = new FileLogStore({ ...own, directory: `${directory}/file/log` });
+      const under = new FileLogStore({ ...baseOptions, directory: `${directory}/file/log` });
       const error = await assertRejects(() => under.open(), StorageUnusableError);
       assertEquals(error.code, "ENOTDIR");
-      if (process.getuid?.() === 0) return; // Whoever may do anything is not refused.
+      if (process.getuid?.() === 0) return; // root bypasses permissions
       await chmod(directory, 0o500);
-      const readOnly = new FileLogStore({ ...own, directory });
+      const readOnly = new FileLogStore({ ...baseOptions, directory });
       assertEquals(
         (await assertRejects(() => readOnly.open(), StorageUnusableError)).code,
         "EACCES",

@@ -67,7 +67,7 @@ function ordinary<T>(value: T): T {
 }
 
 describe("a batch", () => {
-  it("is these bytes", () => {
+  it("matches the test vector", () => {
     const buffer = new BatchBuffer(castagnoli, saltOf(storageId, castagnoli));
     const place = { flags: 0, seq: 3, durableSeq: 2, chain: 0x01020304 };
     const data = new Uint8Array([0xaa, 0xbb, 0xcc]);
@@ -82,7 +82,7 @@ describe("a batch", () => {
     );
   });
 
-  it("gives back what was put in, at any place of a buffer", () => {
+  it("round-trips at any buffer offset", () => {
     fc.assert(fc.property(
       fc.array(fc.tuple(fc.array(other, { maxLength: 2 }), fc.array(entry, { maxLength: 4 }))),
       fc.constantFrom(ieee, castagnoli),
@@ -111,7 +111,7 @@ describe("a batch", () => {
     ));
   });
 
-  it("of another store does not verify", () => {
+  it("fails verification with another store's salt", () => {
     const buffer = new BatchBuffer(ieee, saltOf(storageId, ieee));
     buffer.append({ flags: 0, seq: 1, durableSeq: 0, chain: 0 }, [], [], []);
     assertEquals(buffer.length, BATCH_HEADER_BYTES);
@@ -123,7 +123,7 @@ describe("a batch", () => {
     );
   });
 
-  it("has limits, which are checked before anything is written", () => {
+  it("is checked against its limits before writing", () => {
     const large = { ...entryAt(1, 1), data: new Uint8Array(MAX_BATCH_BYTES) };
     assertThrows(() => persistBytes(persistOf({ entries: [large] })), RangeError, "bytes");
     const many = Array.from({ length: MAX_BATCH_RECORDS }, (_, i) => entryAt(i + 1, 1, 0));
@@ -132,7 +132,7 @@ describe("a batch", () => {
 });
 
 describe("readRecord()", () => {
-  it("takes any bytes, and never reads beyond the end", () => {
+  it("never reads past the end of arbitrary input", () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(5), (noise, type) => {
       const bytes = Uint8Array.from([type, ...noise]);
       const view = new DataView(bytes.buffer);
@@ -154,7 +154,7 @@ describe("a segment's header", () => {
     recycled: true,
   };
 
-  it("gives back what was put in", () => {
+  it("round-trips", () => {
     for (const checksum of [ieee, castagnoli]) {
       const decoded = decodeSegmentHeader(encodeSegmentHeader(header, checksum), [
         ieee,
@@ -164,7 +164,7 @@ describe("a segment's header", () => {
     }
   });
 
-  it("does not verify with any bit flipped", () => {
+  it("fails verification with any bit flipped", () => {
     const bytes = encodeSegmentHeader(header, ieee);
     for (let bit = 0; bit < 8 * bytes.length; bit++) {
       const flipped = bytes.slice();
@@ -173,13 +173,13 @@ describe("a segment's header", () => {
     }
   });
 
-  it("has a name that sorts", () => {
+  it("has a sortable file name", () => {
     assertEquals(segmentName(10, 255), "wal-000000000000000a-00000000000000ff.log");
     assertEquals(parseSegmentName(segmentName(10, 255)), { seq: 10, firstIndex: 255 });
     assertEquals(parseSegmentName("wal-1-2.log"), undefined);
   });
 
-  it("holds any safe integer", () => {
+  it("stores any safe integer", () => {
     fc.assert(fc.property(fc.maxSafeNat(), (value) => {
       const view = new DataView(new ArrayBuffer(8));
       setU64(view, 0, value);

@@ -8,7 +8,7 @@ describe(
   "a process that is killed while it writes the log",
   needs("read", "write", "run", "sys", "env"),
   () => {
-    it("leaves all that it acknowledged", async () => {
+    it("loses no acknowledged entry", async () => {
       const seed = 5;
       assert(await killRepeatedly(4, new Streams(seed).named("kill")) > 0);
     });

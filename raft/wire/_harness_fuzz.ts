@@ -33,7 +33,7 @@ export const CONFIG: ClusterConfig = {
   addresses: [["a", "10.0.0.1:1"], ["b", "[::1]:2"], ["c", "c:1"], ["d", ""], ["ü", "u:1"]],
 };
 
-/** A snapshot. */
+/** Sample snapshot metadata. */
 export const META: SnapshotMeta = {
   index: 2 ** 40 + 7,
   term: 9,
@@ -105,7 +105,7 @@ export function wireBytes({ head, body }: OutgoingFrame): Uint8Array {
   return bytes;
 }
 
-/** The one frame in these bytes. */
+/** Decodes exactly one frame. */
 export function frameOf(bytes: Uint8Array): Frame {
   const assembler = new FrameAssembler();
   const frames = assembler.push(bytes);
@@ -113,7 +113,7 @@ export function frameOf(bytes: Uint8Array): Frame {
   return frames[0]!;
 }
 
-/** Corrects lengths and checksums, so that what lies behind them is fuzzed as well. */
+/** Fixes lengths and checksums, so that fuzzing reaches the decoders. */
 function repaired(bytes: Uint8Array, random: () => number): Uint8Array {
   if (bytes.length < FRAME_HEADER_BYTES || random() < 0.2) return bytes;
   const copy = bytes.slice();
@@ -132,7 +132,7 @@ function repaired(bytes: Uint8Array, random: () => number): Uint8Array {
   return copy;
 }
 
-/** Decodes, or refuses with a DecodeError. What is accepted encodes to the same bytes again. */
+/** Input must either throw a `DecodeError` or re-encode to the same bytes. */
 function target(
   name: string,
   seeds: readonly Uint8Array[],
@@ -182,11 +182,11 @@ const helloReply = target("raft hello reply", [
   encodeHelloReply({ ok: false, reason: "cluster", detail: "no" }),
 ], (frame) => {
   const reply = decodeHelloReply(frame);
-  // The other half of the answer is not kept, and a long detail is cut.
+  // Decoding drops a rejection's version, and encoding truncates a long detail.
   return canonical(frame) ?? encodeHelloReply(reply);
 });
 
-/** Bytes of an answer as they came, when it holds what its kind ignores. */
+/** Returns a reply's original bytes if it has fields that do not round-trip. */
 function canonical(frame: Frame): Uint8Array | undefined {
   const ignored = frame.head[0] !== 0 && frame.head[1] !== 0;
   if (!ignored && frame.head.length <= 504) return undefined;
@@ -243,7 +243,7 @@ const forwarded = target("raft proposal", [
   ),
 ], (frame) => wireBytes(encodeForwarded(decodeForwarded(frame, 1), 1)));
 
-/** A whole stream in random chunks: the frames do not depend on them. */
+/** Checks that chunk boundaries do not affect a stream's frames. */
 const stream: FuzzTarget = {
   name: "raft stream",
   seeds: [
@@ -255,21 +255,21 @@ const stream: FuzzTarget = {
     }),
   ],
   run(bytes, random) {
-    const whole = cut(bytes, () => bytes.length);
-    const chunked = cut(bytes, () => 1 + Math.floor(random() * 64));
+    const whole = assemble(bytes, () => bytes.length);
+    const chunked = assemble(bytes, () => 1 + Math.floor(random() * 64));
     if (whole !== chunked) throw new Error(`Chunks change the frames: ${whole} and ${chunked}`);
     return !whole.endsWith("!");
   },
 };
 
-function cut(bytes: Uint8Array, size: () => number): string {
+function assemble(bytes: Uint8Array, size: () => number): string {
   const assembler = new FrameAssembler({ maxHeadBytes: 4096, maxBodyBytes: 4096 });
   let seen = "";
   try {
     for (let at = 0; at < bytes.length;) {
       const end = Math.min(bytes.length, at + Math.max(1, size()));
       let frames: readonly Frame[] = [];
-      // A fault hides the frames of its own chunk, so what comes before it is counted frame by frame.
+      // An error discards its chunk's frames, so a failed stream is compared only as "!".
       frames = assembler.push(bytes.slice(at, end));
       for (const frame of frames) {
         seen += `${frame.type}:${frame.head.length}:${frame.body.length} `;
@@ -283,7 +283,7 @@ function cut(bytes: Uint8Array, size: () => number): string {
   return seen;
 }
 
-/** All of them. */
+/** All fuzz targets of the Raft wire format. */
 export const raftTargets: readonly FuzzTarget[] = [
   message,
   hello,

@@ -24,7 +24,7 @@ const route = { from: "a", to: "b" };
 const term = fc.oneof(fc.nat(9), fc.constantFrom(2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1));
 
 describe("raft frames", () => {
-  it("sum up with CRC-32/IEEE, in one piece or two, with and without zlib", () => {
+  it("use an incremental CRC-32/IEEE, with or without zlib", () => {
     const bytes = new TextEncoder().encode("123456789");
     assertEquals(crc32(bytes), 0xcbf43926);
     assertEquals(scriptedCrc32(bytes), 0xcbf43926);
@@ -32,7 +32,7 @@ describe("raft frames", () => {
     assertEquals(scriptedCrc32(bytes.subarray(4), scriptedCrc32(bytes.subarray(0, 4))), 0xcbf43926);
   });
 
-  it("lie as documented", () => {
+  it("have the documented layout", () => {
     const { head } = encodeMessage({ type: "heartbeatReply", ...route, term: 1, round: 2 });
     assertEquals(
       [...head.subarray(0, 16)],
@@ -41,14 +41,14 @@ describe("raft frames", () => {
     assertEquals([...head.subarray(20)], [1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0]);
   });
 
-  it("carry every message there and back", () => {
+  it("round-trip every message type", () => {
     for (const message of MESSAGES) {
       const decoded = decodeMessage(frameOf(wireBytes(encodeMessage(message))), route);
       assertEquals(decoded, message);
     }
   });
 
-  it("carry any append there and back", () => {
+  it("round-trip any append", () => {
     const entry = fc.record({
       term: fc.nat(3),
       kind: fc.constantFrom<Entry["kind"]>("command", "noop", "config"),
@@ -76,7 +76,7 @@ describe("raft frames", () => {
     }));
   });
 
-  it("are found whatever the chunk boundaries", () => {
+  it("are reassembled across any chunk boundaries", () => {
     const bytes = MESSAGES.flatMap((message) => [...wireBytes(encodeMessage(message))]);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { maxLength: 30 }), (sizes) => {
@@ -93,7 +93,7 @@ describe("raft frames", () => {
     );
   });
 
-  it("show every single flipped bit", () => {
+  it("detect every single-bit error", () => {
     const bytes = wireBytes(encodeMessage(MESSAGES[1]!));
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const flipped = bytes.slice();
@@ -102,7 +102,7 @@ describe("raft frames", () => {
     }
   });
 
-  it("that announce too much cost nothing and are refused", () => {
+  it("with an excessive length are rejected from the header alone", () => {
     const assembler = new FrameAssembler({ maxBodyBytes: 1000 });
     const header = encodeMessage(MESSAGES[0]!).head.slice(0, 20);
     header.set([0xe9, 3, 0, 0], 8);
@@ -110,15 +110,15 @@ describe("raft frames", () => {
     assertEquals(error.reason, "limit");
   });
 
-  it("refuse what a sender cannot mean", () => {
+  it("with invalid fields are rejected", () => {
     const append = MESSAGES[1] as AppendMessage;
     const refused = (message: Message) =>
       assertThrows(
         () => decodeMessage(frameOf(wireBytes(encodeMessage(message))), route),
         DecodeError,
       );
-    refused({ ...append, term: 4 }); // an entry of a later term than the leader's
-    refused({ ...append, prevTerm: 8 }); // terms fall
+    refused({ ...append, term: 4 }); // an entry's term exceeds the leader's
+    refused({ ...append, prevTerm: 8 }); // terms decrease
     refused({ ...append, prevIndex: Number.MAX_SAFE_INTEGER - 3 });
     const frame = frameOf(wireBytes(encodeMessage(append)));
     assertThrows(() => decodeMessage(frame, { ...route, version: 2 }), DecodeError);
@@ -127,7 +127,7 @@ describe("raft frames", () => {
     assertThrows(() => decodeMessage({ ...frame, type: 200 }, route), DecodeError);
   });
 
-  it("share the body of entries that go to many", () => {
+  it("share the encoded body of broadcast entries", () => {
     const entries = new EntriesEncoder();
     const log = entriesAfter(41, 20, 16);
     const append = { ...MESSAGES[1] as AppendMessage, entries: log };
@@ -155,24 +155,24 @@ describe("raft hello", () => {
   const self = { cluster: "prod", id: "b", storage: "5b", bootstrapChecksum: 7 };
   const accepted = { ok: true, version: 1, storage: "5b" } as const;
 
-  it("survives the wire", () => {
+  it("round-trips", () => {
     assertEquals(decodeHello(frameOf(encodeHello(hello))), hello);
     assertEquals(decodeHelloReply(frameOf(encodeHelloReply(accepted))), accepted);
   });
 
-  it("is answered with the newest common version", () => {
+  it("negotiates the newest common version", () => {
     assertEquals(replyToHello(hello, self), accepted);
     assertEquals(replyToHello({ ...hello, versions: [1, 9] }, self), accepted);
   });
 
-  it("is refused from a log that is known to begin otherwise", () => {
+  it("is rejected when known bootstrap checksums differ", () => {
     assertEquals(replyToHello({ ...hello, bootstrapChecksum: 0 }, self), accepted);
     assertEquals(replyToHello(hello, { ...self, bootstrapChecksum: 0 }), accepted);
     const reply = replyToHello({ ...hello, bootstrapChecksum: 8 }, self);
     assert(!reply.ok && reply.reason === "cluster");
   });
 
-  it("is refused for another cluster first, then another node, then another version", () => {
+  it("is validated by cluster, then node, then version", () => {
     const reason = (over: Partial<Hello>) => {
       const reply = replyToHello({ ...hello, ...over }, self);
       return reply.ok ? "" : reply.reason;
@@ -187,7 +187,7 @@ describe("raft hello", () => {
 
 describe("raft wire, fuzzed", () => {
   for (const target of raftTargets) {
-    it(target.name, () => {
+    it(`decodes or rejects any ${target.name}`, () => {
       const seed = 20_260;
       const random = seeded(seed);
       let accepted = 0;
@@ -200,7 +200,7 @@ describe("raft wire, fuzzed", () => {
           throw new Error(`seed ${seed}, input ${i}: ${bytes}`, { cause: error });
         }
       }
-      assert(accepted > 0, "the fuzzer reaches what lies behind the checksums");
+      assert(accepted > 0, "the fuzzer gets past the checksums");
     });
   }
 });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { livesOf } from "../../raft/wal/_harness_log.ts";
+import { runCrashSeed } from "../../raft/wal/_harness_log.ts";
 import { help } from "../usage.ts";
 
 function argument(name: string, or: number): number {
@@ -17,7 +17,7 @@ const from = argument("from", 1);
 const seeds = argument("seeds", 20_000);
 const all = { crashes: 0, torn: 0, poisoned: 0, segments: 0 };
 for (let seed = from; seed < from + seeds; seed++) {
-  const { crashes, torn, poisoned, segments } = livesOf(seed);
+  const { crashes, torn, poisoned, segments } = runCrashSeed(seed);
   all.crashes += crashes;
   all.torn += torn;
   all.poisoned += poisoned;

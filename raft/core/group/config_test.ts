@@ -16,7 +16,7 @@ import type { ClusterConfig, NodeId } from "../entry.ts";
 
 const names = ["a", "b", "c", "d", "e", "ü", "😀"];
 
-/** A configuration in short: `voters / outgoing / learners / next`, `*` when it leaves by itself. */
+/** Formats a configuration as `voters/outgoing/learners/next`, with `*` for `autoLeave`. */
 function brief(config: ClusterConfig): string {
   const lists = [config.voters, config.votersOutgoing, config.learners, config.learnersNext];
   return lists.map((list) => list.join(" ")).join("/") + (config.autoLeave ? "*" : "");
@@ -31,8 +31,11 @@ function configOf(voters: readonly NodeId[], learners: readonly NodeId[] = []): 
   };
 }
 
-/** `+a` a voter, `~a` a learner, `-a` out. */
-function wish(text: string, transition: "auto" | "joint" | "explicit" = "auto"): ConfigChange {
+/** Parses `+a` (add voter), `~a` (add learner) and `-a` (remove). */
+function parseChange(
+  text: string,
+  transition: "auto" | "joint" | "explicit" = "auto",
+): ConfigChange {
   return {
     type: "change",
     transition,
@@ -61,13 +64,15 @@ const change = fc.record({
     { minLength: 1, maxLength: 5 },
   ).map((parts) => parts.join(" ")),
   transition: fc.constantFrom("auto" as const, "joint" as const, "explicit" as const),
-}).map(({ text, transition }) => wish(text, transition));
+}).map(({ text, transition }) => parseChange(text, transition));
 const leave: ConfigChange = { type: "leaveJoint" };
 const walk = fc.array(fc.oneof(change, fc.constant(leave)), { maxLength: 12 });
-const founders = fc.subarray(names, { minLength: 1 }).map((list) => configOf([...list].sort()));
+const initialConfigs = fc.subarray(names, { minLength: 1 }).map((list) =>
+  configOf([...list].sort())
+);
 
-/** Each configuration on the way. */
-function* along(start: ClusterConfig, changes: readonly ConfigChange[]) {
+/** Yields each valid transition. */
+function* transitions(start: ClusterConfig, changes: readonly ConfigChange[]) {
   let before = start;
   for (const change of changes) {
     const result = changedConfig(before, change);
@@ -80,7 +85,7 @@ function* along(start: ClusterConfig, changes: readonly ConfigChange[]) {
 describe("changedConfig()", () => {
   const abc = configOf(["a", "b", "c"]);
 
-  it("has the table of simple changes", () => {
+  it("applies simple changes", () => {
     const table: [string, string][] = [
       ["+d", "a b c d///"],
       ["-c", "a b///"],
@@ -92,10 +97,12 @@ describe("changedConfig()", () => {
       ["+d -d", "a b c///"],
       ["-a +a", "a b c///"],
     ];
-    for (const [text, expected] of table) assertEquals(after(abc, wish(text)), expected, text);
+    for (const [text, expected] of table) {
+      assertEquals(after(abc, parseChange(text)), expected, text);
+    }
   });
 
-  it("goes joint for more than one vote", () => {
+  it("enters a joint configuration when several voters change", () => {
     const table: [string, string][] = [
       ["+d -a", "b c d/a b c//*"],
       ["+d +e", "a b c d e/a b c//*"],
@@ -103,56 +110,60 @@ describe("changedConfig()", () => {
       ["~a ~b", "c/a b c//a b*"],
       ["~a +d ~e", "b c d/a b c/e/a*"],
     ];
-    for (const [text, expected] of table) assertEquals(after(abc, wish(text)), expected, text);
-    assertEquals(after(abc, wish("+d", "joint")), "a b c d/a b c//*");
-    assertEquals(after(abc, wish("~d", "explicit")), "a b c/a b c/d/");
+    for (const [text, expected] of table) {
+      assertEquals(after(abc, parseChange(text)), expected, text);
+    }
+    assertEquals(after(abc, parseChange("+d", "joint")), "a b c d/a b c//*");
+    assertEquals(after(abc, parseChange("~d", "explicit")), "a b c/a b c/d/");
   });
 
-  it("parks a demoted voter until it leaves", () => {
-    assertEquals(after(abc, wish("~a +d", "explicit")), "b c d/a b c//a");
-    assertEquals(after(abc, wish("~a +d", "explicit"), leave), "b c d//a/");
-    assertEquals(after(abc, wish("~a +a +d", "explicit"), leave), "a b c d///");
-    assertEquals(after(abc, wish("-a +d", "explicit"), leave), "b c d///");
+  it("keeps a demoted voter in learnersNext while joint", () => {
+    assertEquals(after(abc, parseChange("~a +d", "explicit")), "b c d/a b c//a");
+    assertEquals(after(abc, parseChange("~a +d", "explicit"), leave), "b c d//a/");
+    assertEquals(after(abc, parseChange("~a +a +d", "explicit"), leave), "a b c d///");
+    assertEquals(after(abc, parseChange("-a +d", "explicit"), leave), "b c d///");
   });
 
-  it("says what is illegal", () => {
+  it("rejects invalid changes", () => {
     const one = configOf(["a"], ["l"]);
     const table: [ClusterConfig, ConfigChange[]][] = [
-      [one, [wish("-a")]],
-      [one, [wish("~a")]],
-      [one, [wish("-a", "joint")]],
-      [one, [wish("")]],
+      [one, [parseChange("-a")]],
+      [one, [parseChange("~a")]],
+      [one, [parseChange("-a", "joint")]],
+      [one, [parseChange("")]],
       [one, [leave]],
-      [abc, [wish("+d +e"), wish("+d")]],
-      [abc, [wish("+d +e"), leave, leave]],
-      [emptyConfig, [wish("+a +b")]],
-      [emptyConfig, [wish("+a", "joint")]],
-      [abc, [wish(`+${"x".repeat(256)}`)]],
+      [abc, [parseChange("+d +e"), parseChange("+d")]],
+      [abc, [parseChange("+d +e"), leave, leave]],
+      [emptyConfig, [parseChange("+a +b")]],
+      [emptyConfig, [parseChange("+a", "joint")]],
+      [abc, [parseChange(`+${"x".repeat(256)}`)]],
     ];
     for (const [config, changes] of table) {
       assert(after(config, ...changes).startsWith("illegal: "), after(config, ...changes));
     }
   });
 
-  it("keeps an outgoing voter's address until it leaves, and replaces a known one", () => {
-    const joint = changedConfig(abc, wish("-a +d", "explicit"));
+  it("keeps an outgoing voter's address while joint, and updates a member's address", () => {
+    const joint = changedConfig(abc, parseChange("-a +d", "explicit"));
     assert(joint.ok);
     assertEquals(joint.config.addresses.map(([id]) => id), ["a", "b", "c", "d"]);
     const left = changedConfig(joint.config, leave);
     assert(left.ok);
     assertEquals(left.config.addresses, [["b", "b:1"], ["c", "c:1"], ["d", "d:2"]]);
-    const moved = changedConfig(abc, wish("+a"));
+    const moved = changedConfig(abc, parseChange("+a"));
     assert(moved.ok);
     assertEquals(moved.config.addresses[0], ["a", "a:2"]);
   });
 
-  it("only makes legal configurations", () => {
-    fc.assert(fc.property(founders, walk, (start, changes) => {
-      for (const { after } of along(start, changes)) assertEquals(configProblem(after), undefined);
+  it("produces only valid configurations", () => {
+    fc.assert(fc.property(initialConfigs, walk, (start, changes) => {
+      for (const { after } of transitions(start, changes)) {
+        assertEquals(configProblem(after), undefined);
+      }
     }));
   });
 
-  it("any two majorities that could decide before and after have a member in common", () => {
+  it("keeps the quorums of consecutive configurations overlapping", () => {
     const majorities = (voters: readonly NodeId[]) =>
       [...Array(1 << voters.length).keys()]
         .map((bits) => voters.filter((_, i) => bits & (1 << i)))
@@ -169,7 +180,7 @@ describe("changedConfig()", () => {
         fc.subarray(names.slice(0, 4), { minLength: 1 }).map((list) => configOf([...list].sort())),
         walk,
         (start, changes) => {
-          for (const { before, after } of along(start, changes)) {
+          for (const { before, after } of transitions(start, changes)) {
             if (membersOf(after).length > 5) return;
             for (const a of decide(before)) {
               for (const b of decide(after)) {
@@ -183,11 +194,11 @@ describe("changedConfig()", () => {
     );
   });
 
-  it("ends where a joint change would, or a simple one", () => {
-    fc.assert(fc.property(founders, change, (start, wished) => {
-      if (wished.type !== "change") return;
+  it("reaches the same configuration with every transition mode", () => {
+    fc.assert(fc.property(initialConfigs, change, (start, requested) => {
+      if (requested.type !== "change") return;
       const outcome = (transition: "auto" | "joint" | "explicit") => {
-        const entered = changedConfig(start, { ...wished, transition });
+        const entered = changedConfig(start, { ...requested, transition });
         if (!entered.ok) return undefined;
         const config = entered.config;
         if (!isJoint(config)) return config;
@@ -200,9 +211,9 @@ describe("changedConfig()", () => {
   });
 });
 
-describe("the configuration's bytes", () => {
-  it("are these", () => {
-    const config = changedConfig(configOf(["a", "b"]), wish("+c ~a"));
+describe("the configuration encoding", () => {
+  it("matches the test vector", () => {
+    const config = changedConfig(configOf(["a", "b"]), parseChange("+c ~a"));
     assert(config.ok);
     assertEquals(
       [...encodeConfig(config.config)],
@@ -216,16 +227,16 @@ describe("the configuration's bytes", () => {
     assertEquals([...encodeConfig(emptyConfig)], [1, 0, 0, 0]);
   });
 
-  it("come back as they went", () => {
-    fc.assert(fc.property(founders, walk, (start, changes) => {
-      for (const { after } of along(start, changes)) {
+  it("round-trips", () => {
+    fc.assert(fc.property(initialConfigs, walk, (start, changes) => {
+      for (const { after } of transitions(start, changes)) {
         assertEquals(decodeConfig(encodeConfig(after)), after);
       }
     }));
   });
 
-  it("decode strictly: what decodes encodes to the same", () => {
-    const valid = changedConfig(configOf(["a", "b", "c"]), wish("+d ~a ~e"));
+  it("accepts only canonical bytes", () => {
+    const valid = changedConfig(configOf(["a", "b", "c"]), parseChange("+d ~a ~e"));
     assert(valid.ok);
     const bytes = encodeConfig(valid.config);
     let decoded = 0;
@@ -253,7 +264,7 @@ describe("the configuration's bytes", () => {
     assert(decoded > 0);
   });
 
-  it("refuse what is no configuration", () => {
+  it("rejects invalid configurations", () => {
     const table: Partial<ClusterConfig>[] = [
       { voters: ["b", "a"] },
       { voters: ["a", "a"] },
@@ -274,7 +285,7 @@ describe("the configuration's bytes", () => {
 describe("ConfigHistory", () => {
   const configs = ["a", "b", "c", "d"].map((id) => configOf([id]));
 
-  it("knows the configuration at each index, and brings back the one before", () => {
+  it("returns the configuration at each index, and rolls back on truncation", () => {
     const history = new ConfigHistory({ index: 1, config: configs[0]! });
     history.push({ index: 5, config: configs[1]! });
     history.push({ index: 8, config: configs[2]! });
@@ -285,7 +296,7 @@ describe("ConfigHistory", () => {
     history.compact(6);
     assertEquals(at(1), "b");
     history.truncate(1);
-    assertEquals(history.latest.config.voters, ["b"], "what is committed stays");
+    assertEquals(history.latest.config.voters, ["b"], "the base configuration remains");
     history.reset({ index: 20, config: configs[3]! });
     assertEquals(at(30), "d");
   });

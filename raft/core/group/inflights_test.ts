@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { Inflights } from "./inflights.ts";
 
 describe("Inflights", () => {
-  it("is full at its count", () => {
+  it("is full at the message limit", () => {
     const inflights = new Inflights(2, 100);
     inflights.add(1, 1);
     assertEquals(inflights.full, false);
@@ -12,7 +12,7 @@ describe("Inflights", () => {
     assertEquals(inflights.full, true);
   });
 
-  it("is full at its bytes; one message may exceed them", () => {
+  it("is full at the byte limit, which one message may exceed", () => {
     const inflights = new Inflights(10, 100);
     inflights.add(1, 99);
     assertEquals(inflights.full, false);
@@ -20,7 +20,7 @@ describe("Inflights", () => {
     assertEquals([inflights.full, inflights.bytes], [true, 599]);
   });
 
-  it("frees what is acknowledged; older ones free nothing", () => {
+  it("frees acknowledged messages and ignores stale acknowledgements", () => {
     const inflights = new Inflights(10, 100);
     for (const index of [3, 5, 9]) inflights.add(index, 10);
     inflights.freeThrough(2);
@@ -31,7 +31,7 @@ describe("Inflights", () => {
     assertEquals(inflights.count, 1);
   });
 
-  it("equals a plain list, through growth and turns of the ring", () => {
+  it("matches a list model as the ring grows and wraps", () => {
     const action = fc.oneof(
       fc.record({ add: fc.nat(5), bytes: fc.nat(9) }),
       fc.record({ free: fc.nat(12) }),

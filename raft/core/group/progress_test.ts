@@ -20,7 +20,7 @@ describe("Progress", () => {
     assertEquals([p.isPaused, p.match, p.next], [false, 7, 8]);
   });
 
-  it("replicates on trust until the window is full", () => {
+  it("pipelines appends until the window is full", () => {
     const p = progress(4, 5);
     p.becomeReplicate();
     p.sent(3, 30);
@@ -32,7 +32,7 @@ describe("Progress", () => {
     assertEquals([p.match, p.next, p.isPaused], [7, 9, false]);
   });
 
-  it("sends nothing while a snapshot is on its way, then probes after it", () => {
+  it("pauses during a snapshot transfer, then probes after the snapshot", () => {
     const p = progress(4, 5);
     p.becomeSnapshot(20);
     assertEquals([p.isPaused, p.next], [true, 21]);
@@ -40,7 +40,7 @@ describe("Progress", () => {
     assertEquals([p.state, p.next, p.pendingSnapshot], ["probe", 21, 0]);
   });
 
-  it("probes after its match where a snapshot failed", () => {
+  it("probes after the match index when a snapshot fails", () => {
     const p = progress(4, 5);
     p.becomeSnapshot(20);
     p.pendingSnapshot = 0;
@@ -48,21 +48,21 @@ describe("Progress", () => {
     assertEquals(p.next, 5);
   });
 
-  it("has the table of refusals", () => {
+  it("backtracks on a rejection unless it is stale", () => {
     const table: [
       state: "replicate" | "probe",
       match: number,
       next: number,
       rejected: number,
       hint: number,
-      news: boolean,
+      isCurrent: boolean,
       then: number,
     ][] = [
-      // While replicating: stale at or below the match, back to after it otherwise.
+      // Replicating: a rejection at or below `match` is stale. Others reset `next` to `match + 1`.
       ["replicate", 5, 10, 5, 5, false, 10],
       ["replicate", 5, 10, 4, 4, false, 10],
       ["replicate", 5, 10, 9, 9, true, 6],
-      // While probing: stale unless it answers the probe.
+      // Probing: only the rejection of the current probe counts.
       ["probe", 0, 0, 0, 0, false, 0],
       ["probe", 0, 10, 5, 5, false, 10],
       ["probe", 0, 10, 9, 9, true, 9],
@@ -71,14 +71,14 @@ describe("Progress", () => {
       ["probe", 0, 10, 9, 2, true, 3],
       ["probe", 0, 10, 9, 0, true, 1],
     ];
-    for (const [state, match, next, rejected, hint, news, then] of table) {
+    for (const [state, match, next, rejected, hint, isCurrent, then] of table) {
       const p = progress(match, next);
       p.state = state;
-      assertEquals([p.rejected(rejected, hint), p.next], [news, then], `${state} ${rejected}`);
+      assertEquals([p.rejected(rejected, hint), p.next], [isCurrent, then], `${state} ${rejected}`);
     }
   });
 
-  it("keeps match below next, whatever is answered", () => {
+  it("keeps match below next for any sequence of responses", () => {
     const action = fc.oneof(
       fc.record({ acknowledge: fc.nat(30) }),
       fc.record({ reject: fc.nat(30), hint: fc.nat(30) }),
@@ -96,7 +96,7 @@ describe("Progress", () => {
         else if ("reject" in act) p.rejected(act.reject, act.hint);
         else if (!p.isPaused) p.sent(act.send, 10);
         assert(p.match < p.next, `${p.match} < ${p.next}`);
-        assert(p.match >= match, "the match falls");
+        assert(p.match >= match, "match must not decrease");
         match = p.match;
       }
     }));

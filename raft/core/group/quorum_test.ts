@@ -28,7 +28,7 @@ const half = fc.subarray(ids);
 const cast = fc.array(fc.tuple(fc.constantFrom(...ids), fc.boolean())).map((all) => new Map(all));
 
 describe("majorityValue()", () => {
-  it("has the table of commit indexes", () => {
+  it("returns the index reached by a majority", () => {
     const table: [number[], number][] = [
       [[], Infinity],
       [[7], 7],
@@ -45,17 +45,17 @@ describe("majorityValue()", () => {
     }
   });
 
-  it("equals the naive one, whatever the order", () => {
+  it("matches the reference implementation in any order", () => {
     fc.assert(fc.property(fc.array(fc.nat(20), { maxLength: 12 }), (values) => {
       assertEquals(majorityValue([...values], values.length), naiveMajority(values));
     }));
   });
 
-  it("looks at the first `count` values only", () => {
+  it("reads only the first `count` values", () => {
     assertEquals(majorityValue([1, 2, 3, 99, 99], 3), 2);
   });
 
-  it("falls at most when a value falls", () => {
+  it("never increases when a value decreases", () => {
     fc.assert(fc.property(
       fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }),
       fc.nat(8),
@@ -70,13 +70,13 @@ describe("majorityValue()", () => {
 });
 
 describe("votes", () => {
-  it("equal the naive ones", () => {
+  it("are tallied like the reference implementation", () => {
     fc.assert(fc.property(half, cast, (voters, votes) => {
       assertEquals(majorityVote(voters, votes), naiveVote(voters, votes));
     }));
   });
 
-  it("are joint when both halves are: swapping them changes nothing, an empty half neither", () => {
+  it("need both joint majorities, in either order, ignoring an empty set", () => {
     fc.assert(fc.property(half, half, cast, (a, b, votes) => {
       const result = jointVote(a, b, votes);
       assertEquals(jointVote(b, a, votes), result);

@@ -4,7 +4,7 @@ import { sent, Solo } from "../rules/_harness_solo.ts";
 import { RoundTripTimer } from "./round_trip_timer.ts";
 
 describe("RoundTripTimer", () => {
-  it("times one message at a time, whatever is sent meanwhile", () => {
+  it("samples one message at a time", () => {
     const timer = new RoundTripTimer();
     timer.sent(1, 0);
     timer.sent(2, 10);
@@ -16,7 +16,7 @@ describe("RoundTripTimer", () => {
     assertEquals(timer.times, { count: 2, sumMs: 60 });
   });
 
-  it("does not count one whose answer was lost, nor one that never left", () => {
+  it("ignores lost responses and messages that were never sent", () => {
     const timer = new RoundTripTimer();
     timer.acknowledged(0, 5);
     timer.acknowledgedThrough(9, 5);
@@ -29,11 +29,11 @@ describe("RoundTripTimer", () => {
   });
 });
 
-describe("a leader times its members", () => {
+describe("a leader's round-trip times", () => {
   const times = (solo: Solo, of: "appendTimes" | "heartbeatTimes") =>
     solo.core.status.progress.map((peer) => [peer.id, peer[of].count, peer[of].sumMs]);
 
-  it("from an append until its entries are on their disks", () => {
+  it("measure an append until its acknowledgement", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.acknowledge("c");
@@ -45,12 +45,12 @@ describe("a leader times its members", () => {
     solo.now += 2;
     solo.acknowledge("b", first);
     solo.now += 20;
-    solo.acknowledge("c"); // both at once
+    solo.acknowledge("c"); // acknowledges both appends
     solo.acknowledge("c");
     assertEquals(times(solo, "appendTimes"), [["b", 1, 7], ["c", 1, 27]]);
   });
 
-  it("but not through a loss", () => {
+  it("exclude appends that may have been lost", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.propose("x");
@@ -64,23 +64,23 @@ describe("a leader times its members", () => {
     assertEquals(times(solo, "appendTimes"), [["b", 1, 3], ["c", 0, 0]]);
   });
 
-  it("from a heartbeat until its answer, also where that takes longer than the next heartbeat", () => {
+  it("measure a heartbeat until its response, even beyond the next heartbeat", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     const beat = () => sent(solo.wait(100), "heartbeat")[0]!.round;
-    const answer = (from: string, round: number) =>
+    const respond = (from: string, round: number) =>
       solo.receive({ type: "heartbeatReply", from, term: solo.core.status.term, round });
     const one = beat();
     const two = beat();
     solo.now += 30;
-    answer("b", one);
-    answer("c", two); // the first one was lost
+    respond("b", one);
+    respond("c", two); // the first response was lost
     assertEquals(times(solo, "heartbeatTimes"), [["b", 1, 130], ["c", 0, 0]]);
     solo.now -= 30;
     const three = beat();
-    answer("b", two);
+    respond("b", two);
     solo.now += 40;
-    for (const from of ["b", "c"]) answer(from, three);
+    for (const from of ["b", "c"]) respond(from, three);
     assertEquals(times(solo, "heartbeatTimes"), [["b", 2, 170], ["c", 1, 40]]);
   });
 });

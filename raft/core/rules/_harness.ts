@@ -1,6 +1,6 @@
 /**
- * Several cores in one process: virtual time, a network that is a list, disks that write when told. For tests of the rules; not
- * a simulator.
+ * Runs several cores in one process, with virtual time, an in-memory message queue and manually
+ * flushed disks. For protocol unit tests; the simulator is in `sim/`.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export function bytesOf(text: string): Uint8Array {
 
 /** Options of {@link Cluster}. */
 export interface ClusterInit {
-  /** Founding members. Ids alone are voters. */
+  /** The initial members. A plain ID is a voter. */
   readonly members: readonly (NodeId | BootstrapMember)[];
   /** Nodes that start blank. */
   readonly blank?: readonly NodeId[];
@@ -28,11 +28,11 @@ export interface ClusterInit {
   readonly seed?: number;
   /** @default {the defaults} */
   readonly options?: RaftOptions;
-  /** Whether writes are durable as soon as they begin. @default {true} */
+  /** Whether writes are durable immediately. @default {true} */
   readonly immediateDisk?: boolean;
-  /** Whether entries are applied as soon as they are handed out. @default {true} */
+  /** Whether committed entries are applied immediately. @default {true} */
   readonly immediateApply?: boolean;
-  /** Draws in place of the seed's, for exact election timeouts: in turn, then the seed's. */
+  /** Per-node random sources that replace the seeded one, for exact election timeouts. */
   readonly draws?: Readonly<Record<NodeId, () => number>>;
 }
 
@@ -40,13 +40,13 @@ export interface ClusterInit {
 export class Cluster {
   readonly members = new Map<NodeId, Member>();
   readonly random: () => number;
-  /** Messages on their way, in the order of their sending. */
+  /** In-flight messages, in send order. */
   network: Message[] = [];
-  /** A message that it refuses is lost as it is sent. */
+  /** Messages for which this returns `false` are dropped on send. */
   filter: (message: Message) => boolean = () => true;
-  /** Sees each step. */
+  /** Called after each step. */
   onStep: (member: Member, input: RaftInput, effects: readonly RaftEffect[]) => void = () => {};
-  /** Sees each message as it leaves. */
+  /** Called for each sent message. */
   onSend: (member: Member, message: Message) => void = () => {};
   now = 0;
   immediateDisk: boolean;
@@ -56,20 +56,19 @@ export class Cluster {
   readonly #tasks: (() => void)[] = [];
   #isRunning = false;
 
-  /** Starts all. */
   constructor(init: ClusterInit) {
     this.#init = init;
     this.random = seeded(init.seed ?? 1);
     this.immediateDisk = init.immediateDisk ?? true;
     this.immediateApply = init.immediateApply ?? true;
-    const founding = init.members.map((m) =>
+    const initialMembers = init.members.map((m) =>
       typeof m === "string" ? { id: m, address: `${m}:1` } : m
     );
-    for (const { id } of founding) this.add(id, bootstrapState(founding));
+    for (const { id } of initialMembers) this.add(id, bootstrapState(initialMembers));
     for (const id of init.blank ?? []) this.add(id, blankState());
   }
 
-  /** Starts one more. */
+  /** Starts an additional member. */
   add(id: NodeId, recovered: Recovered): Member {
     const disk = new Disk(recovered);
     const member = new Member(id, disk, this.#core(id, recovered));
@@ -77,24 +76,23 @@ export class Cluster {
     return member;
   }
 
-  /** One of them. */
   at(id: NodeId): Member {
     const member = this.members.get(id);
     if (member === undefined) throw new Error(`No member ${id}`);
     return member;
   }
 
-  /** Those who believe that they lead. */
+  /** The running members in the leader role, including stale leaders. */
   get leaders(): readonly Member[] {
     return [...this.members.values()].filter((m) => m.isUp && m.core.status.role === "leader");
   }
 
-  /** The one of the latest term. */
+  /** The leader with the highest term. */
   get leader(): Member | undefined {
     return this.leaders.toSorted((a, b) => b.core.status.term - a.core.status.term)[0];
   }
 
-  /** Gives a core an input and performs the effects. */
+  /** Steps a core and performs its effects. */
   step(id: NodeId, input: RaftInput): readonly RaftEffect[] {
     const member = this.at(id);
     if (!member.isUp) return [];
@@ -119,9 +117,9 @@ export class Cluster {
   }
 
   /** Proposes commands. @returns The proposal's number. */
-  propose(id: NodeId, ...texts: string[]): number {
+  propose(id: NodeId, ...appliedCommands: string[]): number {
     const proposal = ++this.#proposal;
-    this.step(id, { type: "propose", proposal, commands: texts.map(bytesOf) });
+    this.step(id, { type: "propose", proposal, commands: appliedCommands.map(bytesOf) });
     return proposal;
   }
 
@@ -136,7 +134,7 @@ export class Cluster {
     }
   }
 
-  /** Applies what was handed out. */
+  /** Applies a member's pending entries. */
   apply(id: NodeId): void {
     const member = this.at(id);
     while (member.applying.length > 0 && member.isUp) {
@@ -147,14 +145,14 @@ export class Cluster {
     }
   }
 
-  /** Delivers one message on its way. */
+  /** Delivers an in-flight message. */
   deliver(message: Message): void {
     const at = this.network.indexOf(message);
     if (at >= 0) this.network.splice(at, 1);
     this.receive(message);
   }
 
-  /** Loses one message on its way. The sender of a snapshot notices. */
+  /** Drops an in-flight message. A snapshot's sender is notified. */
   lose(message: Message): void {
     this.network.splice(this.network.indexOf(message), 1);
     if (message.type === "snapshot") {
@@ -162,7 +160,7 @@ export class Cluster {
     }
   }
 
-  /** Gives a message to its receiver, on its way or not. */
+  /** Delivers a message without removing it from the network. */
   receive(message: Message): void {
     const member = this.members.get(message.to);
     if (message.type !== "snapshot") {
@@ -180,8 +178,8 @@ export class Cluster {
     }
   }
 
-  /** Delivers, writes and applies until nothing is left to do. The clock stands. */
-  settle(): void {
+  /** Delivers, writes and applies until the cluster is idle, without advancing time. */
+  drain(): void {
     for (let rounds = 0; rounds < 10_000; rounds++) {
       let isBusy = false;
       for (const id of this.members.keys()) {
@@ -199,14 +197,14 @@ export class Cluster {
       for (const message of messages) this.receive(message);
       if (!isBusy && messages.length === 0) return;
     }
-    throw new Error("The cluster does not settle");
+    throw new Error("The cluster never became idle");
   }
 
-  /** Lets time pass, settling at each deadline. */
+  /** Advances time, draining at each deadline. */
   advance(ms: number): void {
     const end = this.now + ms;
     for (;;) {
-      this.settle();
+      this.drain();
       const next = Math.min(
         ...[...this.members.values()].map((m) => m.isUp ? m.core.deadline : Infinity),
       );
@@ -221,13 +219,13 @@ export class Cluster {
     this.now = end;
   }
 
-  /** Has one campaign, and settles. */
+  /** Makes a member campaign, then drains. */
   elect(id: NodeId): void {
     this.step(id, { type: "campaign" });
-    this.settle();
+    this.drain();
   }
 
-  /** Stops a member. Of its writes under way the first `kept` are durable all the same. */
+  /** Crashes a member. Its first `kept` in-flight writes survive. */
   crash(id: NodeId, kept = 0): void {
     const member = this.at(id);
     for (const { effect } of member.writes.slice(0, kept)) member.disk.write(effect);
@@ -236,7 +234,7 @@ export class Cluster {
     member.isUp = false;
   }
 
-  /** Starts it again, from its disk alone. */
+  /** Restarts a member from its disk. */
   restart(id: NodeId): void {
     const member = this.at(id);
     const recovered = member.disk.recover();
@@ -247,7 +245,7 @@ export class Cluster {
     member.isUp = true;
   }
 
-  /** Takes a snapshot of what a member has applied. */
+  /** Takes a snapshot at a member's applied index. */
   snapshot(id: NodeId): SnapshotMeta {
     const member = this.at(id);
     const { appliedIndex } = member.core.status;
@@ -257,19 +255,19 @@ export class Cluster {
     return meta;
   }
 
-  /** Loses messages between the sides, both ways. */
+  /** Drops messages between the sides in both directions. */
   partition(...sides: readonly (readonly NodeId[])[]): void {
     const side = (id: NodeId) => sides.findIndex((ids) => ids.includes(id));
     this.filter = (m) => side(m.from) === side(m.to);
   }
 
-  /** Ends all losses. */
+  /** Stops dropping messages. */
   heal(): void {
     this.filter = () => true;
   }
 
-  /** The commands that a member has applied, as texts. */
-  texts(id: NodeId): readonly string[] {
+  /** Returns a member's applied commands as strings. */
+  appliedCommands(id: NodeId): readonly string[] {
     return this.at(id).applied.filter((e) => e.kind === "command").map((e) =>
       new TextDecoder().decode(e.data)
     );
@@ -342,12 +340,12 @@ export class Cluster {
   }
 }
 
-/** Entries in short: `index/term`. */
+/** Formats entries as `index/term`. */
 export function brief(entries: readonly Entry[]): readonly string[] {
   return entries.map(({ index, term }) => `${index}/${term}`);
 }
 
-/** A log for a start: a configuration at 1/1, then commands of the terms. */
+/** Returns a recovered state with a configuration at 1/1 and one command per element of `terms`. */
 export function stateWith(
   members: readonly NodeId[],
   terms: readonly Term[],

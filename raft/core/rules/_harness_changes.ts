@@ -1,5 +1,5 @@
 /**
- * Changes of the configuration in short, for tests.
+ * Shorthand for configuration changes in tests.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { NodeId } from "../entry.ts";
 
 type Transition = "auto" | "joint" | "explicit";
 
-/** `+a` a voter, `~a` a learner, `-a` out. */
+/** Parses `+a` (add voter), `~a` (add learner) and `-a` (remove). */
 export function changes(text: string): readonly MemberChange[] {
   return text.split(" ").map((part): MemberChange => {
     const id = part.slice(1);
@@ -19,7 +19,7 @@ export function changes(text: string): readonly MemberChange[] {
   });
 }
 
-/** Asks for changes, as {@link changes} reads them, or to `leave` the joint phase. */
+/** Proposes {@link changes}, or `leaveJoint` for `"leave"`. */
 export function change(
   on: Solo | Cluster,
   text: string,
@@ -37,7 +37,7 @@ export function change(
   return on instanceof Solo ? on.step(input) : on.step(on.leader!.id, input);
 }
 
-/** Why a change was refused. */
+/** Returns the reason a change was rejected. */
 export const reason = (effects: readonly RaftEffect[]): RejectReason | undefined =>
   of(effects, "rejected")[0]?.reason;
 
@@ -46,7 +46,7 @@ export const voters = (cluster: Cluster, id: NodeId): string =>
   cluster.at(id).core.status.config.voters.join(" ");
 
 /** A group that `a` leads. */
-export function led(
+export function withLeader(
   members: ConstructorParameters<typeof Cluster>[0]["members"],
   blank: NodeId[] = [],
 ): Cluster {

@@ -5,17 +5,17 @@
  */
 import { Cluster, stateWith } from "./_harness.ts";
 
-/** A group's names. */
+/** The IDs of a five-member group. */
 export const five: readonly string[] = ["a", "b", "c", "d", "e"];
 
-/** Without quorum checks and pre-votes: whoever campaigns raises the term at once. */
+/** Disables CheckQuorum and PreVote, so a campaign raises the term immediately. */
 export const noLease = { checkQuorum: false, preVote: false } as const;
 
 /** A cluster whose members begin with these logs. */
 export function withLogs(logs: Readonly<Record<string, readonly number[]>>, seed = 1): Cluster {
   const ids = Object.keys(logs);
   const cluster = new Cluster({ members: [], options: noLease, seed });
-  // All have heard of the latest term: whoever campaigns does so in one that nobody led.
+  // All members start at the highest term, so a campaign uses a new one.
   const term = Math.max(1, ...Object.values(logs).flat());
   for (const id of ids) cluster.add(id, stateWith(ids, logs[id]!, { term }));
   return cluster;

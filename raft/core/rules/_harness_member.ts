@@ -1,5 +1,5 @@
 /**
- * One member as the tests of the rules have it: a core, a disk that writes when told, and a state machine.
+ * A test member: a core, a manually flushed disk and a state machine.
  *
  * @module
  */
@@ -11,16 +11,13 @@ type Persist = Extract<RaftEffect, { type: "persist" }>;
 
 /** The durable state. */
 export class Disk {
-  /** Term, vote, commit. */
   hard: HardState;
-  /** The log, durable. */
   entries: Entry[];
   /** The mark of the latest snapshot. */
   snapshot: SnapshotMeta | undefined;
-  /** Snapshots in the store: their state machines. */
+  /** The stored snapshots and their contents. */
   readonly store: Map<string, { meta: SnapshotMeta; state: readonly Entry[] }>;
 
-  /** Begins with a state. */
   constructor(recovered: Recovered, store: Disk["store"] = new Map()) {
     this.store = store;
     this.hard = recovered.hardState;
@@ -31,18 +28,17 @@ export class Disk {
   /** Makes a write durable. */
   write(effect: Persist): void {
     if (effect.resetLog) this.entries = [];
-    if (effect.truncateFrom !== undefined) this.#cut(effect.truncateFrom);
+    if (effect.truncateFrom !== undefined) this.#truncate(effect.truncateFrom);
     const first = effect.entries[0];
     if (first !== undefined) {
       const next = (this.entries.at(-1)?.index ?? this.snapshot?.index ?? 0) + 1;
-      if (first.index !== next) throw new Error(`A write of ${first.index} where ${next} is next`);
+      if (first.index !== next) throw new Error(`Write at ${first.index}, expected ${next}`);
       this.entries.push(...effect.entries);
     }
     if (effect.hardState !== undefined) this.hard = effect.hardState;
     if (effect.snapshot !== undefined) this.snapshot = effect.snapshot;
   }
 
-  /** The log up to `through` is not needed. */
   compact(through: Index): void {
     this.entries = this.entries.filter((entry) => entry.index > through);
   }
@@ -52,30 +48,27 @@ export class Disk {
     return { hardState: this.hard, entries: [...this.entries], snapshot: this.snapshot };
   }
 
-  #cut(from: Index): void {
+  #truncate(from: Index): void {
     this.entries = this.entries.filter((entry) => entry.index < from);
   }
 }
 
-/** One member: its core, its disk, its state machine. */
 export class Member {
   readonly id: NodeId;
   readonly disk: Disk;
   core: RaftCore;
-  /** Whether it runs. */
   isUp = true;
   /** The disk once all writes complete: the core's log, apart from compaction. */
   written: Disk;
-  /** Writes that are not durable, and what waits behind each. */
+  /** In-flight writes and the effects that wait for each. */
   writes: { effect: Persist; then: readonly RaftEffect[] }[] = [];
   /** The state machine's contents, in order. */
   applied: Entry[] = [];
-  /** Handed out, not yet applied. */
+  /** Entries emitted but not yet applied. */
   applying: Entry[] = [];
-  /** All effects so far that are no sends, writes or applies. */
+  /** All effects other than sends, writes and applies. */
   events: RaftEffect[] = [];
 
-  /** Starts. */
   constructor(id: NodeId, disk: Disk, core: RaftCore) {
     this.id = id;
     this.disk = disk;

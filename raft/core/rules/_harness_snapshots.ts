@@ -1,5 +1,5 @@
 /**
- * Snapshots to offer to a core, and a member that needs one.
+ * Fixtures for snapshot tests.
  *
  * @module
  */
@@ -9,7 +9,6 @@ import { emptyConfig } from "../group/config.ts";
 import type { RaftEffect } from "../contract.ts";
 import type { ClusterConfig, SnapshotMeta } from "../entry.ts";
 
-/** A configuration of these. */
 export function configOf(
   voters: readonly string[],
   learners: readonly string[] = [],
@@ -31,17 +30,19 @@ export function meta(
   return { index, term, config, configIndex: 1, id: `s-${index}` };
 }
 
-/** Has `b`, the leader of `term`, send a snapshot. */
+/** Delivers a snapshot from `b`, the leader of `term`. */
 export const offer = (solo: Solo, snapshot: SnapshotMeta, term = 5): readonly RaftEffect[] =>
   solo.receive({ type: "snapshot", term, meta: snapshot });
 
-/** Three members, `c` far behind a compacted log. `a` leads term 2, and no message was lost since. */
-export function behind(trailingEntries = 0): Cluster {
+/**
+ * Returns a group that `a` leads in term 2, where `c` is partitioned and lags behind a snapshot.
+ */
+export function withLaggingFollower(trailingEntries = 0): Cluster {
   const cluster = new Cluster({ members: ["a", "b", "c"], options: { trailingEntries } });
   cluster.elect("a");
   cluster.partition(["a", "b"], ["c"]);
   for (let i = 0; i < 6; i++) cluster.propose("a", `${i}`);
-  cluster.settle();
+  cluster.drain();
   cluster.snapshot("a");
   return cluster;
 }

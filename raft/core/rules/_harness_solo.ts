@@ -1,5 +1,5 @@
 /**
- * One core against a script: messages in, effects out. For the rules that one message shows.
+ * Drives a single core with scripted messages and exposes its effects.
  *
  * @module
  */
@@ -14,17 +14,19 @@ type Body<M> = M extends Message ? Omit<M, "to" | "from"> & { readonly from?: No
 
 /** The initial state of a {@link Solo}. */
 export interface SoloInit {
-  /** Voters; the first is the core's. @default {["a", "b", "c"]} */
+  /** The voters, starting with the local node. @default {["a", "b", "c"]} */
   readonly members?: readonly NodeId[];
   /** Terms of the entries after the configuration at 1/1. @default {[]} */
   readonly terms?: readonly Term[];
   readonly hard?: Partial<HardState>;
   readonly options?: RaftOptions;
-  /** In place of `members`, `terms` and `hard`. */
+  /** Overrides `members`, `terms` and `hard`. */
   readonly recovered?: Recovered;
 }
 
-/** One core. Its writes are durable when {@link Solo.flush} says so; its state machine applies at once. */
+/**
+ * A single core. Writes become durable on {@link Solo.flush}, and entries are applied immediately.
+ */
 export class Solo {
   readonly core: RaftCore;
   /** The last step's effects. */
@@ -32,7 +34,7 @@ export class Solo {
   now = 0;
   #token = 0;
 
-  /** Starts at instant 0. Election timeouts are exactly 1.5 T. */
+  /** Starts at time 0. The randomized election timeout is always 1.5 times the base. */
   constructor(
     { members = ["a", "b", "c"], terms = [], hard = {}, options = {}, recovered }: SoloInit = {},
   ) {
@@ -47,7 +49,7 @@ export class Solo {
     this.step({ type: "timeout" });
   }
 
-  /** One input; what it hands out is applied. */
+  /** Steps the core and applies any committed entries. */
   step(input: RaftInput): readonly RaftEffect[] {
     const effects = this.core.step(input, this.now);
     for (const effect of effects) {
@@ -60,7 +62,7 @@ export class Solo {
     return effects;
   }
 
-  /** A message, from `b` unless it says so. */
+  /** Delivers a message, by default from `b`. */
   receive(body: Body<Message>): readonly RaftEffect[] {
     const message = { from: "b", ...body, to: this.core.status.id } as Message;
     return message.type === "snapshot"
@@ -68,18 +70,18 @@ export class Solo {
       : this.step({ type: "message", message });
   }
 
-  /** All writes are durable. */
+  /** Makes all writes durable. */
   flush(): readonly RaftEffect[] {
     return this.step({ type: "persisted", token: this.#token });
   }
 
-  /** The clock goes on, and the timer fires. */
+  /** Advances time and fires the timer. */
   wait(ms: number): readonly RaftEffect[] {
     this.now += ms;
     return this.step({ type: "timeout" });
   }
 
-  /** Leads the next term by the votes of all others. @returns The effects of winning. */
+  /** Wins the next term's election. @returns The effects of winning. */
   lead(): readonly RaftEffect[] {
     this.step({ type: "campaign" });
     const others = () => this.core.status.config.voters.filter((id) => id !== this.core.status.id);
@@ -96,18 +98,18 @@ export class Solo {
       if (this.core.status.role !== "candidate") break;
       won = this.receive({ type: "voteReply", from, term, preVote: false, granted: true });
     }
-    if (this.core.status.role !== "leader") throw new Error("The core does not lead");
+    if (this.core.status.role !== "leader") throw new Error("The core did not become leader");
     return won;
   }
 
-  /** Leads, and has committed its no-op with `b`. */
+  /** Becomes leader and commits the no-op with `b`. */
   leadAndCommit(): void {
     this.lead();
     this.flush();
     this.acknowledge("b");
   }
 
-  /** A follower holds all. */
+  /** Delivers a follower's acknowledgement, by default of the whole log. */
   acknowledge(from: NodeId, index: number = this.core.status.lastIndex): readonly RaftEffect[] {
     return this.receive({
       type: "appendReply",
@@ -121,11 +123,11 @@ export class Solo {
   }
 
   /** Proposes commands. */
-  propose(...texts: string[]): readonly RaftEffect[] {
-    return this.step({ type: "propose", proposal: 1, commands: texts.map(bytesOf) });
+  propose(...appliedCommands: string[]): readonly RaftEffect[] {
+    return this.step({ type: "propose", proposal: 1, commands: appliedCommands.map(bytesOf) });
   }
 
-  /** An append of the leader `b`. */
+  /** Delivers an append from the leader `b`. */
   append(
     term: Term,
     prev: readonly [number, Term],
@@ -143,7 +145,7 @@ export class Solo {
   }
 }
 
-/** Commands of these terms after an index. */
+/** Returns one command per element of `terms`, starting after `index`. */
 export function entriesAfter(index: number, terms: readonly Term[]): Entry[] {
   return terms.map((term, i) => ({
     index: index + 1 + i,

@@ -1,52 +1,57 @@
 /**
- * Interaction transcripts: commands over a small {@link Cluster}, and what it did, as text that is read and reviewed.
+ * Data-driven tests: commands for a small {@link Cluster}, followed by their expected output.
  *
- * A file is a list of blocks, parted by blank lines: commands, one a line (`#` begins a remark), then `----`, then the output.
+ * Blank lines separate blocks. A block has one command or `#` comment per line, then `----`, then
+ * the output.
  *
  * ```txt
  * start a b c [x] [l~] [logs=a:2.2,b:2] [disk=slow] [apply=slow] [setting=value …]   `[x]` starts blank, `l~` is a learner
  * campaign a · propose a x y · change a +d -b [joint|explicit] [expect=1] · leave a · read a · transfer a [b] · forget a
- * unreachable a b · snapshot a · wait 100 · run 1000 · settle · deliver [filter] · drop [filter] · dup [filter]
- * flush a [1] · apply a · crash a [kept] · restart a · cut a b · heal · send from=b to=a type=heartbeat term=2 …
+ * unreachable a b · snapshot a · wait 100 · run 1000 · drain · deliver [filter] · drop [filter] · dup [filter]
+ * flush a [1] · apply a · crash a [kept] · restart a · partition a b · heal · send from=b to=a type=heartbeat term=2 …
  * status [a …] · progress a · log [a …] · network
  * ```
  *
- * A filter is any of `from=`, `to=`, `type=`, `count=`. `wait` lets time pass and the timers that are due fire once; `run`
- * settles on the way. `quiet` before a command keeps what it does out of the output. Election timeouts are T for the first
- * member, 1.1 T for the second, and so on.
+ * A filter is any of `from=`, `to=`, `type=` and `count=`. `wait` advances time and fires due timers
+ * once; `run` also drains at each deadline. The prefix `quiet` suppresses a command's output. The
+ * election timeout is T for the first member, 1.1 T for the second, and so on.
  *
  * @module
  */
 import { bytesOf, Cluster, stateWith } from "./_harness.ts";
 import type { Member } from "./_harness_member.ts";
-import { effectText, entriesText, inputText, messageText } from "./_harness_texts.ts";
+import { effectText, entriesText, inputText, messageText } from "./_harness_format.ts";
 import type { ConfigChange, MemberChange, RaftEffect, RaftInput } from "../contract.ts";
 import type { Entry, NodeId } from "../entry.ts";
 import type { Message } from "../message.ts";
 import type { RaftOptions } from "../options.ts";
 
-/** Runs a file. @returns It, with the output that its commands have now. */
-export function retold(file: string): string {
-  const player = new Player();
+/**
+ * Runs a transcript and returns it with the actual output.
+ *
+ * @returns It, with the output that its commands have now.
+ */
+export function runTranscript(file: string): string {
+  const runner = new Runner();
   const blocks = file.replaceAll("\r\n", "\n").trimEnd().split(/\n\n+/);
   return blocks.map((block) => {
     const [commands] = block.split("\n----");
     if (!block.includes("\n----")) return block;
     const output = commands!.split("\n").filter((line) => line !== "" && !line.startsWith("#"))
-      .flatMap((line) => player.play(line));
+      .flatMap((line) => runner.runLine(line));
     return `${commands}\n----\n${output.length === 0 ? "ok" : output.join("\n")}`;
   }).join("\n\n") + "\n";
 }
 
-class Player {
+class Runner {
   #cluster = new Cluster({ members: [] });
   #out: string[] = [];
   #read = 0;
   #proposal = 0;
   #isQuiet = false;
 
-  /** Plays one line. @returns What it shows. */
-  play(line: string): readonly string[] {
+  /** Runs one command and returns its output. @returns What it shows. */
+  runLine(line: string): readonly string[] {
     this.#out = [];
     this.#isQuiet = line.startsWith("quiet ");
     const [command, ...words] = line.replace(/^quiet /, "").split(" ").filter((w) => w !== "");
@@ -82,7 +87,7 @@ class Player {
         return this.#step(id, {
           type: "changeConfig",
           proposal: ++this.#proposal,
-          change: command === "leave" ? { type: "leaveJoint" } : wish(names.slice(1)),
+          change: command === "leave" ? { type: "leaveJoint" } : parseChange(names.slice(1)),
           ...(expected !== undefined && { expectedConfigIndex: Number(expected) }),
         });
       }
@@ -110,8 +115,8 @@ class Player {
         return;
       case "run":
         return cluster.advance(Number(id));
-      case "settle":
-        return cluster.settle();
+      case "drain":
+        return cluster.drain();
       case "deliver":
         for (const message of this.#matching(options)) cluster.deliver(message);
         return;
@@ -133,9 +138,9 @@ class Player {
       case "restart":
         cluster.restart(id);
         return;
-      case "cut": {
-        const cut = new Set(names);
-        cluster.filter = (m) => cut.has(m.from) === cut.has(m.to);
+      case "partition": {
+        const side = new Set(names);
+        cluster.filter = (m) => side.has(m.from) === side.has(m.to);
         return;
       }
       case "heal":
@@ -170,7 +175,7 @@ class Player {
 
   #start(names: readonly string[], options: ReadonlyMap<string, string>): void {
     const plain = names.filter((name) => !name.startsWith("["));
-    const founding = plain.map((name) => ({
+    const initialMembers = plain.map((name) => ({
       id: name.replace("~", ""),
       address: `${name.replace("~", "")}:1`,
       voter: !name.endsWith("~"),
@@ -181,9 +186,9 @@ class Player {
       if (!["logs", "disk", "apply"].includes(key)) settings[key] = JSON.parse(value);
     }
     const logs = options.get("logs")?.split(",").map((log) => log.split(":") as [string, string]);
-    const ids = [...founding.map(({ id }) => id), ...blank];
+    const ids = [...initialMembers.map(({ id }) => id), ...blank];
     this.#cluster = new Cluster({
-      members: logs === undefined ? founding : [],
+      members: logs === undefined ? initialMembers : [],
       blank,
       options: settings as RaftOptions,
       immediateDisk: options.get("disk") !== "slow",
@@ -197,7 +202,7 @@ class Player {
     }
     this.#read = 0;
     this.#proposal = 0;
-    this.#cluster.onStep = (member, input, effects) => this.#tell(member, input, effects);
+    this.#cluster.onStep = (member, input, effects) => this.#record(member, input, effects);
     // Apply previously committed entries, so that no deadline is due.
     for (const id of ids) this.#cluster.at(id).core.step({ type: "forgetLeader" }, 0);
     for (const member of this.#cluster.members.values()) {
@@ -240,7 +245,7 @@ class Player {
     }
   }
 
-  #tell(member: Member, input: RaftInput, effects: readonly RaftEffect[]): void {
+  #record(member: Member, input: RaftInput, effects: readonly RaftEffect[]): void {
     if (this.#isQuiet) return;
     // Omit plain completion notices.
     const isBookkeeping = input.type === "applied" || input.type === "persisted";
@@ -250,7 +255,7 @@ class Player {
   }
 }
 
-function wish(words: readonly string[]): ConfigChange {
+function parseChange(words: readonly string[]): ConfigChange {
   const transition = (["joint", "explicit"] as const).find((word) => words.includes(word)) ??
     "auto";
   const changes = words.filter((word) => /^[+~-]/.test(word)).map((word): MemberChange => {
@@ -261,7 +266,7 @@ function wish(words: readonly string[]): ConfigChange {
   return { type: "change", changes, transition };
 }
 
-/** A message of `key=value`: numbers and booleans as such, `entries=2/3,3/3` as commands. */
+/** Builds a message from `key=value` pairs, parsing numbers, booleans and `entries=2/3,3/3`. */
 function messageOf(options: ReadonlyMap<string, string>): Message {
   const message: Record<string, unknown> = {};
   for (const [key, value] of options) {

@@ -5,18 +5,18 @@
  */
 import { Cluster } from "./_harness.ts";
 import type { Member } from "./_harness_member.ts";
-import { type Sightings, Watch } from "./_harness_watch.ts";
+import { type Coverage, InvariantChecker } from "./_harness_invariants.ts";
 import { membersOf } from "../group/config.ts";
 import type { MemberChange, RaftInput } from "../contract.ts";
 import type { ClusterConfig, NodeId } from "../entry.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-/** Which way a walk goes. */
+/** Options of {@link walk}. */
 export interface WalkInit {
   readonly seed: number;
   readonly steps: number;
   readonly members: number;
-  /** Whether the group is changed on the way. @default {true} */
+  /** Whether the walk includes membership changes. @default {true} */
   readonly changes?: boolean;
 }
 
@@ -26,8 +26,11 @@ function newest(cluster: Cluster): Member {
   )[0]!;
 }
 
-/** Walks. @returns What was seen. @throws {Error} That names the seed, the step, and the invariant. */
-export function walk(init: WalkInit): Sightings {
+/**
+ * Runs a walk and returns its coverage.
+ * @throws {Error} With the seed, step and violated invariant.
+ */
+export function walk(init: WalkInit): Coverage {
   const ids = ["a", "b", "c", "d", "e"].slice(0, init.members);
   const random = seeded(init.seed);
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!;
@@ -48,9 +51,9 @@ export function walk(init: WalkInit): Sightings {
     immediateApply: false,
     options,
   });
-  const watch = new Watch(cluster);
-  const everyone = [...cluster.members.keys()];
-  // Each seed has its own weather: uniform faults hide what rare ones show.
+  const checker = new InvariantChecker(cluster);
+  const allIds = [...cluster.members.keys()];
+  // Fault rates vary by seed, since uniform rates would hide bugs that need rare faults.
   const weight = (usual: number) => usual * (random() < 0.25 ? 0 : 0.3 + random() * 2);
   const actions: [number, () => void][] = [
     [20, () => {
@@ -69,62 +72,62 @@ export function walk(init: WalkInit): Sightings {
       const m = pick(cluster.network);
       if (m !== undefined && m.type !== "snapshot") cluster.receive(m);
     }],
-    [25, () => cluster.flush(pick(everyone), 1)],
-    [15, () => cluster.apply(pick(everyone))],
+    [25, () => cluster.flush(pick(allIds), 1)],
+    [15, () => cluster.apply(pick(allIds))],
     [8, () => {
       cluster.now += random() * (random() < 0.1 ? 800 : 40);
-      const due = everyone.filter((id) =>
+      const due = allIds.filter((id) =>
         cluster.at(id).isUp && cluster.at(id).core.deadline <= cluster.now
       );
       if (due.length > 0) cluster.step(pick(due), { type: "timeout" });
     }],
     [8, () => {
-      const id = cluster.leader?.id ?? pick(everyone);
+      const id = cluster.leader?.id ?? pick(allIds);
       cluster.propose(id, `${Math.floor(random() * 1e6)}`);
     }],
     [weight(0.6), () => {
-      const id = pick(everyone);
+      const id = pick(allIds);
       const { isUp, writes } = cluster.at(id);
       if (!isUp) return;
-      if (cluster.at(id).core.status.role === "leader") watch.saw("leader crashed");
+      if (cluster.at(id).core.status.role === "leader") checker.cover("leader crashed");
       cluster.crash(id, Math.floor(random() * (writes.length + 1)));
-      watch.saw("crashed");
+      checker.cover("crashed");
     }],
     [2, () => {
-      const down = everyone.filter((id) => !cluster.at(id).isUp);
+      const down = allIds.filter((id) => !cluster.at(id).isUp);
       if (down.length > 0) restart(pick(down));
     }],
     [weight(2), () => {
-      const id = pick(everyone);
+      const id = pick(allIds);
       if (!cluster.at(id).isUp) return;
       const read = ++reads;
-      watch.asks(id, read);
+      checker.readRequested(id, read);
       cluster.step(id, { type: "readIndex", read });
     }],
-    [weight(0.3), () => cluster.step(pick(everyone), { type: "campaign" })],
-    [weight(0.3), () => cluster.step(pick(everyone), { type: "forgetLeader" })],
+    [weight(0.3), () => cluster.step(pick(allIds), { type: "campaign" })],
+    [weight(0.3), () => cluster.step(pick(allIds), { type: "forgetLeader" })],
     [weight(0.3), () => {
       const id = cluster.leader?.id;
-      if (id !== undefined) cluster.step(id, { type: "transferLeadership", to: pick(everyone) });
+      if (id !== undefined) cluster.step(id, { type: "transferLeadership", to: pick(allIds) });
     }],
     [weight(0.6), () => {
-      const member = cluster.at(pick(everyone));
+      const member = cluster.at(pick(allIds));
       if (!member.isUp) return;
       const { appliedIndex, snapshotIndex } = member.core.status;
       if (member.applying.length > 0 || appliedIndex <= snapshotIndex) return;
       if (member.applied.at(-1)?.index !== appliedIndex) return;
       cluster.snapshot(member.id);
-      watch.saw("snapshot taken");
+      checker.cover("snapshot taken");
     }],
     [weight(0.3), () => {
       const id = cluster.leader?.id;
-      if (id !== undefined) cluster.step(id, { type: "unreachable", node: pick(everyone) });
+      if (id !== undefined) cluster.step(id, { type: "unreachable", node: pick(allIds) });
     }],
     [weight(0.5), () => {
-      const cut = everyone.filter(() => random() < 0.4);
-      const isCut = new Set(cut);
+      const side = allIds.filter(() => random() < 0.4);
+      const isolated = new Set(side);
       if (random() < 0.5) cluster.heal();
-      else cluster.filter = (m) => isCut.has(m.from) === isCut.has(m.to);
+      else cluster.filter = (m) => isolated.has(m.from) === isolated.has(m.to);
     }],
     [changes ? weight(1) : 0, () => {
       const id = cluster.leader?.id;
@@ -140,14 +143,14 @@ export function walk(init: WalkInit): Sightings {
         },
       };
       const effects = cluster.step(id, change);
-      if (effects.some((e) => e.type === "proposed")) watch.saw("group changed");
+      if (effects.some((e) => e.type === "proposed")) checker.cover("group changed");
     }],
   ];
   let reads = 0;
   function drawChanges(config: ClusterConfig): MemberChange[] {
     const count = 1 + Math.floor(random() * 2);
     return Array.from({ length: count }, (): MemberChange => {
-      const id = pick(everyone);
+      const id = pick(allIds);
       const draw = random();
       if (draw < 0.5 || config.voters.length < 3) {
         return { type: "addVoter", id, address: `${id}:1` };
@@ -156,7 +159,7 @@ export function walk(init: WalkInit): Sightings {
     });
   }
   function restart(id: NodeId): void {
-    watch.restarted(id);
+    checker.restarted(id);
     cluster.restart(id);
   }
   const total = actions.reduce((sum, [w]) => sum + w, 0);
@@ -175,39 +178,39 @@ export function walk(init: WalkInit): Sightings {
         for (const m of cluster.network.slice(0, 100)) cluster.lose(m);
       }
     }
-    // The faults end: one leads, and all who belong hold the same.
+    // Once faults stop, a leader must emerge and all members must converge.
     cluster.heal();
-    for (const id of everyone) if (!cluster.at(id).isUp) restart(id);
+    for (const id of allIds) if (!cluster.at(id).isUp) restart(id);
     if (!options.preVote || !options.checkQuorum) {
-      // Without both, a member that was taken out and does not know it keeps the others electing.
+      // Without both, a member unaware of its removal would force elections forever.
       const { configIndex } = newest(cluster).core.status;
-      const belong = new Set<NodeId>();
+      const current = new Set<NodeId>();
       for (const { core: { status } } of cluster.members.values()) {
         if (status.configIndex >= configIndex) {
-          for (const id of membersOf(status.config)) belong.add(id);
+          for (const id of membersOf(status.config)) current.add(id);
         }
       }
-      for (const id of everyone) if (!belong.has(id)) cluster.crash(id);
+      for (const id of allIds) if (!current.has(id)) cluster.crash(id);
     }
     cluster.advance(15_000);
     const leader = cluster.leader;
-    if (leader === undefined) throw new Error("Liveness: nobody leads");
+    if (leader === undefined) throw new Error("Liveness: no leader was elected");
     cluster.propose(leader.id, "last");
     cluster.advance(15_000);
     const { config, commitIndex } = (cluster.leader ?? leader).core.status;
     for (const id of membersOf(config)) {
       const { appliedIndex } = cluster.at(id).core.status;
       if (appliedIndex !== commitIndex) {
-        throw new Error(`Liveness: ${id} holds ${appliedIndex} of ${commitIndex}`);
+        throw new Error(`Liveness: ${id} applied ${appliedIndex} of ${commitIndex}`);
       }
-      if (!cluster.texts(id).includes("last")) {
+      if (!cluster.appliedCommands(id).includes("last")) {
         throw new Error(`Liveness: ${id} lacks the last command`);
       }
     }
-    watch.seen["committed"] = watch.maxCommitted;
+    checker.seen["committed"] = checker.maxCommitted;
   } catch (cause) {
     const detail = cause instanceof Error ? cause.message : cause;
     throw new Error(`seed ${init.seed} members ${init.members} step ${at}: ${detail}`, { cause });
   }
-  return watch.seen;
+  return checker.seen;
 }

@@ -6,8 +6,8 @@ import { entriesAfter, of, order, sent, Solo } from "./_harness_solo.ts";
 import { RaftCore } from "../core.ts";
 import { RecoveredStateError } from "../recovery.ts";
 
-describe("only entries of the current term are counted (Figure 8)", () => {
-  it("those before are committed with them", () => {
+describe("entries of earlier terms (Figure 8)", () => {
+  it("commit only with an entry of the current term", () => {
     const solo = new Solo({ terms: [2, 2], hard: { term: 4 } });
     solo.lead();
     solo.flush();
@@ -17,14 +17,15 @@ describe("only entries of the current term are counted (Figure 8)", () => {
     assertEquals(solo.core.status.commitIndex, 4);
   });
 
-  it("an old entry on a majority can still be overwritten", () => {
-    // Figure 8 (b) to (d): a replicated its entry of term 2 to b, but e, whose last entry is of term 3, can still win and overwrite it.
+  it("can be overwritten even when on a majority", () => {
+    // Figure 8 (b) to (d): a replicated its term 2 entry, but e has a term 3 entry, so it can still
+    // win and overwrite it.
     const cluster = withLogs({ a: [2], b: [2], c: [2], d: [], e: [3] });
     cluster.partition(["d", "e"], ["a", "b", "c"]);
     cluster.elect("a");
     assertEquals(cluster.leader!.id, "a");
     const { commitIndex } = cluster.leader!.core.status;
-    assertEquals(commitIndex, 3, "its own entry commits the old one");
+    assertEquals(commitIndex, 3, "the no-op commits the old entry");
     const other = withLogs({ a: [2], b: [2], c: [2], d: [], e: [3] });
     other.elect("e");
     assertEquals(other.leader!.id, "e");
@@ -33,7 +34,7 @@ describe("only entries of the current term are counted (Figure 8)", () => {
 });
 
 describe("the commit quorum", () => {
-  it("a leader counts itself once its own disk holds the entry", () => {
+  it("includes the leader once its write is durable", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.propose("x");
@@ -43,7 +44,7 @@ describe("the commit quorum", () => {
     assertEquals(solo.core.status.commitIndex, 3);
   });
 
-  it("and no further than the write that its disk holds", () => {
+  it("includes the leader only through its durable index", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     const [first] = of(solo.propose("x"), "persist");
@@ -55,7 +56,7 @@ describe("the commit quorum", () => {
     assertEquals(solo.core.status.commitIndex, 4);
   });
 
-  it("followers alone can commit what the leader's disk does not hold yet", () => {
+  it("can consist of followers alone", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     const [write] = of(solo.propose("x"), "persist");
@@ -68,7 +69,7 @@ describe("the commit quorum", () => {
     assertEquals(brief(of(then, "apply")[0]!.entries), ["3/2"]);
   });
 
-  it("has the table of quorums", () => {
+  it("is a majority for each group size", () => {
     const table: [members: number, acknowledged: number, committed: boolean][] = [
       [1, 0, true],
       [3, 0, false],
@@ -87,7 +88,7 @@ describe("the commit quorum", () => {
     }
   });
 
-  it("a learner does not", () => {
+  it("excludes learners", () => {
     const cluster = new Cluster({
       members: [{ id: "a", address: "a" }, { id: "b", address: "b" }, {
         id: "l",
@@ -98,12 +99,12 @@ describe("the commit quorum", () => {
     cluster.elect("a");
     cluster.filter = (m) => m.to !== "b";
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.at("a").core.status.progress.map((p) => p.match), [2, 3]);
     assertEquals(cluster.at("a").core.status.commitIndex, 2);
   });
 
-  it("the append is sent before the local write begins (thesis §10.2.1)", () => {
+  it("is sent the append before the local write starts (thesis §10.2.1)", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.acknowledge("c");
@@ -112,14 +113,15 @@ describe("the commit quorum", () => {
     const [b, c] = sent(effects, "append");
     assertEquals([b!.to, c!.to], ["b", "c"]);
     assertEquals([b!.prevIndex, b!.prevTerm, brief(b!.entries)], [2, 2, ["3/2", "4/2"]]);
-    assert(b!.entries === c!.entries, "one slice for all");
+    assert(b!.entries === c!.entries, "followers share one slice");
     assertEquals(of(effects, "proposed")[0]!.firstIndex, 3);
   });
 });
 
-describe("a follower commits only what the append compared", () => {
-  it("not what follows in its own log", () => {
-    // Entries of a dead leader stand uncommitted; a new leader's append says that as many are committed, but compares none of them.
+describe("a follower's commit index", () => {
+  it("stops at the last entry that the append verified", () => {
+    // The log has an old leader's uncommitted entries. The new leader's commit index covers them,
+    // but its append does not verify them.
     const solo = new Solo({ terms: [2, 2, 2] });
     const effects = solo.append(3, [2, 2], [], 4);
     assertEquals(solo.core.status.commitIndex, 2);
@@ -128,7 +130,7 @@ describe("a follower commits only what the append compared", () => {
     assertEquals(solo.core.status.commitIndex, 3);
   });
 
-  it("a heartbeat carries what is known to match", () => {
+  it("is capped at its match index in heartbeats", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.propose("x");
@@ -139,15 +141,15 @@ describe("a follower commits only what the append compared", () => {
   });
 });
 
-describe("the commit index never falls", () => {
-  it("whatever a leader says", () => {
+describe("the commit index", () => {
+  it("does not decrease when a leader sends a lower one", () => {
     const solo = new Solo({ terms: [2, 2], hard: { commit: 3 } });
     solo.append(3, [3, 2], [3], 2);
     solo.receive({ type: "heartbeat", term: 3, commit: 1, round: 0 });
     assertEquals(solo.core.status.commitIndex, 3);
   });
 
-  it("and a log that ends before it does not start", () => {
+  it("is validated with the recovered log at startup", () => {
     const start = (recovered: ReturnType<typeof stateWith>) =>
       new RaftCore({ id: "a", recovered, random: () => 0, now: 0 });
     const lost = stateWith(["a", "b", "c"], [2, 2], { commit: 9 });
@@ -161,7 +163,7 @@ describe("the commit index never falls", () => {
     assertThrows(() => start(ahead), RecoveredStateError, "term of entry 3");
   });
 
-  it("of a follower that knows more than the leader said is written, but not waited for", () => {
+  it("is persisted without a sync after a heartbeat", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2, 2]);
     solo.flush();
@@ -172,8 +174,8 @@ describe("the commit index never falls", () => {
   });
 });
 
-describe("a write acknowledged late proves nothing about what overwrote it", () => {
-  it("truncation lowers the durable index", () => {
+describe("overwritten writes", () => {
+  it("lower the durable index", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2, 2]);
     solo.flush();
@@ -184,7 +186,7 @@ describe("a write acknowledged late proves nothing about what overwrote it", () 
     assertEquals(solo.core.status.durableIndex, 2);
   });
 
-  it("an entry written, overwritten, and written again is durable after the third write", () => {
+  it("do not make a rewritten entry durable", () => {
     const solo = new Solo();
     const write = (effects: ReturnType<Solo["step"]>) => of(effects, "persist")[0]!.token;
     const first = write(solo.append(2, [1, 1], [2]));
@@ -208,15 +210,15 @@ describe("a write acknowledged late proves nothing about what overwrote it", () 
   });
 });
 
-describe("only what is durable is applied", () => {
-  it("a follower waits for its own disk, though the group has committed", () => {
+describe("applying entries", () => {
+  it("waits for the local write even after the commit", () => {
     const solo = new Solo();
     assertEquals(of(solo.append(2, [1, 1], [2, 2], 3), "apply"), []);
     assertEquals(solo.core.status.commitIndex, 3);
     assertEquals(brief(of(solo.flush(), "apply")[0]!.entries), ["2/2", "3/2"]);
   });
 
-  it("in pages of bounded bytes, one entry at least, without gaps", () => {
+  it("uses contiguous, byte-bounded pages of at least one entry", () => {
     const cluster = new Cluster({
       members: ["a"],
       immediateApply: false,
@@ -237,19 +239,19 @@ describe("only what is durable is applied", () => {
     assertEquals(pages, [[3], [4, 5], [6, 7]]);
   });
 
-  it("after a restart what was committed is applied again, from the snapshot on", () => {
+  it("replays committed entries after the snapshot on restart", () => {
     const cluster = new Cluster({ members: ["a"] });
     cluster.elect("a");
     cluster.propose("a", "x", "y");
-    cluster.settle();
+    cluster.drain();
     cluster.snapshot("a");
     cluster.propose("a", "z");
     cluster.advance(100);
     cluster.crash("a");
     cluster.restart("a");
-    assertEquals(cluster.texts("a"), ["x", "y"]);
+    assertEquals(cluster.appliedCommands("a"), ["x", "y"]);
     assertEquals(cluster.at("a").core.deadline, cluster.now);
     cluster.advance(0);
-    assertEquals(cluster.texts("a"), ["x", "y", "z"]);
+    assertEquals(cluster.appliedCommands("a"), ["x", "y", "z"]);
   });
 });

@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { change, led, reason, voters } from "./_harness_changes.ts";
+import { change, reason, voters, withLeader } from "./_harness_changes.ts";
 import { Cluster } from "./_harness.ts";
 import { of, sent, Solo } from "./_harness_solo.ts";
 import { blankState, bootstrapFromSnapshot, bootstrapState } from "../bootstrap.ts";
 import { decodeConfig, emptyConfig, encodeConfig } from "../group/config.ts";
 import { changedConfig } from "../group/config_change.ts";
 
-describe("append-time configurations", () => {
-  it("are in force from their append on, and committed later", () => {
+describe("configurations", () => {
+  it("take effect on append, before they commit", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     const effects = change(solo, "+d");
@@ -21,7 +21,7 @@ describe("append-time configurations", () => {
     assertEquals(of(solo.acknowledge("c"), "config")[0]!.committed, true);
   });
 
-  it("are rolled back with the log", () => {
+  it("are rolled back by truncation", () => {
     const solo = new Solo();
     const { config } = solo.core.status;
     const data = encodeConfig({
@@ -48,22 +48,26 @@ describe("append-time configurations", () => {
       commit: 1,
       entries: [{ index: 2, term: 3, kind: "noop", data: new Uint8Array(0) }],
     });
-    const [told] = of(effects, "config");
-    assertEquals([told!.config.voters, told!.index, told!.committed], [["a", "b", "c"], 1, true]);
+    const [reported] = of(effects, "config");
+    assertEquals([reported!.config.voters, reported!.index, reported!.committed], [
+      ["a", "b", "c"],
+      1,
+      true,
+    ]);
   });
 
-  it("of the log are found again at a start", () => {
-    const cluster = led(["a", "b", "c"], ["d"]);
+  it("are recovered from the log on restart", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d"]);
     change(cluster, "+d");
-    cluster.settle();
+    cluster.drain();
     cluster.crash("b");
     cluster.restart("b");
     assertEquals(voters(cluster, "b"), "a b c d");
   });
 });
 
-describe("one change at a time", () => {
-  it("the next is refused while one is not committed, and said so", () => {
+describe("a configuration change", () => {
+  it("is rejected while another is uncommitted", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     change(solo, "+d");
@@ -74,7 +78,7 @@ describe("one change at a time", () => {
     assertEquals(reason(change(solo, "+e")), undefined);
   });
 
-  it("one that expects another configuration is refused", () => {
+  it("is rejected unless expectedConfigIndex matches", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     assertEquals(reason(change(solo, "+d", "auto", 9)), "configChanged");
@@ -85,18 +89,18 @@ describe("one change at a time", () => {
     assertEquals(reason(change(solo, "+e", "auto", 3)), undefined);
   });
 
-  it("a repeated one changes nothing and blocks nothing", () => {
-    const cluster = led(["a", "b", "c"], ["d"]);
+  it("is idempotent", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d"]);
     for (let i = 0; i < 3; i++) {
       assertEquals(reason(change(cluster, "+d")), undefined);
-      cluster.settle();
+      cluster.drain();
     }
     assertEquals(voters(cluster, "d"), "a b c d");
   });
 });
 
-describe("a new leader commits an entry of its own first", () => {
-  it("lest two leaders decide by configurations that do not meet", () => {
+describe("a new leader", () => {
+  it("rejects changes until it commits in its term, so that quorums overlap", () => {
     const solo = new Solo();
     solo.lead();
     assertEquals(reason(change(solo, "+d")), "configPending");
@@ -107,8 +111,8 @@ describe("a new leader commits an entry of its own first", () => {
   });
 });
 
-describe("a simple change moves one vote", () => {
-  it("more goes joint", () => {
+describe("a change of several voters", () => {
+  it("uses joint consensus", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     change(solo, "+d +e");
@@ -117,8 +121,8 @@ describe("a simple change moves one vote", () => {
   });
 });
 
-describe("what is legal when", () => {
-  it("is said to the caller", () => {
+describe("change validation", () => {
+  it("rejects invalid joint transitions and the loss of the last voter", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     assertEquals(reason(change(solo, "leave")), "configIllegal");
@@ -148,8 +152,8 @@ describe("what is legal when", () => {
   });
 });
 
-describe("after a switch", () => {
-  it("a smaller quorum commits what waited", () => {
+describe("reconfiguration", () => {
+  it("commits pending entries when the quorum shrinks", () => {
     const solo = new Solo({ members: ["a", "b", "c", "d"] });
     solo.leadAndCommit();
     solo.acknowledge("c");
@@ -161,17 +165,17 @@ describe("after a switch", () => {
     assertEquals(solo.core.status.commitIndex, 3, "two of three");
   });
 
-  it("two become one when the other is dead: the survivor leads on", () => {
-    const cluster = led(["a", "b"]);
+  it("lets the leader of two remove its dead peer", () => {
+    const cluster = withLeader(["a", "b"]);
     cluster.crash("b");
     change(cluster, "-b");
-    cluster.settle();
+    cluster.drain();
     cluster.propose("a", "x");
-    cluster.settle();
-    assertEquals(cluster.texts("a"), ["x"]);
+    cluster.drain();
+    assertEquals(cluster.appliedCommands("a"), ["x"]);
   });
 
-  it("a new member is probed immediately and counts as recently active", () => {
+  it("probes a new member immediately and counts it as recently active", () => {
     const solo = new Solo({ members: ["a"] });
     solo.lead();
     solo.flush();
@@ -184,7 +188,7 @@ describe("after a switch", () => {
     assertEquals(solo.core.status.role, "follower");
   });
 
-  it("no change starts during a transfer, so its target cannot be removed", () => {
+  it("is rejected during a transfer, so the target cannot be removed", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.step({ type: "transferLeadership", to: "c" });
@@ -192,8 +196,8 @@ describe("after a switch", () => {
   });
 });
 
-describe("entries and hard state are one write", () => {
-  it("a follower's term, commit and entries go in one effect", () => {
+describe("a follower's write", () => {
+  it("persists term, commit index and entries atomically", () => {
     const effects = new Solo().append(2, [1, 1], [2, 2], 3);
     assertEquals(of(effects, "persist").length, 1);
     const [write] = of(effects, "persist");
@@ -205,8 +209,8 @@ describe("entries and hard state are one write", () => {
   });
 });
 
-describe("a removed leader", () => {
-  it("replicates its removal, does not count itself, steps down once it is committed", () => {
+describe("removal", () => {
+  it("of the leader commits without its vote, after which it steps down", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.acknowledge("c");
@@ -223,7 +227,7 @@ describe("a removed leader", () => {
     assertEquals([solo.core.status.role, solo.core.deadline], ["follower", Infinity]);
   });
 
-  it("leads on while only what was before is committed, and tells the others before it steps down", () => {
+  it("of the leader lets it lead until the removal commits and is announced", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.acknowledge("c");
@@ -239,36 +243,36 @@ describe("a removed leader", () => {
     assertEquals(sent(effects, "append").map((m) => [m.to, m.commit]), [["b", 4], ["c", 4]]);
   });
 
-  it("is succeeded by the others", () => {
-    const cluster = led(["a", "b", "c"]);
+  it("of the leader is followed by an election", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     change(cluster, "-a");
     cluster.advance(5000);
     assert(["b", "c"].includes(cluster.leader!.id));
-    assertEquals(voters(cluster, "a"), "b c", "it knows");
+    assertEquals(voters(cluster, "a"), "b c", "a has its removal");
   });
 
-  it("a demoted one steps down as well, and goes on as a learner", () => {
-    const cluster = led(["a", "b", "c"]);
+  it("of the leader's vote makes it step down and continue as a learner", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     change(cluster, "~a");
     cluster.advance(5000);
     cluster.propose(cluster.leader!.id, "x");
     cluster.advance(500);
     assert(cluster.leader!.id !== "a");
-    assertEquals(cluster.texts("a"), ["x"]);
+    assertEquals(cluster.appliedCommands("a"), ["x"]);
   });
 
-  it("can be replaced in one change", () => {
-    const cluster = led(["a", "b", "c"], ["d"]);
+  it("of the leader can add its replacement in the same change", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d"]);
     change(cluster, "+d -a");
     cluster.advance(5000);
     assertEquals(voters(cluster, "d"), "b c d");
     assert(cluster.leader!.id !== "a");
   });
 
-  it("a removed follower is told, so that it stops campaigning", () => {
-    const cluster = led(["a", "b", "c"]);
+  it("of a follower is replicated to it, so that it stops campaigning", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     change(cluster, "-c");
-    cluster.settle();
+    cluster.drain();
     const { config, isConfigCommitted } = cluster.at("c").core.status;
     assertEquals([config.voters, isConfigCommitted], [["a", "b"], true]);
     assertEquals(cluster.at("c").core.deadline, Infinity);
@@ -276,8 +280,8 @@ describe("a removed leader", () => {
     assertEquals(cluster.at("a").core.status.progress.map((p) => p.id), ["b"]);
   });
 
-  it("one that cannot be told is given up", () => {
-    const cluster = led(["a", "b", "c"]);
+  it("of an unreachable follower ends its tracking after a deadline", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     cluster.crash("c");
     change(cluster, "-c");
     cluster.advance(9000);
@@ -287,29 +291,29 @@ describe("a removed leader", () => {
   });
 });
 
-describe("a learner is promoted", () => {
-  it("by the same change, and can lead then", () => {
-    const cluster = led(["a", "b"], ["l"]);
+describe("a promoted learner", () => {
+  it("can become leader", () => {
+    const cluster = withLeader(["a", "b"], ["l"]);
     change(cluster, "~l");
-    cluster.settle();
+    cluster.drain();
     cluster.propose("a", "x");
-    cluster.settle();
-    assertEquals(cluster.texts("l"), ["x"]);
+    cluster.drain();
+    assertEquals(cluster.appliedCommands("l"), ["x"]);
     change(cluster, "+l");
-    cluster.settle();
+    cluster.drain();
     cluster.step("a", { type: "transferLeadership", to: "l" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "l");
   });
 
-  it("it grants a vote that counts before it learns of its promotion", () => {
-    const cluster = led(["a", "b"], ["l"]);
+  it("grants a valid vote before it learns of its promotion", () => {
+    const cluster = withLeader(["a", "b"], ["l"]);
     change(cluster, "~l");
-    cluster.settle();
+    cluster.drain();
     // The promotion is committed by a and b; l never sees it. Then a dies.
     cluster.filter = (m) => m.to !== "l";
     change(cluster, "+l");
-    cluster.settle();
+    cluster.drain();
     assert(cluster.at("a").core.status.isConfigCommitted);
     assertEquals(cluster.at("l").core.status.config.learners, ["l"]);
     cluster.crash("a");
@@ -319,34 +323,38 @@ describe("a learner is promoted", () => {
   });
 });
 
-describe("ids are not reused", () => {
-  it("a member that comes back without its log commits nothing that it lost", () => {
-    const cluster = led(["a", "b", "c"]);
+describe("a member with an empty disk", () => {
+  it("does not commit the entries that it lost", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.crash("c");
     cluster.add("c", blankState());
-    // Its acknowledgements are taken back: the leader says what it had, and that is refused.
+    // The leader's commit index relies on old acknowledgements, so c rejects its heartbeats.
     cluster.at("c").events = [];
     cluster.advance(200);
     assert(of(cluster.at("c").events, "refused").length > 0);
-    assertEquals(cluster.texts("c"), []);
+    assertEquals(cluster.appliedCommands("c"), []);
   });
 
-  it("a re-added member starts over, since its disk may be empty", () => {
-    const cluster = led(["a", "b", "c"]);
+  it("starts with new progress when re-added", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.crash("c");
     change(cluster, "-c");
-    cluster.settle();
-    assertEquals(cluster.at("a").core.status.progress.map((p) => p.id), ["b", "c"], "not told yet");
+    cluster.drain();
+    assertEquals(
+      cluster.at("a").core.status.progress.map((p) => p.id),
+      ["b", "c"],
+      "c is departing",
+    );
     cluster.add("c", blankState());
     change(cluster, "~c");
     assertEquals(cluster.at("a").core.status.progress[1]!.match, 0);
-    cluster.settle();
+    cluster.drain();
     cluster.advance(200);
-    assertEquals(cluster.texts("c"), ["x"]);
+    assertEquals(cluster.appliedCommands("c"), ["x"]);
   });
 });
 
@@ -362,7 +370,7 @@ describe("bootstrap", () => {
     assertEquals(state.hardState, { term: 1, votedFor: undefined, commit: 1 });
   });
 
-  it("may begin with a snapshot", () => {
+  it("can start from a snapshot", () => {
     const snapshot = { index: 100, term: 7, id: "import" };
     const state = bootstrapFromSnapshot(members, snapshot);
     const cluster = new Cluster({ members: [] });
@@ -375,19 +383,19 @@ describe("bootstrap", () => {
     assertEquals(cluster.leader!.core.status.term, 8);
   });
 
-  it("refuses doubles, and a group without a vote", () => {
+  it("rejects duplicate IDs and a group without voters", () => {
     assertThrows(() => bootstrapState([...members, members[0]!]), TypeError);
     assertThrows(() => bootstrapState([]), TypeError);
     assertThrows(() => bootstrapState([{ id: "a", address: "a", voter: false }]), TypeError);
   });
 
-  it("a blank node does not campaign and waits to be added", () => {
+  it("leaves a blank node idle until it is added", () => {
     const cluster = new Cluster({ members: ["a"], blank: ["x"] });
     cluster.advance(20_000);
     assertEquals(cluster.at("x").core.status.term, 0);
     assertEquals(cluster.at("x").core.status.config, emptyConfig);
     change(cluster, "+x");
-    cluster.settle();
+    cluster.drain();
     assertEquals(voters(cluster, "x"), "a x");
   });
 });

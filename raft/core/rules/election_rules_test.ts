@@ -10,7 +10,7 @@ import { maxTerm } from "../message_check.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
 describe("eligibility to campaign", () => {
-  it("one whose removal is not committed: it may hold the only copy of it", () => {
+  it("includes a voter whose removal is uncommitted, since only it may have that entry", () => {
     const cluster = new Cluster({ members: ["a", "b"] });
     cluster.elect("a");
     cluster.partition(["a"], ["b"]);
@@ -19,7 +19,7 @@ describe("eligibility to campaign", () => {
       proposal: 1,
       change: { type: "change", changes: [{ type: "remove", id: "a" }], transition: "auto" },
     });
-    // It steps down as it hears nobody. The log of b is too short for the vote of a, which b needs.
+    // a steps down without a quorum. b needs a's vote, but its log is too short to get it.
     cluster.advance(5000);
     assertEquals(cluster.leaders, []);
     cluster.heal();
@@ -37,28 +37,28 @@ describe("eligibility to campaign", () => {
       (solo) => solo.receive({ type: "timeoutNow", term: solo.core.status.term || 1 }),
     ],
   ];
-  for (const [path, take] of paths) {
-    it(`${path}: no node without a configuration`, () => {
+  for (const [path, trigger] of paths) {
+    it(`${path}: excludes a node without a configuration`, () => {
       const solo = new Solo({ recovered: blankState() });
-      take(solo);
+      trigger(solo);
       assertEquals(solo.core.status.role, "follower");
       assertEquals(solo.core.deadline, Infinity);
     });
 
-    it(`${path}: no node outside of it`, () => {
+    it(`${path}: excludes a non-member`, () => {
       const solo = new Solo({ recovered: stateWith(["b", "c"], []) });
-      take(solo);
+      trigger(solo);
       assertEquals(solo.core.status.role, "follower");
     });
 
-    it(`${path}: no node in the last term there is`, () => {
+    it(`${path}: excludes a node at the maximum term`, () => {
       const solo = new Solo({ hard: { term: maxTerm }, options: noLease });
-      take(solo);
+      trigger(solo);
       assertEquals([solo.core.status.role, solo.core.status.term], ["follower", maxTerm]);
       assertEquals(solo.core.deadline, Infinity);
     });
 
-    it(`${path}: no learner`, () => {
+    it(`${path}: excludes a learner`, () => {
       const cluster = new Cluster({
         members: [{ id: "a", address: "a" }, { id: "l", address: "l", voter: false }],
       });
@@ -74,7 +74,7 @@ describe("eligibility to campaign", () => {
       assertEquals(cluster.at("l").core.status.role, "follower");
     });
 
-    it(`${path}: no node whose state machine is being restored`, () => {
+    it(`${path}: excludes a node that is restoring a snapshot`, () => {
       const solo = new Solo();
       const { config } = solo.core.status;
       solo.receive({
@@ -82,17 +82,17 @@ describe("eligibility to campaign", () => {
         term: 2,
         meta: { index: 10, term: 2, config, configIndex: 1, id: "s" },
       });
-      take(solo);
+      trigger(solo);
       assertEquals(solo.core.status.role, "follower");
       solo.step({ type: "restored", index: 10 });
-      take(solo);
+      trigger(solo);
       assert(solo.core.status.role !== "follower");
     });
   }
 });
 
-describe("learners vote when asked", () => {
-  it("because a learner may not know of its promotion yet", () => {
+describe("a non-voter", () => {
+  it("grants votes, since it may be unaware of its promotion", () => {
     const recovered = stateWith(["b", "c"], []);
     const effects = new Solo({ recovered }).receive({
       type: "vote",
@@ -106,8 +106,8 @@ describe("learners vote when asked", () => {
   });
 });
 
-describe("own votes and acknowledgements count once durable", () => {
-  it("a lone voter leads after its write", () => {
+describe("vote counting", () => {
+  it("elects a sole voter once its vote is durable", () => {
     const solo = new Solo({ members: ["a"] });
     solo.step({ type: "campaign" });
     assertEquals(solo.core.status.role, "candidate");
@@ -118,7 +118,7 @@ describe("own votes and acknowledgements count once durable", () => {
     assertEquals(solo.core.status.commitIndex, 2);
   });
 
-  it("not if the term moved on", () => {
+  it("ignores the local vote after the candidate steps down", () => {
     const solo = new Solo({ options: noLease, members: ["a", "b"] });
     solo.step({ type: "campaign" });
     solo.receive({ type: "heartbeat", term: 2, commit: 0, round: 0 });
@@ -126,7 +126,7 @@ describe("own votes and acknowledgements count once durable", () => {
     assertEquals([solo.core.status.role, solo.core.status.leader], ["follower", "b"]);
   });
 
-  it("and a candidacy that was given up while it was written does not stand in the way of the next", () => {
+  it("allows a new campaign while an abandoned one is being written", () => {
     const solo = new Solo({ options: noLease, members: ["a", "b"] });
     solo.step({ type: "campaign" });
     solo.receive({ type: "heartbeat", term: 2, commit: 0, round: 0 });
@@ -134,7 +134,7 @@ describe("own votes and acknowledgements count once durable", () => {
     assertEquals([solo.core.status.role, solo.core.status.term], ["candidate", 3]);
   });
 
-  it("not for a later candidacy than the one written", () => {
+  it("ignores the write of an earlier candidacy", () => {
     const solo = new Solo({ options: noLease, members: ["a"] });
     const first = of(solo.step({ type: "campaign" }), "persist")[0]!.token;
     solo.step({ type: "campaign" });
@@ -145,7 +145,7 @@ describe("own votes and acknowledgements count once durable", () => {
     assertEquals(solo.core.status.role, "leader");
   });
 
-  it("a late vote does not count for the pre-candidacy after it", () => {
+  it("ignores a late vote during the next pre-vote", () => {
     const solo = new Solo();
     solo.step({ type: "campaign" });
     solo.receive({ type: "voteReply", term: 2, preVote: true, granted: true });
@@ -157,7 +157,7 @@ describe("own votes and acknowledgements count once durable", () => {
     assertEquals([solo.core.status.role, solo.core.status.term], ["preCandidate", 2]);
   });
 
-  it("a late grant of a pre-vote does not count for one of a later term", () => {
+  it("ignores a late pre-vote for an earlier term", () => {
     const solo = new Solo();
     solo.step({ type: "campaign" });
     solo.receive({ type: "voteReply", from: "c", term: 2, preVote: true, granted: false });
@@ -169,7 +169,7 @@ describe("own votes and acknowledgements count once durable", () => {
     assertEquals(solo.core.status.role, "candidate");
   });
 
-  it("a late grant of a pre-vote does not count for the candidacy", () => {
+  it("ignores a late pre-vote during the real election", () => {
     const solo = new Solo();
     solo.step({ type: "campaign" });
     solo.receive({ type: "voteReply", term: 2, preVote: true, granted: true });
@@ -181,7 +181,7 @@ describe("own votes and acknowledgements count once durable", () => {
 });
 
 describe("election timeouts", () => {
-  it("cover [T, 2T), drawn anew with each campaign", () => {
+  it("are uniform in [T, 2T) and randomized for each campaign", () => {
     const random = seeded(3);
     const core = new RaftCore({
       id: "a",
@@ -224,7 +224,7 @@ describe("election timeouts", () => {
     assertEquals(core.deadline, 2120);
   });
 
-  it("are not set back by a later term alone: its candidate may be one that cannot win", () => {
+  it("are not reset by a higher term alone, since its candidate may be unelectable", () => {
     const solo = new Solo({ options: noLease, terms: [1, 1] });
     for (const term of [2, 3]) {
       solo.wait(700);
@@ -243,26 +243,27 @@ describe("election timeouts", () => {
   });
 
   it("expire early when a candidate with a stale log requests votes", () => {
-    const ask = { type: "vote", lastTerm: 1, preVote: true, transfer: false } as const;
-    const deadlineAfter = (members: readonly string[], silentMs: number, lastIndex: number) => {
+    const request = { type: "vote", lastTerm: 1, preVote: true, transfer: false } as const;
+    const deadlineAfter = (members: readonly string[], elapsedMs: number, lastIndex: number) => {
       const solo = new Solo({ members, terms: [1, 1] });
-      solo.wait(silentMs);
-      solo.receive({ ...ask, term: 2, lastIndex });
+      solo.wait(elapsedMs);
+      solo.receive({ ...request, term: 2, lastIndex });
       return solo.core.deadline;
     };
     const three = ["a", "b", "c"];
     const drawn = new Solo({ members: three, terms: [1, 1] }).core.deadline;
     assertEquals(drawn, 1500);
-    // Within the shortest timeout a leader may still be there.
+    // Before the minimum timeout, the leader may still be alive.
     assertEquals(deadlineAfter(three, 999, 1), drawn);
     assertEquals(deadlineAfter(three, 1000, 1), 1000);
     // An up-to-date candidate gets the vote and may win.
     assertEquals(deadlineAfter(three, 1000, 3), drawn);
-    // Two more may do the same: up to two heartbeats of 100 ms later, of which half are drawn.
+    // Two other voters may compete, so the delay is up to two 100 ms heartbeats. The random factor
+    // is 0.5.
     assertEquals(deadlineAfter([...three, "d", "e"], 1000, 1), 1100);
   });
 
-  it("rarely collide: among five nodes, fewer than 30 in 100 first rounds", () => {
+  it("collide in under 30% of first rounds among five nodes", () => {
     let conflicts = 0;
     for (let seed = 0; seed < 200; seed++) {
       const random = seeded(seed);
@@ -277,8 +278,8 @@ describe("election timeouts", () => {
   });
 });
 
-describe("a leader begins with an entry of its own", () => {
-  it("which no quota holds up", () => {
+describe("a new leader's no-op", () => {
+  it("is appended regardless of the quota", () => {
     const solo = new Solo({ terms: [1], options: { maxUncommittedBytes: 1 } });
     const [write] = of(solo.lead(), "persist");
     const [noop] = write!.entries;

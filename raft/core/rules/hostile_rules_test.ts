@@ -6,7 +6,7 @@ import { of, Solo } from "./_harness_solo.ts";
 import type { Message } from "../message.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-describe("hostile messages are refused, and change nothing", () => {
+describe("message validation", () => {
   const entry = { index: 2, term: 2, kind: "command" as const, data: bytesOf("x") };
   const append = {
     type: "append",
@@ -19,30 +19,30 @@ describe("hostile messages are refused, and change nothing", () => {
     entries: [entry],
   } as const;
   const table: [string, unknown][] = [
-    ["for another", { ...append, to: "c" }],
-    ["from itself", { ...append, from: "a" }],
-    ["from nobody", { ...append, from: "" }],
-    ["a fraction as term", { ...append, term: 2.5 }],
+    ["a wrong receiver", { ...append, to: "c" }],
+    ["the local ID as sender", { ...append, from: "a" }],
+    ["an empty sender", { ...append, from: "" }],
+    ["a fractional term", { ...append, term: 2.5 }],
     ["term 0", { ...append, term: 0 }],
-    ["a term without successor", { ...append, term: Number.MAX_SAFE_INTEGER }],
-    ["a gap", { ...append, entries: [{ ...entry, index: 3 }] }],
+    ["a term that cannot be incremented", { ...append, term: Number.MAX_SAFE_INTEGER }],
+    ["an index gap", { ...append, entries: [{ ...entry, index: 3 }] }],
     ["entries out of order", { ...append, entries: [entry, entry] }],
-    ["a falling term", { ...append, entries: [entry, { ...entry, index: 3, term: 1 }] }],
-    ["a term before the one before", { ...append, prevTerm: 2, entries: [{ ...entry, term: 1 }] }],
-    ["a term after the message's", { ...append, entries: [{ ...entry, term: 3 }] }],
-    ["a previous term after the message's", { ...append, prevTerm: 3 }],
-    ["a previous term of nothing", { ...append, prevIndex: 0 }],
+    ["decreasing terms", { ...append, entries: [entry, { ...entry, index: 3, term: 1 }] }],
+    ["an entry term below prevTerm", { ...append, prevTerm: 2, entries: [{ ...entry, term: 1 }] }],
+    ["an entry term above the message's", { ...append, entries: [{ ...entry, term: 3 }] }],
+    ["a prevTerm above the message's term", { ...append, prevTerm: 3 }],
+    ["a prevTerm at index 0", { ...append, prevIndex: 0 }],
     ["an unknown kind", { ...append, entries: [{ ...entry, kind: "other" }] }],
-    ["a no-op that is none", { ...append, entries: [{ ...entry, kind: "noop" }] }],
-    ["a configuration that is none", { ...append, entries: [{ ...entry, kind: "config" }] }],
-    ["data that is none", { ...append, entries: [{ ...entry, data: "x" }] }],
-    ["an entry that is none", { ...append, entries: [null] }],
-    ["no entries", { ...append, entries: undefined }],
+    ["a no-op with data", { ...append, entries: [{ ...entry, kind: "noop" }] }],
+    ["a malformed configuration", { ...append, entries: [{ ...entry, kind: "config" }] }],
+    ["data that is not bytes", { ...append, entries: [{ ...entry, data: "x" }] }],
+    ["a null entry", { ...append, entries: [null] }],
+    ["a missing entry list", { ...append, entries: undefined }],
     ["a negative commit", { ...append, commit: -1 }],
     ["NaN", { ...append, prevIndex: NaN }],
-    ["an index without successor", { ...append, prevIndex: Number.MAX_SAFE_INTEGER }],
+    ["an index that cannot be incremented", { ...append, prevIndex: Number.MAX_SAFE_INTEGER }],
     ["an unknown type", { ...append, type: "other" }],
-    ["a heartbeat of a fraction", {
+    ["a fractional commit index in a heartbeat", {
       type: "heartbeat",
       from: "b",
       to: "a",
@@ -67,10 +67,16 @@ describe("hostile messages are refused, and change nothing", () => {
       lastTerm: 1,
     }],
     ["a read with a term", { type: "readIndex", from: "b", to: "a", term: 1, read: 1 }],
-    ["a snapshot by the wrong door", { type: "snapshot", from: "b", to: "a", term: 2, meta: null }],
+    ["a snapshot passed as an ordinary message", {
+      type: "snapshot",
+      from: "b",
+      to: "a",
+      term: 2,
+      meta: null,
+    }],
   ];
   for (const [what, message] of table) {
-    it(what, () => {
+    it(`rejects ${what} without changing state`, () => {
       const solo = new Solo();
       const before = { ...solo.core.status, leader: undefined };
       const effects = solo.step({ type: "message", message: message as Message });
@@ -79,7 +85,7 @@ describe("hostile messages are refused, and change nothing", () => {
     });
   }
 
-  it("an acknowledgement beyond the log", () => {
+  it("rejects an acknowledgement beyond the log", () => {
     const solo = new Solo();
     solo.lead();
     solo.flush();
@@ -88,7 +94,7 @@ describe("hostile messages are refused, and change nothing", () => {
     assertEquals([solo.core.status.commitIndex, solo.core.status.progress[0]!.match], [1, 0]);
   });
 
-  it("answers of strangers do not count", () => {
+  it("ignores responses from non-members", () => {
     const solo = new Solo();
     solo.step({ type: "campaign" });
     for (const from of ["x", "y"]) {
@@ -102,7 +108,7 @@ describe("hostile messages are refused, and change nothing", () => {
     assertEquals(leader.core.status.commitIndex, 1);
   });
 
-  it("random garbage never throws", () => {
+  it("never throws on random input", () => {
     const random = seeded(7);
     const values = [0, 1, 2, -1, 0.5, NaN, 2 ** 53, "a", "b", "", null, undefined, true, [], {}];
     const pick = () => values[Math.floor(random() * values.length)];

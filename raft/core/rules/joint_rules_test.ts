@@ -1,14 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { change, led, reason, voters } from "./_harness_changes.ts";
+import { change, reason, voters, withLeader } from "./_harness_changes.ts";
 import { five } from "./_harness_logs.ts";
 import { Cluster } from "./_harness.ts";
 import { of, Solo } from "./_harness_solo.ts";
 import { bootstrapState } from "../bootstrap.ts";
 import { decodeConfig, encodeConfig } from "../group/config.ts";
 
-describe("a new leader ends a joint phase only after an entry of its own", () => {
-  it("also where a transfer that failed let it wait", () => {
+describe("a new leader in a joint configuration", () => {
+  it("leaves it only after committing in its term, even if a transfer times out", () => {
     const base = bootstrapState(["a", "b", "c"].map((id) => ({ id, address: `${id}:1` })));
     const { voters, ...config } = decodeConfig(base.entries[0]!.data);
     const data = encodeConfig({ ...config, voters, votersOutgoing: voters, autoLeave: true });
@@ -34,8 +34,8 @@ describe("a new leader ends a joint phase only after an entry of its own", () =>
   });
 });
 
-describe("joint decisions need both halves", () => {
-  it("commits", () => {
+describe("joint consensus", () => {
+  it("needs both majorities to commit", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     change(solo, "+d +e -b -c", "explicit");
@@ -46,19 +46,19 @@ describe("joint decisions need both halves", () => {
     assertEquals(solo.core.status.isConfigCommitted, true);
   });
 
-  it("votes, of both kinds", () => {
-    const cluster = led(["a", "b", "c"], ["d", "e"]);
+  it("needs both majorities to elect a leader", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d", "e"]);
     change(cluster, "+d +e -a -b", "explicit");
-    cluster.settle();
+    cluster.drain();
     cluster.crash("a");
     cluster.now = 1e5;
     cluster.partition(["c", "d", "e"], ["b"]);
     cluster.elect("d");
-    assertEquals(cluster.leader, undefined, "c alone is no majority of a, b, c");
+    assertEquals(cluster.leader, undefined, "c alone is not a majority of a, b, c");
     cluster.partition(["b", "c"], ["d", "e"]);
     cluster.now = 2e5;
     cluster.elect("b");
-    assertEquals(cluster.leader, undefined, "c alone is no majority of c, d, e");
+    assertEquals(cluster.leader, undefined, "c alone is not a majority of c, d, e");
     cluster.heal();
     cluster.now = 3e5;
     cluster.elect("d");
@@ -67,24 +67,24 @@ describe("joint decisions need both halves", () => {
 
   for (const [half, missing] of [["incoming", ["d", "e"]], ["outgoing", ["b", "c"]]] as const) {
     const joint = () => {
-      const cluster = led(["a", "b", "c"], ["d", "e"]);
+      const cluster = withLeader(["a", "b", "c"], ["d", "e"]);
       change(cluster, "+d +e -b -c", "explicit");
-      cluster.settle();
+      cluster.drain();
       cluster.partition(five.filter((id) => !missing.some((other) => other === id)), missing);
       cluster.at("a").events = [];
       return cluster;
     };
 
-    it(`quorum checks, without a majority of the ${half} half`, () => {
+    it(`fails CheckQuorum without the ${half} majority`, () => {
       const cluster = joint();
       cluster.advance(1500);
       assertEquals(cluster.leaders, []);
     });
 
-    it(`reads, without a majority of the ${half} half`, () => {
+    it(`blocks reads without the ${half} majority`, () => {
       const cluster = joint();
       cluster.step("a", { type: "readIndex", read: 1 });
-      cluster.settle();
+      cluster.drain();
       assertEquals(of(cluster.at("a").events, "readReady"), []);
       cluster.heal();
       cluster.advance(100);
@@ -92,18 +92,18 @@ describe("joint decisions need both halves", () => {
     });
   }
 
-  it("reads on the sole voter of one half", () => {
-    const cluster = led(["a", "b", "c"]);
+  it("needs a heartbeat round for reads even with a sole incoming voter", () => {
+    const cluster = withLeader(["a", "b", "c"]);
     change(cluster, "-b -c", "explicit");
-    cluster.settle();
+    cluster.drain();
     cluster.partition(["a"], ["b", "c"]);
     cluster.at("a").events = [];
     cluster.step("a", { type: "readIndex", read: 1 });
-    cluster.settle();
+    cluster.drain();
     assertEquals(of(cluster.at("a").events, "readReady"), []);
   });
 
-  it("leases", () => {
+  it("needs both majorities for a lease", () => {
     const cluster = new Cluster({
       members: ["a", "b", "c"],
       blank: ["d", "e"],
@@ -112,26 +112,26 @@ describe("joint decisions need both halves", () => {
     cluster.advance(1000);
     cluster.elect("a");
     change(cluster, "+d +e -b -c", "explicit");
-    cluster.settle();
-    const lease = (apart: readonly string[]) => {
-      cluster.partition(five.filter((id) => !apart.includes(id)), apart);
+    cluster.drain();
+    const lease = (isolated: readonly string[]) => {
+      cluster.partition(five.filter((id) => !isolated.includes(id)), isolated);
       cluster.advance(950);
       cluster.at("a").events = [];
       cluster.step("a", { type: "readIndex", read: 1 });
-      const answered = of(cluster.at("a").events, "readReady").length;
+      const served = of(cluster.at("a").events, "readReady").length;
       cluster.heal();
       cluster.advance(200);
-      return answered;
+      return served;
     };
     assertEquals([lease([]), lease(["d", "e"]), lease(["b", "c"])], [1, 0, 0]);
   });
 });
 
-describe("a joint phase ends by itself", () => {
-  it("once it is committed, with one entry", () => {
-    const cluster = led(["a", "b", "c"], ["d", "e"]);
+describe("leaving a joint configuration", () => {
+  it("happens automatically after its commit, with one entry", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d", "e"]);
     change(cluster, "+d +e");
-    cluster.settle();
+    cluster.drain();
     for (const id of ["a", "b", "c", "d", "e"]) assertEquals(voters(cluster, id), "a b c d e");
     const kinds = cluster.at("a").written.entries.map((entry) => entry.kind);
     assertEquals(kinds, ["config", "noop", "config", "config"]);
@@ -139,12 +139,12 @@ describe("a joint phase ends by itself", () => {
     assertEquals(cluster.at("a").written.entries.length, 4);
   });
 
-  it("under any leader", () => {
-    const cluster = led(["a", "b", "c"], ["d", "e"]);
-    // The joint entry reaches all; that it is committed reaches nobody but the leader, which dies.
+  it("is completed by a later leader", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d", "e"]);
+    // All members receive the joint entry, but the leader crashes before they learn of a commit.
     cluster.filter = (m) => m.type !== "appendReply";
     change(cluster, "+d +e", "joint");
-    cluster.settle();
+    cluster.drain();
     cluster.crash("a");
     cluster.heal();
     cluster.advance(5000);
@@ -152,7 +152,7 @@ describe("a joint phase ends by itself", () => {
     assertEquals(voters(cluster, cluster.leader!.id), "a b c d e");
   });
 
-  it("not before it is committed", () => {
+  it("waits for the joint entry to commit", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     change(solo, "+d +e", "joint");
@@ -164,19 +164,19 @@ describe("a joint phase ends by itself", () => {
     assertEquals(solo.core.status.configIndex, 4);
   });
 
-  it("not during a transfer, but after", () => {
-    const cluster = led(["a", "b", "c"], ["d"]);
+  it("waits for a leadership transfer to end", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d"]);
     cluster.partition(["a", "b", "c"], ["d"]);
     change(cluster, "+d", "joint");
     cluster.step("a", { type: "transferLeadership", to: "d" });
-    cluster.settle();
+    cluster.drain();
     assert(cluster.at("a").core.status.isConfigCommitted);
     assertEquals(cluster.at("a").core.status.config.votersOutgoing.length, 3);
     cluster.advance(1100);
     assertEquals(cluster.at("a").core.status.config.votersOutgoing.length, 0);
   });
 
-  it("whatever the quota", () => {
+  it("ignores the proposal quota", () => {
     const solo = new Solo({ members: ["a"], options: { maxUncommittedBytes: 1 } });
     solo.lead();
     solo.flush();
@@ -188,19 +188,19 @@ describe("a joint phase ends by itself", () => {
     assertEquals(solo.core.status.config.learners, ["l"]);
   });
 
-  it("an explicit one waits for its word", () => {
-    const cluster = led(["a", "b", "c"], ["d"]);
+  it("requires leaveJoint after an explicit transition", () => {
+    const cluster = withLeader(["a", "b", "c"], ["d"]);
     change(cluster, "+d", "explicit");
     cluster.advance(3000);
     assertEquals(cluster.leader!.core.status.config.votersOutgoing.length, 3);
     change(cluster, "leave");
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.core.status.config.votersOutgoing, []);
   });
 });
 
-describe("demotions wait for the end of the joint phase", () => {
-  it("and what is known of a member survives them, and its promotion", () => {
+describe("a voter demoted while joint", () => {
+  it("keeps its progress through demotion and promotion", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.acknowledge("c");

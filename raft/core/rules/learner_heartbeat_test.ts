@@ -4,7 +4,7 @@ import { beat, leader } from "./_harness_reads.ts";
 import { sent } from "./_harness_solo.ts";
 
 describe("learnerHeartbeatMs", () => {
-  it("spares a learner that has everything, until the time is over or it lacks something", () => {
+  it("skips a caught-up learner until the interval elapses or it lags", () => {
     const solo = leader({ options: { learnerHeartbeatMs: 250 } });
     solo.step({
       type: "changeConfig",

@@ -12,8 +12,8 @@ describe("lease reads", () => {
     solo.leadAndCommit();
     return solo;
   };
-  /** Another leads for a while, and hands leadership back. */
-  const reignAgain = (solo: Solo) => {
+  /** Another node becomes leader, then transfers leadership back. */
+  const regainLeadership = (solo: Solo) => {
     solo.receive({ type: "heartbeat", term: 5, commit: 0, round: 0 });
     solo.receive({ type: "timeoutNow", term: 5 });
     solo.flush();
@@ -22,14 +22,14 @@ describe("lease reads", () => {
     solo.acknowledge("b");
   };
 
-  it("are off unless asked for", () => {
+  it("are disabled by default", () => {
     const solo = leader();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
     assertEquals(ready(read(solo, 1)), []);
   });
 
-  it("are answered at once while a lease holds, which counts from when the round was sent", () => {
+  it("are immediate during a lease, which starts when its round is sent", () => {
     const solo = begin();
     assertEquals(ready(read(solo, 1)), [], "no lease yet");
     const began = solo.now;
@@ -40,10 +40,10 @@ describe("lease reads", () => {
     solo.now = began + 899;
     assertEquals(ready(read(solo, 3)), [[3, 2]]);
     solo.now = began + 900;
-    assertEquals(ready(read(solo, 4)), [], "T less the drift");
+    assertEquals(ready(read(solo, 4)), [], "the lease is T minus the drift");
   });
 
-  it("a read that wants a round gets one, whatever lease holds", () => {
+  it("are bypassed by byRound", () => {
     const solo = begin();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
@@ -53,7 +53,7 @@ describe("lease reads", () => {
     assertEquals(ready(beat(solo, sent(effects, "heartbeat")[0]!.round)), [[1, 2]]);
   });
 
-  it("a process that was paused finds its lease over", () => {
+  it("are not served after a long process pause", () => {
     const solo = begin();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
@@ -72,7 +72,7 @@ describe("lease reads", () => {
     assertEquals(ready(read(solo, 2)), []);
   });
 
-  it("a restarted voter grants no vote for one election timeout", () => {
+  it("make a restarted voter withhold its vote for one election timeout", () => {
     const vote = {
       type: "vote",
       term: 5,
@@ -90,7 +90,7 @@ describe("lease reads", () => {
     assertEquals(sent(solo.receive(vote), "voteReply")[0]!.granted, true);
   });
 
-  it("a follower in its leader's lease does not campaign, though told to", () => {
+  it("make a follower ignore campaign during the lease", () => {
     const solo = new Solo({ options });
     solo.now = 1500;
     solo.append(2, [1, 1], []);
@@ -98,34 +98,34 @@ describe("lease reads", () => {
     assertEquals(solo.core.status.role, "follower");
   });
 
-  it("a follower does not forget its leader, though told to", () => {
+  it("make a follower ignore forgetLeader", () => {
     const solo = new Solo({ options });
     solo.append(2, [1, 1], []);
     solo.step({ type: "forgetLeader" });
     assertEquals(solo.core.status.leader, "b");
   });
 
-  it("a new term starts without a lease", () => {
+  it("need a new lease in a new term", () => {
     const solo = begin();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
     assertEquals(ready(read(solo, 1)), [[1, 2]]);
-    reignAgain(solo);
+    regainLeadership(solo);
     assertEquals([solo.core.status.role, solo.core.status.commitIndex], ["leader", 3]);
     assertEquals(ready(read(solo, 2)), []);
   });
 
-  it("a later term re-enables leases", () => {
+  it("are re-enabled in a later term", () => {
     const solo = begin();
     solo.step({ type: "transferLeadership", to: "b" });
-    reignAgain(solo);
+    regainLeadership(solo);
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);
     assertEquals(ready(read(solo, 1)), [[1, 3]]);
   });
 
-  it("a voter keeps what its answer promised, though something of a later term reaches it", () => {
-    // Such as a late refusal of its own candidacy: it follows nobody then, and yet the leader reads by the lease that it was given.
+  it("make a voter honor the lease even after it sees a higher term", () => {
+    // A late vote rejection can raise the term and clear the leader, which still uses its lease.
     const solo = new Solo({ options });
     solo.now = 2000;
     solo.receive({ type: "heartbeat", term: 2, commit: 0, round: 7 });
@@ -143,15 +143,15 @@ describe("lease reads", () => {
     assertEquals(
       sent(solo.receive({ ...vote, term: 4, preVote: true, transfer: false }), "voteReply").length,
       1,
-      "an old candidate is told of the term",
+      "a stale candidate is sent the current term",
     );
     solo.now = 3000;
     const effects = solo.receive({ ...vote, term: 6, preVote: false, transfer: false });
     assertEquals(sent(effects, "voteReply")[0]!.granted, true);
   });
 
-  it("a deposed leader's lease is over before another can commit", () => {
-    // The promise of b outlives a term that it hears of by the way: c is not elected while a may still read.
+  it("end on a deposed leader before another can commit", () => {
+    // b honors the lease despite seeing a higher term, so c is not elected while a can serve reads.
     const cluster = new Cluster({ members: ["a", "b", "c"], options });
     cluster.advance(1000);
     cluster.elect("a");
@@ -175,16 +175,16 @@ describe("lease reads", () => {
       if (ready(cluster.at("a").events).length > 0) {
         reads++;
         cluster.step("c", { type: "campaign" });
-        cluster.settle();
+        cluster.drain();
         assertEquals(cluster.leaders.map(({ id }) => id), ["a"], `at ${cluster.now - beganAt} ms`);
       }
       cluster.advance(50);
     }
-    assert(reads > 5, `${reads} reads by the lease`);
+    assert(reads > 5, `${reads} lease reads`);
     assertEquals(cluster.leaders, []);
   });
 
-  it("another configuration ends a lease", () => {
+  it("need a new lease after a configuration change", () => {
     const solo = begin();
     const [round] = sent(solo.wait(100), "heartbeat");
     beat(solo, round!.round);

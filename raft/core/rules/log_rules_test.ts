@@ -4,8 +4,8 @@ import { termsOf, withLogs } from "./_harness_logs.ts";
 import { entriesAfter, of, order, sent, Solo } from "./_harness_solo.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-describe("the check of an append", () => {
-  it("refuses what does not follow", () => {
+describe("the append consistency check", () => {
+  it("rejects a mismatched previous entry", () => {
     const solo = new Solo({ terms: [2, 2] });
     for (const prev of [[2, 1], [4, 2], [3, 3]] as const) {
       const [reply] = sent(solo.append(4, prev, [4]), "appendReply");
@@ -14,7 +14,7 @@ describe("the check of an append", () => {
     assertEquals(solo.core.status.lastIndex, 3);
   });
 
-  it("has the table of Figure 7's followers", () => {
+  it("truncates only from the first conflict (Figure 7)", () => {
     const table: [terms: number[], prev: [number, number], append: number[], then: number[]][] = [
       [[2, 2], [3, 2], [3], [2, 2, 3]],
       [[2, 2], [2, 2], [3], [2, 3]],
@@ -42,7 +42,7 @@ describe("the check of an append", () => {
     }
   });
 
-  it("a shorter or older duplicate cuts nothing", () => {
+  it("does not truncate on a shorter duplicate", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2, 2, 2]);
     solo.flush();
@@ -52,13 +52,13 @@ describe("the check of an append", () => {
     assertEquals(solo.core.status.lastIndex, 4);
   });
 
-  it("before the commit index it is answered with that", () => {
+  it("responds with the commit index to an append before it", () => {
     const solo = new Solo({ terms: [2, 2, 2], hard: { commit: 3 } });
     const [reply] = sent(solo.append(5, [1, 1], [2]), "appendReply");
     assertEquals([reply!.rejected, reply!.index], [false, 3]);
   });
 
-  it("a contradiction at or below the commit index stops the node", () => {
+  it("halts on a conflict at or below the commit index", () => {
     const table: [prev: [number, number], append: number[], halts: boolean][] = [
       [[1, 1], [2, 2], false],
       [[1, 1], [3], true],
@@ -84,7 +84,7 @@ describe("the check of an append", () => {
     }
   });
 
-  it("another group's leader halts an initial voter", () => {
+  it("halts an initial voter on another group's log", () => {
     const effects = new Solo().receive({
       type: "append",
       term: 2,
@@ -97,8 +97,8 @@ describe("the check of an append", () => {
   });
 });
 
-describe("one probe a term from either side", () => {
-  it("a refusal names the last position that may match", () => {
+describe("log backtracking", () => {
+  it("hints at the last position that may match", () => {
     const solo = new Solo({ terms: [2, 2, 4, 4, 4] });
     const [reply] = sent(solo.append(6, [9, 3], [6]), "appendReply");
     assertEquals([reply!.index, reply!.hintIndex, reply!.hintTerm], [9, 3, 2]);
@@ -106,7 +106,7 @@ describe("one probe a term from either side", () => {
     assertEquals([short!.hintIndex, short!.hintTerm], [6, 4]);
   });
 
-  it("a leader skips what cannot match the hint", () => {
+  it("skips the leader's entries that cannot match the hint", () => {
     const solo = new Solo({ terms: [2, 2, 2, 5, 5, 5], hard: { term: 5 } });
     const [probe] = sent(solo.lead(), "append");
     assertEquals([probe!.prevIndex, probe!.prevTerm], [7, 5]);
@@ -122,7 +122,7 @@ describe("one probe a term from either side", () => {
     assertEquals([next!.prevIndex, next!.prevTerm], [4, 2]);
   });
 
-  it("all logs of Figure 7 are healed, each with few probes", () => {
+  it("repairs each log of Figure 7 with at most two rejections", () => {
     const leader = [1, 1, 4, 4, 5, 5, 6, 6, 6];
     const followers: Record<string, number[]> = {
       b: [1, 1, 4, 4, 5, 5, 6, 6],
@@ -139,7 +139,7 @@ describe("one probe a term from either side", () => {
         refusals.set(m.from, (refusals.get(m.from) ?? 0) + 1);
       }
     };
-    // Its log wins the votes of all but d and e.
+    // All but d and e vote for a.
     cluster.elect("a");
     assertEquals(cluster.leader!.id, "a");
     cluster.advance(500);
@@ -149,10 +149,10 @@ describe("one probe a term from either side", () => {
     }
   });
 
-  it("probes are bounded by the terms that differ, for random logs", () => {
+  it("needs about one probe per term for random logs", () => {
     for (let seed = 1; seed <= 60; seed++) {
       const random = seeded(seed);
-      // A common beginning, then each its own leaders: no term has two.
+      // The logs share a prefix, then use disjoint terms, since each term has one leader.
       const common = Math.floor(random() * 6);
       const draw = (parity: number) => {
         let term = 4 + parity;
@@ -161,8 +161,8 @@ describe("one probe a term from either side", () => {
           (_, i) => i < common ? 2 : term += random() < 0.3 ? 2 : 0,
         );
       };
-      const [own, other] = [draw(0), draw(1)];
-      const cluster = withLogs({ a: own, b: other, c: [] }, seed);
+      const [leaderTerms, followerTerms] = [draw(0), draw(1)];
+      const cluster = withLogs({ a: leaderTerms, b: followerTerms, c: [] }, seed);
       let refused = 0;
       cluster.onSend = (_, m) => {
         if (m.type === "appendReply" && m.rejected && m.from === "b") refused++;
@@ -171,14 +171,14 @@ describe("one probe a term from either side", () => {
       assertEquals(cluster.leader!.id, "a");
       cluster.advance(300);
       assertEquals(termsOf(cluster, "b"), termsOf(cluster, "a"), `seed ${seed}`);
-      const terms = new Set([...own, ...other]).size;
+      const terms = new Set([...leaderTerms, ...followerTerms]).size;
       assert(refused <= terms + 1, `seed ${seed}: ${refused} probes, ${terms} terms`);
     }
   });
 });
 
-describe("a leader only appends", () => {
-  it("it takes no appends in its own term", () => {
+describe("Leader Append-Only", () => {
+  it("makes a leader reject appends in its term", () => {
     const solo = new Solo();
     solo.lead();
     const { lastIndex } = solo.core.status;

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Cluster } from "./_harness.ts";
 import { order, sent, Solo } from "./_harness_solo.ts";
 
-describe("a node with leader contact ignores vote requests", () => {
+describe("leader stickiness", () => {
   const vote = (preVote: boolean, transfer: boolean): Parameters<Solo["receive"]>[0] => ({
     type: "vote",
     from: "c",
@@ -14,7 +14,7 @@ describe("a node with leader contact ignores vote requests", () => {
     transfer,
   });
 
-  it("for the base timeout, not for the drawn one", () => {
+  it("ignores vote requests for the base timeout, not the randomized one", () => {
     for (const preVote of [false, true]) {
       const solo = new Solo();
       solo.append(2, [1, 1], []);
@@ -26,20 +26,20 @@ describe("a node with leader contact ignores vote requests", () => {
     }
   });
 
-  it("except during a leadership transfer", () => {
+  it("is bypassed by a leadership transfer", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], []);
     assertEquals(sent(solo.receive(vote(false, true)), "voteReply")[0]!.granted, true);
   });
 
-  it("as does a leader with quorum contact", () => {
+  it("applies to a leader with quorum contact", () => {
     const solo = new Solo();
     solo.lead();
     assertEquals(order(solo.receive(vote(false, false))), []);
     assertEquals(solo.core.status.role, "leader");
   });
 
-  it("only with quorum checks on: a leader that does not step down would be obeyed for ever", () => {
+  it("requires CheckQuorum, without which a stale leader would never step down", () => {
     const solo = new Solo({ options: { checkQuorum: false } });
     solo.append(2, [1, 1], []);
     assertEquals(sent(solo.receive(vote(false, false)), "voteReply")[0]!.granted, true);
@@ -47,13 +47,13 @@ describe("a node with leader contact ignores vote requests", () => {
 });
 
 describe("pre-votes", () => {
-  const ask = { type: "vote", lastIndex: 9, lastTerm: 4, transfer: false } as const;
+  const request = { type: "vote", lastIndex: 9, lastTerm: 4, transfer: false } as const;
 
-  it("for a term to come are given whatever vote was given, and move no timer", () => {
+  it("for a higher term are granted despite an earlier vote, and reset no timer", () => {
     const solo = new Solo({ hard: { term: 5, votedFor: "c" } });
     const { deadline } = solo.core;
     solo.now = 500;
-    const effects = solo.receive({ ...ask, term: 6, preVote: true });
+    const effects = solo.receive({ ...request, term: 6, preVote: true });
     assertEquals(order(effects), ["send:voteReply"]);
     const [reply] = sent(effects, "voteReply");
     assertEquals([reply!.granted, reply!.term], [true, 6]);
@@ -64,7 +64,7 @@ describe("pre-votes", () => {
   it("are rejected with the local term, which a pre-candidate adopts if higher", () => {
     const refused = new Solo({ hard: { term: 5 }, terms: [5] });
     const [reply] = sent(
-      refused.receive({ ...ask, term: 6, lastIndex: 1, lastTerm: 1, preVote: true }),
+      refused.receive({ ...request, term: 6, lastIndex: 1, lastTerm: 1, preVote: true }),
       "voteReply",
     );
     assertEquals([reply!.granted, reply!.term], [false, 5]);
@@ -74,7 +74,7 @@ describe("pre-votes", () => {
     assertEquals([solo.core.status.role, solo.core.status.term], ["follower", 5]);
   });
 
-  it("that fail leave the term alone, however often", () => {
+  it("that fail never increase the term", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("b");
     cluster.partition(["a"], ["b", "c"]);
@@ -90,7 +90,7 @@ describe("pre-votes", () => {
   it("that arrive late count in a later round of the same term, but elect no leader", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("b");
-    // Everybody has forgotten b when a asks; the grant of c stays on its way, and all follow b again.
+    // a campaigns after a and c forget b. c's grant is delayed until both follow b again.
     for (const id of ["a", "c"]) cluster.step(id, { type: "forgetLeader" });
     cluster.step("a", { type: "campaign" });
     cluster.deliver(cluster.network.find((m) => m.type === "vote" && m.to === "c")!);
@@ -98,7 +98,7 @@ describe("pre-votes", () => {
     cluster.network.length = 0;
     cluster.advance(300);
     assertEquals(cluster.at("c").core.status.leader, "b");
-    // A second round of a's, whose questions are lost: the grant of the first one counts.
+    // The requests of a's second round are lost, but the first round's grant counts.
     cluster.step("a", { type: "campaign" });
     cluster.network.length = 0;
     cluster.receive(late);
@@ -106,39 +106,39 @@ describe("pre-votes", () => {
       "candidate",
       3,
     ]);
-    const asked = cluster.network.filter((m) => m.type === "vote" && !m.preVote);
-    assertEquals(asked.length, 2);
-    for (const message of asked) cluster.deliver(message);
+    const requests = cluster.network.filter((m) => m.type === "vote" && !m.preVote);
+    assertEquals(requests.length, 2);
+    for (const message of requests) cluster.deliver(message);
     assertEquals(
       cluster.network.filter((m) => m.type === "voteReply"),
       [],
-      "who hears b gives no vote",
+      "a node in contact with b grants no vote",
     );
-    // The stuck candidate frees itself by deposing b once, and the group goes on.
+    // The stuck candidate rejoins by deposing b once.
     cluster.advance(5000);
     assertEquals(cluster.leaders.length, 1);
-    assert(cluster.leader!.core.status.term <= 4, "no term is burned after it");
+    assert(cluster.leader!.core.status.term <= 4, "the term does not keep increasing");
   });
 });
 
 describe("pre-votes and leases", () => {
-  it("a quorum that campaigns by itself replaces a live leader", () => {
+  it("let a quorum of pre-candidates replace a live leader", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
     cluster.step("b", { type: "campaign" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "a");
-    // A pre-candidate knows no leader, so the two help each other, whatever the first hears.
+    // A pre-candidate has no leader, so it grants the other's pre-vote.
     cluster.filter = (m) => m.from !== "a" && m.to !== "a";
     cluster.step("b", { type: "campaign" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "a");
     cluster.step("c", { type: "campaign" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "c");
   });
 
-  it("two pre-candidates at once settle within their next rounds", () => {
+  it("elect one leader after two simultaneous campaigns", () => {
     const cluster = new Cluster({ members: ["a", "b", "c", "d"], seed: 5 });
     for (const id of ["a", "b"]) cluster.step(id, { type: "campaign" });
     cluster.advance(6000);
@@ -175,7 +175,7 @@ describe("disruption", () => {
     assertEquals([cluster.leader!.id, cluster.leader!.core.status.term], ["a", 2]);
   });
 
-  it("without pre-votes a candidate stuck in a later term frees itself by deposing the leader once", () => {
+  it("without PreVote, a candidate in a higher term rejoins by deposing the leader once", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"], options: { preVote: false } });
     cluster.elect("a");
     cluster.partition(["a", "b"], ["c"]);
@@ -218,7 +218,7 @@ describe("forgetLeader", () => {
     assertEquals(solo.core.status.leader, "b");
   });
 
-  it("does nothing to leaders and candidates, nor with lease reads", () => {
+  it("has no effect on a leader or with lease reads", () => {
     const leader = new Solo();
     leader.lead();
     leader.step({ type: "forgetLeader" });

@@ -1,19 +1,19 @@
 import { assert } from "@std/assert";
 import { describe, it } from "node:test";
 import { walk } from "./_harness_walk.ts";
-import type { Sightings } from "./_harness_watch.ts";
+import type { Coverage } from "./_harness_invariants.ts";
 
 describe("random walk", () => {
-  const seen: Sightings = {};
+  const seen: Coverage = {};
   for (let seed = 1; seed <= 24; seed++) {
     const members = 3 + seed % 3;
     it(`seed ${seed}, ${members} members: the invariants hold after every step`, () => {
-      const sightings = walk({ seed, steps: 2500, members, changes: seed % 4 !== 0 });
-      for (const [what, count] of Object.entries(sightings)) seen[what] = (seen[what] ?? 0) + count;
+      const coverage = walk({ seed, steps: 2500, members, changes: seed % 4 !== 0 });
+      for (const [what, count] of Object.entries(coverage)) seen[what] = (seen[what] ?? 0) + count;
     });
   }
 
-  it("saw the situations that it is for", () => {
+  it("covers every intended situation", () => {
     for (
       const what of [
         "elected",
@@ -29,6 +29,6 @@ describe("random walk", () => {
         "read by a follower",
         "committed",
       ]
-    ) assert((seen[what] ?? 0) > 0, `Nothing was ${what}`);
+    ) assert((seen[what] ?? 0) > 0, `Not covered: ${what}`);
   });
 });

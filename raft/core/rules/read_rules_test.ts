@@ -5,8 +5,8 @@ import { beat, failed, leader, read, ready } from "./_harness_reads.ts";
 import { order, sent, Solo } from "./_harness_solo.ts";
 import { bootstrapState } from "../bootstrap.ts";
 
-describe("a leader serves reads once it has committed in its own term", () => {
-  it("those that come before wait, and are answered then", () => {
+describe("a new leader", () => {
+  it("holds reads until it has committed in its term", () => {
     const solo = new Solo({ terms: [1, 1], hard: { commit: 2 } });
     solo.lead();
     solo.flush();
@@ -20,25 +20,25 @@ describe("a leader serves reads once it has committed in its own term", () => {
   });
 });
 
-describe("a quorum answers a round that began after the read", () => {
-  it("at once, not with the next heartbeat", () => {
+describe("a read's heartbeat round", () => {
+  it("starts immediately", () => {
     const solo = leader();
     const effects = read(solo, 1);
     assertEquals(order(effects), ["send:heartbeat", "send:heartbeat"]);
     assertEquals(ready(beat(solo, sent(effects, "heartbeat")[0]!.round)), [[1, 2]]);
   });
 
-  it("an answer to an earlier round, however late, confirms nothing", () => {
+  it("is not completed by a response to an earlier round", () => {
     const solo = leader();
     const before = sent(solo.wait(100), "heartbeat")[0]!.round;
     const round = sent(read(solo, 1), "heartbeat")[0]!.round;
     assert(round > before);
     assertEquals(ready(beat(solo, before)), []);
-    assertEquals(ready(solo.acknowledge("b")), [], "neither do appends");
+    assertEquals(ready(solo.acknowledge("b")), [], "append responses do not count");
     assertEquals(ready(beat(solo, round)), [[1, 2]]);
   });
 
-  it("a round serves earlier reads, and later ones wait for the next", () => {
+  it("serves earlier reads, while later ones wait for the next", () => {
     const solo = leader();
     const first = sent(read(solo, 1), "heartbeat")[0]!.round;
     assertEquals(order(read(solo, 2)), []);
@@ -50,16 +50,16 @@ describe("a quorum answers a round that began after the read", () => {
     assertEquals(ready(beat(solo, second)), [[2, 2], [3, 2]]);
   });
 
-  it("what is lost is asked again by the next heartbeat, and a late answer to the first counts", () => {
-    for (const answered of [0, 1]) {
+  it("is retried by the next heartbeat, and completes on either response", () => {
+    for (const roundOffset of [0, 1]) {
       const solo = leader();
       const { round } = sent(read(solo, 1), "heartbeat")[0]!;
       assertEquals(sent(solo.wait(100), "heartbeat")[0]!.round, round + 1);
-      assertEquals(ready(beat(solo, round + answered)), [[1, 2]]);
+      assertEquals(ready(beat(solo, round + roundOffset)), [[1, 2]]);
     }
   });
 
-  it("waiting reads use the next heartbeat if the round is lost", () => {
+  it("is merged with waiting reads when it is retried", () => {
     const solo = leader();
     const first = sent(read(solo, 1), "heartbeat")[0]!.round;
     read(solo, 2);
@@ -68,7 +68,7 @@ describe("a quorum answers a round that began after the read", () => {
     assertEquals(ready(beat(solo, first + 1)), [[1, 2], [2, 2]]);
   });
 
-  it("of five, two others are needed, each counted once; learners and strangers are not", () => {
+  it("needs a majority of distinct voters", () => {
     const solo = new Solo({ members: ["a", "b", "c", "d", "e"] });
     solo.lead();
     solo.flush();
@@ -86,37 +86,37 @@ describe("a quorum answers a round that began after the read", () => {
     cluster.elect("a");
     cluster.filter = (m) => m.from !== "b";
     cluster.step("a", { type: "readIndex", read: 1 });
-    cluster.settle();
+    cluster.drain();
     assertEquals(ready(cluster.at("a").events), []);
   });
 
-  it("a round that never began confirms nothing", () => {
+  it("is not completed by a response to a future round", () => {
     const solo = leader();
     read(solo, 1);
     assertEquals(ready(beat(solo, 99)), []);
   });
 
-  it("a deposed leader's answers, delayed across an election, are stale by their term", () => {
+  it("fails on a deposed leader when delayed across an election", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
     cluster.step("a", { type: "readIndex", read: 1 });
-    const asked = cluster.network.splice(0);
+    const delayed = cluster.network.splice(0);
     cluster.partition(["a"], ["b", "c"]);
     cluster.now = 5000;
     cluster.elect("b");
     cluster.propose("b", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.heal();
     cluster.at("a").events = [];
-    for (const message of asked) cluster.receive(message);
-    cluster.settle();
+    for (const message of delayed) cluster.receive(message);
+    cluster.drain();
     assertEquals(ready(cluster.at("a").events), []);
     assertEquals(failed(cluster.at("a").events), [[1, "lostLeadership"]]);
   });
 });
 
-describe("the index is the commit index when the read came, or later", () => {
-  it("never earlier", () => {
+describe("a pending read", () => {
+  it("gets at least the commit index at its arrival", () => {
     const solo = leader();
     const first = sent(read(solo, 1), "heartbeat")[0]!.round;
     read(solo, 2);
@@ -129,7 +129,7 @@ describe("the index is the commit index when the read came, or later", () => {
     assertEquals(ready(beat(solo, first + 1)), [[2, 3], [3, 3]]);
   });
 
-  it("a deposed leader fails what waits", () => {
+  it("fails when the leader steps down", () => {
     const solo = leader();
     read(solo, 1);
     read(solo, 2);
@@ -139,8 +139,8 @@ describe("the index is the commit index when the read came, or later", () => {
   });
 });
 
-describe("a sole voter serves reads immediately", () => {
-  it("after its first entry", () => {
+describe("a sole voter", () => {
+  it("serves reads immediately after its first commit", () => {
     const solo = new Solo({ members: ["a"] });
     solo.lead();
     assertEquals(ready(read(solo, 1)), []);
@@ -149,7 +149,7 @@ describe("a sole voter serves reads immediately", () => {
     assertEquals(ready(read(solo, 2)), [[2, 2]]);
   });
 
-  it("without a word to learners", () => {
+  it("serves reads without contacting learners", () => {
     const members = [{ id: "a", address: "a" }, { id: "l", address: "l", voter: false }];
     const solo = new Solo({ recovered: bootstrapState(members) });
     solo.lead();
@@ -158,7 +158,7 @@ describe("a sole voter serves reads immediately", () => {
   });
 });
 
-describe("reads of followers", () => {
+describe("follower reads", () => {
   const follower = () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2], 2);
@@ -166,13 +166,18 @@ describe("reads of followers", () => {
     return solo;
   };
 
-  it("go to the leader together, without a term", () => {
+  it("are forwarded in batches, without a term", () => {
     const solo = follower();
-    const [asked] = sent(read(solo, 1), "readIndex");
-    assertEquals([asked!.to, asked!.term], ["b", 0]);
+    const [request] = sent(read(solo, 1), "readIndex");
+    assertEquals([request!.to, request!.term], ["b", 0]);
     assertEquals(order(read(solo, 2)), []);
     assertEquals(order(read(solo, 3)), []);
-    const effects = solo.receive({ type: "readIndexReply", term: 0, read: asked!.read, index: 2 });
+    const effects = solo.receive({
+      type: "readIndexReply",
+      term: 0,
+      read: request!.read,
+      index: 2,
+    });
     assertEquals(ready(effects), [[1, 2]]);
     const [again] = sent(effects, "readIndex");
     assertEquals(
@@ -181,7 +186,7 @@ describe("reads of followers", () => {
     );
   });
 
-  it("answers to other questions, and of others, are ignored", () => {
+  it("ignore responses with the wrong request ID or sender", () => {
     const solo = follower();
     const number = sent(read(solo, 1), "readIndex")[0]!.read;
     const reply = { type: "readIndexReply", term: 0, index: 9 } as const;
@@ -191,7 +196,7 @@ describe("reads of followers", () => {
     assertEquals(order(solo.receive({ ...reply, read: number })), []);
   });
 
-  it("are asked again when lost, and given up after T", () => {
+  it("are retried, and fail after an election timeout", () => {
     const solo = follower();
     const number = sent(read(solo, 1), "readIndex")[0]!.read;
     for (let i = 0; i < 9; i++) {
@@ -222,19 +227,19 @@ describe("reads of followers", () => {
     );
   });
 
-  it("of learners too are answered by the leader, through a quorum", () => {
+  it("also work on learners", () => {
     const cluster = new Cluster({
       members: ["a", "b", "c"].map((id) => ({ id, address: id, voter: id !== "c" })),
     });
     cluster.elect("a");
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.step("c", { type: "readIndex", read: 1 });
-    cluster.settle();
+    cluster.drain();
     assertEquals(ready(cluster.at("c").events), [[1, 3]]);
   });
 
-  it("a non-leader, or a leader that does not know the sender, returns index 0", () => {
+  it("get index 0 from a non-leader, or from a leader that does not know the sender", () => {
     const reply = (solo: Solo, from: string) =>
       sent(solo.receive({ type: "readIndex", from, term: 0, read: 8 }), "readIndexReply")
         .map((m) => [m.read, m.index]);
@@ -244,8 +249,8 @@ describe("reads of followers", () => {
   });
 });
 
-describe("reads are bounded", () => {
-  it("on leaders, for local and forwarded reads", () => {
+describe("maxPendingReads", () => {
+  it("limits local and forwarded reads on a leader", () => {
     const solo = leader({ options: { maxPendingReads: 2 } });
     read(solo, 1);
     solo.receive({ type: "readIndex", term: 0, read: 7 });
@@ -254,7 +259,7 @@ describe("reads are bounded", () => {
     assertEquals(sent(effects, "readIndexReply").map((m) => m.index), [0]);
   });
 
-  it("on followers", () => {
+  it("limits reads on a follower", () => {
     const solo = new Solo({ options: { maxPendingReads: 2 } });
     solo.append(2, [1, 1], [2], 2);
     read(solo, 1);

@@ -8,7 +8,7 @@ describe("progress", () => {
     solo.receive({ type: "heartbeatReply", from, term: solo.core.status.term, round: 0 });
   const stateOf = (solo: Solo) => solo.core.status.progress[0]!;
 
-  it("a probe goes once for each heartbeat", () => {
+  it("sends one probe per heartbeat response", () => {
     const solo = new Solo();
     solo.lead();
     solo.flush();
@@ -18,7 +18,7 @@ describe("progress", () => {
     assertEquals(sent(solo.propose("y"), "append").length, 0);
   });
 
-  it("replication is optimistic, and falls back where the transport or the follower says so", () => {
+  it("pipelines appends, and returns to probing when the follower is unreachable", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     assertEquals(stateOf(solo).state, "replicate");
@@ -29,7 +29,7 @@ describe("progress", () => {
     assertEquals([stateOf(solo).state, stateOf(solo).next], ["probe", 3]);
   });
 
-  it("stale refusals change nothing, and next never falls to match", () => {
+  it("ignores stale rejections and keeps next above match", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.propose("x");
@@ -52,7 +52,7 @@ describe("progress", () => {
     }
   });
 
-  it("a probe is refused once: what refuses another changes nothing", () => {
+  it("backtracks only on the rejection of the current probe", () => {
     const solo = new Solo({ terms: [2, 2, 2, 5, 5, 5], hard: { term: 5 } });
     solo.lead();
     assertEquals([stateOf(solo).state, stateOf(solo).next], ["probe", 8]);
@@ -69,7 +69,7 @@ describe("progress", () => {
     assertEquals([sent(refuse(7), "append").length, stateOf(solo).next], [1, 2]);
   });
 
-  it("an acknowledgement of what is known still ends a probe", () => {
+  it("ends probing on an acknowledgement of the match index", () => {
     const solo = new Solo();
     solo.leadAndCommit();
     solo.step({ type: "unreachable", node: "b" });
@@ -79,8 +79,8 @@ describe("progress", () => {
   });
 });
 
-describe("a full window does not block", () => {
-  it("sends no more entries, one empty append for each heartbeat's answer, and goes on when acknowledged", () => {
+describe("the in-flight window", () => {
+  it("allows only one empty append per heartbeat response while full", () => {
     const solo = new Solo({ options: { maxInflightMessages: 2 } });
     solo.leadAndCommit();
     const toB = (effects: ReturnType<Solo["step"]>) =>
@@ -92,7 +92,7 @@ describe("a full window does not block", () => {
     assertEquals(beat(), [0]);
     assertEquals(beat(), [0]);
     assertEquals(brief(toB(solo.acknowledge("b", 3))[0]!.entries), ["5/2"]);
-    assertEquals(toB(solo.acknowledge("b", 3)).length, 0, "an old one frees nothing");
+    assertEquals(toB(solo.acknowledge("b", 3)).length, 0, "a duplicate frees nothing");
   });
 
   it("stays full after a partial acknowledgement", () => {
@@ -103,31 +103,31 @@ describe("a full window does not block", () => {
     assertEquals(toB(solo.propose("x", "y")).length, 1);
     solo.acknowledge("c", 2);
     solo.flush();
-    assertEquals(toB(solo.acknowledge("c", 4)), [], "the news of the commit waits");
+    assertEquals(toB(solo.acknowledge("c", 4)), [], "the commit notification waits");
     assertEquals(solo.core.status.commitIndex, 4);
-    assertEquals(toB(solo.acknowledge("b", 3)), [], "one message is under way still");
+    assertEquals(toB(solo.acknowledge("b", 3)), [], "one message is still in flight");
     assertEquals(toB(solo.acknowledge("b", 4)).map((m) => m.commit), [4]);
   });
 
-  it("is full by bytes as well", () => {
+  it("is also limited in bytes", () => {
     const solo = new Solo({ options: { maxInflightBytes: 10 } });
     solo.leadAndCommit();
     assertEquals(sent(solo.propose("0123456789abc"), "append").length, 1);
     assertEquals(sent(solo.propose("x"), "append").length, 0);
   });
 
-  it("what was lost from it is found out by the next heartbeat", () => {
+  it("recovers lost appends after the next heartbeat", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
     cluster.filter = (m) => m.to !== "b" || m.type !== "append";
     for (let i = 0; i < 10; i++) cluster.propose("a", `${i}`);
-    cluster.settle();
+    cluster.drain();
     cluster.heal();
     cluster.advance(250);
-    assertEquals(cluster.texts("b").length, 10);
+    assertEquals(cluster.appliedCommands("b").length, 10);
   });
 
-  it("appends are limited by bytes and count, one entry at least", () => {
+  it("limits each append by bytes and count, with at least one entry", () => {
     const solo = new Solo({ options: { maxAppendBytes: 5, maxAppendEntries: 2 } });
     solo.leadAndCommit();
     const [b, ...more] = sent(solo.propose("0123456789", "1", "2", "3"), "append");
@@ -139,10 +139,10 @@ describe("a full window does not block", () => {
   });
 });
 
-describe("the quota of what is not applied", () => {
+describe("the proposal quota", () => {
   const reason = (effects: ReturnType<Solo["step"]>) => of(effects, "rejected")[0]?.reason;
 
-  it("takes any size when nothing waits, then refuses, always takes empty ones, and returns to zero", () => {
+  it("admits a sole or empty batch, rejects excess, and is freed on apply", () => {
     const solo = new Solo({ options: { maxUncommittedBytes: 10 } });
     solo.leadAndCommit();
     assertEquals(reason(solo.propose("0123456789abcdef")), undefined);
@@ -169,7 +169,7 @@ describe("the quota of what is not applied", () => {
     assertEquals(reason(solo.propose("0123456789")), undefined);
   });
 
-  it("a proposal that is too large, or not a leader's, is answered so", () => {
+  it("rejects oversized commands and proposals on a follower", () => {
     const solo = new Solo({ options: { maxEntryBytes: 3 } });
     assertEquals(reason(solo.propose("x")), "notLeader");
     solo.leadAndCommit();
@@ -178,12 +178,12 @@ describe("the quota of what is not applied", () => {
   });
 });
 
-describe("silent members are sent no snapshots", () => {
-  /** Leads with `c` behind its log, which begins after a snapshot at 3. */
-  const ahead = (hears: boolean) => {
+describe("snapshot transfers", () => {
+  /** Returns a leader that has compacted through index 3, which `c` lacks. */
+  const ahead = (hasResponded: boolean) => {
     const solo = new Solo({ options: { trailingEntries: 0, checkQuorum: false } });
     solo.leadAndCommit();
-    if (hears) solo.acknowledge("c");
+    if (hasResponded) solo.acknowledge("c");
     solo.propose("x");
     solo.flush();
     solo.acknowledge("b");
@@ -192,32 +192,32 @@ describe("silent members are sent no snapshots", () => {
   };
   const toC = (effects: ReturnType<Solo["step"]>) =>
     of(effects, "sendSnapshot").map(({ to, atLeast }) => [to, atLeast]);
-  const answer = (solo: Solo) =>
+  const respond = (solo: Solo) =>
     solo.receive({ type: "heartbeatReply", from: "c", term: 2, round: 0 });
 
-  it("nor those that fell silent", () => {
+  it("skip a follower that stopped responding", () => {
     const solo = ahead(true);
     solo.step({ type: "unreachable", node: "c" });
     solo.now = 1000;
     assertEquals(toC(solo.propose("y")), []);
-    assertEquals(toC(answer(solo)), [["c", 3]]);
+    assertEquals(toC(respond(solo)), [["c", 3]]);
   });
 
-  it("nor those that have not responded in this term", () => {
+  it("skip a follower that has not responded in this term", () => {
     const solo = ahead(false);
     assertEquals(toC(solo.step({ type: "transferLeadership", to: "c" })), []);
-    assertEquals(toC(answer(solo)), [["c", 3]]);
+    assertEquals(toC(respond(solo)), [["c", 3]]);
   });
 
-  it("until they answer", () => {
+  it("start once a partitioned follower responds", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"], options: { trailingEntries: 0 } });
     cluster.elect("a");
     cluster.partition(["a", "b"], ["c"]);
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.snapshot("a");
     cluster.step("a", { type: "transferLeadership", to: "b" });
-    cluster.settle();
+    cluster.drain();
     const leader = cluster.leader!;
     cluster.snapshot("b");
     leader.events = [];
@@ -225,6 +225,6 @@ describe("silent members are sent no snapshots", () => {
     assertEquals(of(leader.events, "sendSnapshot"), []);
     cluster.heal();
     cluster.advance(2500);
-    assertEquals(cluster.texts("c"), ["x"]);
+    assertEquals(cluster.appliedCommands("c"), ["x"]);
   });
 });

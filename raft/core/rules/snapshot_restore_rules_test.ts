@@ -1,12 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { brief, Cluster, stateWith } from "./_harness.ts";
-import { behind, configOf, meta, offer } from "./_harness_snapshots.ts";
+import { configOf, meta, offer, withLaggingFollower } from "./_harness_snapshots.ts";
 import { of, order, sent, Solo } from "./_harness_solo.ts";
 import type { ClusterConfig, SnapshotMeta } from "../entry.ts";
 
-describe("taking a snapshot over", () => {
-  it("replaces log and configuration", () => {
+describe("installing a snapshot", () => {
+  it("replaces the log and configuration", () => {
     const solo = new Solo({ terms: [1, 1] });
     const effects = offer(solo, meta(10, 4, configOf(["a", "b", "d"], ["l"])));
     assertEquals(order(effects), ["role", "config", "persist", "restore", "send:appendReply"]);
@@ -29,7 +29,7 @@ describe("taking a snapshot over", () => {
     assertEquals(solo.core.status.lastIndex, 11);
   });
 
-  it("an old one is answered with the commit index", () => {
+  it("responds with the commit index if it is stale", () => {
     const solo = new Solo({ terms: [2, 2, 2], hard: { commit: 3 } });
     const effects = offer(solo, meta(3, 2));
     assertEquals(order(effects), ["role", "persist", "send:appendReply"]);
@@ -37,7 +37,7 @@ describe("taking a snapshot over", () => {
     assertEquals(solo.core.status.lastIndex, 4);
   });
 
-  it("a snapshot older than the local log does not reset it", () => {
+  it("does not reset a log that has a newer one", () => {
     const recovered = {
       hardState: { term: 5, votedFor: undefined, commit: 10 },
       snapshot: meta(10, 4),
@@ -50,7 +50,7 @@ describe("taking a snapshot over", () => {
     assertEquals([solo.core.status.lastIndex, solo.core.status.commitIndex], [10, 10]);
   });
 
-  it("what was written of the log that it replaces proves nothing of it", () => {
+  it("ignores in-flight writes of the replaced log", () => {
     const solo = new Solo();
     const [write] = of(solo.append(2, [1, 1], new Array<number>(12).fill(2)), "persist");
     offer(solo, meta(10, 4));
@@ -60,7 +60,7 @@ describe("taking a snapshot over", () => {
     assertEquals(solo.core.status.durableIndex, 10);
   });
 
-  it("one that the log knows only moves the commit index", () => {
+  it("only advances the commit index if the log has its last entry", () => {
     const solo = new Solo({ terms: [2, 2, 2] });
     const effects = offer(solo, meta(3, 2));
     assertEquals(brief(of(effects, "apply")[0]!.entries), ["2/2", "3/2"]);
@@ -69,7 +69,7 @@ describe("taking a snapshot over", () => {
     assertEquals(sent(effects, "appendReply")[0]!.index, 3);
   });
 
-  it("only of a leader: one of an old term is told of the new", () => {
+  it("is rejected unless the sender is the current leader", () => {
     const solo = new Solo({ hard: { term: 9 } });
     const [reply] = sent(offer(solo, meta(10, 4)), "appendReply");
     assertEquals([reply!.term, reply!.index], [9, 0]);
@@ -79,7 +79,7 @@ describe("taking a snapshot over", () => {
     assertEquals(order(offer(leading, meta(10, 2), 2)), ["refused"]);
   });
 
-  it("a malformed one is refused", () => {
+  it("is rejected for malformed metadata", () => {
     const table: SnapshotMeta[] = [
       meta(0, 1),
       meta(10, 6),
@@ -97,8 +97,8 @@ describe("taking a snapshot over", () => {
 });
 
 describe("a snapshot whose configuration lacks the node", () => {
-  // The policy, said in `receiveSnapshot`: it is taken over. The leader sends snapshots to members only, so what takes the node in follows.
-  it("is taken over by one that joins", () => {
+  // See `receiveSnapshot`: leaders send snapshots only to members, so a later entry adds the node.
+  it("is installed by a joining node", () => {
     const cluster = new Cluster({
       members: ["a"],
       blank: ["x"],
@@ -106,9 +106,9 @@ describe("a snapshot whose configuration lacks the node", () => {
     });
     cluster.elect("a");
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.snapshot("a");
-    cluster.settle();
+    cluster.drain();
     cluster.step("a", {
       type: "changeConfig",
       proposal: 1,
@@ -121,10 +121,10 @@ describe("a snapshot whose configuration lacks the node", () => {
     cluster.advance(500);
     assertEquals(of(cluster.at("x").events, "restore")[0]!.meta.config.voters, ["a"]);
     assertEquals(cluster.at("x").core.status.config.voters, ["a", "x"]);
-    assertEquals(cluster.texts("x"), ["x"]);
+    assertEquals(cluster.appliedCommands("x"), ["x"]);
   });
 
-  it("and by a member, which then cannot campaign", () => {
+  it("is installed by a member, which then cannot campaign", () => {
     const solo = new Solo();
     offer(solo, meta(10, 4, configOf(["b", "c"])));
     solo.flush();
@@ -133,8 +133,8 @@ describe("a snapshot whose configuration lacks the node", () => {
   });
 });
 
-describe("a node learns what it is from a snapshot", () => {
-  it("a voter that it is a learner", () => {
+describe("a snapshot's configuration", () => {
+  it("can demote the receiver", () => {
     const solo = new Solo();
     offer(solo, meta(10, 4, configOf(["b", "c"], ["a"])));
     solo.flush();
@@ -143,7 +143,7 @@ describe("a node learns what it is from a snapshot", () => {
     assertEquals([solo.core.status.role, solo.core.deadline], ["follower", Infinity]);
   });
 
-  it("a learner that it is a voter", () => {
+  it("can promote the receiver", () => {
     const base = stateWith(["b", "c"], []);
     const solo = new Solo({ members: ["a"], recovered: base });
     assertEquals(solo.core.deadline, Infinity);
@@ -153,7 +153,7 @@ describe("a node learns what it is from a snapshot", () => {
     assert(solo.core.deadline < Infinity);
   });
 
-  it("and of a joint phase, which it may have to end", () => {
+  it("can be joint, and is left once the receiver leads", () => {
     const joint: ClusterConfig = {
       ...configOf(["a", "b"]),
       votersOutgoing: ["a", "c"],
@@ -180,8 +180,8 @@ describe("a node learns what it is from a snapshot", () => {
   });
 });
 
-describe("acknowledged when durable, promotable when restored", () => {
-  it("in this order", () => {
+describe("a snapshot's receiver", () => {
+  it("acknowledges after the write, and can campaign after the restore", () => {
     const solo = new Solo();
     assertEquals(order(offer(solo, meta(10, 4))).slice(-3), [
       "persist",
@@ -197,8 +197,8 @@ describe("acknowledged when durable, promotable when restored", () => {
   });
 });
 
-describe("nothing is applied while a snapshot is restored", () => {
-  it("what follows waits; a second snapshot replaces the first", () => {
+describe("a restore in progress", () => {
+  it("holds back later entries, and is superseded by a newer snapshot", () => {
     const solo = new Solo();
     offer(solo, meta(10, 4));
     solo.append(5, [10, 4], [5], 11);
@@ -214,16 +214,16 @@ describe("nothing is applied while a snapshot is restored", () => {
   });
 });
 
-describe("a state machine is replaced, not changed in place", () => {
-  it("by one effect, after the write", () => {
+describe("restoring the state machine", () => {
+  it("takes one effect, after the write", () => {
     const effects = offer(new Solo(), meta(10, 4));
     assertEquals(order(effects).slice(2, 4), ["persist", "restore"]);
     assertEquals(of(effects, "restore").map((e) => e.meta.id), ["s-10"]);
     assertEquals(of(effects, "apply"), []);
   });
 
-  it("and holds what a replay of all would", () => {
-    const cluster = behind();
+  it("yields the same state as replaying the log", () => {
+    const cluster = withLaggingFollower();
     cluster.heal();
     cluster.advance(500);
     assertEquals(of(cluster.at("c").events, "restore").length, 1);

@@ -1,19 +1,19 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { brief, Cluster, stateWith } from "./_harness.ts";
-import { behind, configOf, meta, offer } from "./_harness_snapshots.ts";
+import { configOf, meta, offer, withLaggingFollower } from "./_harness_snapshots.ts";
 import { of, order, sent, Solo } from "./_harness_solo.ts";
 import { encodeConfig } from "../group/config.ts";
 import { RaftCore } from "../core.ts";
 import type { SnapshotMeta } from "../entry.ts";
 import { RecoveredStateError } from "../recovery.ts";
 
-describe("a snapshot has the configuration as of its index", () => {
-  it("not the latest", () => {
+describe("a snapshot's configuration", () => {
+  it("is the one at its index, not the latest", () => {
     const cluster = new Cluster({ members: ["a"], blank: ["x"] });
     cluster.elect("a");
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     const { appliedIndex } = cluster.at("a").core.status;
     cluster.step("a", {
       type: "changeConfig",
@@ -24,7 +24,7 @@ describe("a snapshot has the configuration as of its index", () => {
         transition: "auto",
       },
     });
-    cluster.settle();
+    cluster.drain();
     const { core } = cluster.at("a");
     assertEquals(core.snapshotMeta(appliedIndex, "s").config.learners, []);
     const latest = core.snapshotMeta(appliedIndex + 1, "s");
@@ -32,7 +32,7 @@ describe("a snapshot has the configuration as of its index", () => {
     assertThrows(() => core.snapshotMeta(appliedIndex + 2, "s"), RangeError);
   });
 
-  it("and what came after it is rolled back with the log", () => {
+  it("is restored when a later change is truncated", () => {
     const solo = new Solo();
     const { config } = solo.core.status;
     solo.append(2, [1, 1], [2], 2);
@@ -51,7 +51,7 @@ describe("a snapshot has the configuration as of its index", () => {
     assertEquals([solo.core.status.config, solo.core.status.configIndex], [config, 1]);
   });
 
-  it("which a restart begins with, and the log's changes after it", () => {
+  it("is recovered on restart", () => {
     const cluster = new Cluster({ members: ["a"], options: { trailingEntries: 0 } });
     cluster.elect("a");
     cluster.step("a", {
@@ -63,9 +63,9 @@ describe("a snapshot has the configuration as of its index", () => {
         transition: "joint",
       },
     });
-    cluster.settle();
+    cluster.drain();
     cluster.snapshot("a");
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.at("a").disk.entries, []);
     cluster.crash("a");
     cluster.restart("a");
@@ -73,18 +73,18 @@ describe("a snapshot has the configuration as of its index", () => {
   });
 });
 
-describe("a leader waits for a snapshot to be taken over", () => {
+describe("a leader sending a snapshot", () => {
   const start = () => {
-    const cluster = behind();
+    const cluster = withLaggingFollower();
     cluster.step("a", { type: "unreachable", node: "c" });
-    // The snapshot is under way and stays there.
+    // Drop c's acknowledgements, so the snapshot stays unacknowledged.
     cluster.filter = (m) => m.type !== "appendReply" || m.from !== "c";
     return cluster;
   };
   const progress = (cluster: Cluster) =>
     cluster.at("a").core.status.progress.find((p) => p.id === "c")!;
 
-  it("and sends nothing else to that member", () => {
+  it("pauses appends to that follower", () => {
     const solo = new Solo({ options: { trailingEntries: 0 } });
     solo.leadAndCommit();
     solo.propose("x");
@@ -96,11 +96,11 @@ describe("a leader waits for a snapshot to be taken over", () => {
     assertEquals(sent(solo.propose("y"), "append").map((m) => m.to), ["b"]);
     const again = solo.receive({ type: "heartbeatReply", from: "c", term: 2, round: 0 });
     assertEquals([...of(again, "sendSnapshot"), ...sent(again, "append")], []);
-    // Its acknowledgement alone ends the wait.
+    // The acknowledgement alone resumes replication.
     assertEquals(sent(solo.acknowledge("c", 3), "append").map((m) => brief(m.entries)), [["4/2"]]);
   });
 
-  it("then asks where that member stands: after the snapshot, or where it was when it failed", () => {
+  it("then probes after the snapshot, or after the match index on failure", () => {
     for (const [ok, next] of [[true, 4], [false, 1]] as const) {
       const solo = new Solo({ options: { trailingEntries: 0 } });
       solo.leadAndCommit();
@@ -115,7 +115,7 @@ describe("a leader waits for a snapshot to be taken over", () => {
     }
   });
 
-  it("one that is older than the awaited is fine if the log reaches it", () => {
+  it("accepts an older snapshot that its log continues from", () => {
     const solo = new Solo({ options: { trailingEntries: 2 } });
     solo.leadAndCommit();
     solo.propose("x", "y", "z");
@@ -130,7 +130,7 @@ describe("a leader waits for a snapshot to be taken over", () => {
     assertEquals(sent(effects, "append").map((m) => brief(m.entries)), [["4/2", "5/2"]]);
   });
 
-  it("a failure is tried again after a heartbeat", () => {
+  it("retries a failed transfer after a heartbeat", () => {
     const cluster = start();
     cluster.filter = (m) => m.type !== "snapshot";
     cluster.advance(350);
@@ -139,10 +139,10 @@ describe("a leader waits for a snapshot to be taken over", () => {
     cluster.heal();
     cluster.advance(300);
     assertEquals(progress(cluster).state, "replicate");
-    assertEquals(cluster.texts("c"), cluster.texts("a"));
+    assertEquals(cluster.appliedCommands("c"), cluster.appliedCommands("a"));
   });
 
-  it("a success whose acknowledgement is lost goes on from after it", () => {
+  it("does not resend it when the acknowledgement is lost", () => {
     const cluster = start();
     cluster.advance(150);
     assertEquals(of(cluster.at("c").events, "restore").length, 1);
@@ -153,7 +153,7 @@ describe("a leader waits for a snapshot to be taken over", () => {
     assertEquals(of(cluster.at("c").events, "restore").length, 1);
   });
 
-  it("a slow member with a full window ends in a snapshot, not in a stall", () => {
+  it("catches up a follower whose window is full", () => {
     const cluster = new Cluster({
       members: ["a", "b", "c"],
       options: { trailingEntries: 0, maxInflightMessages: 1 },
@@ -161,19 +161,19 @@ describe("a leader waits for a snapshot to be taken over", () => {
     cluster.elect("a");
     cluster.filter = (m) => m.from !== "c" || m.type !== "appendReply";
     for (let i = 0; i < 5; i++) cluster.propose("a", `${i}`);
-    cluster.settle();
+    cluster.drain();
     cluster.filter = (m) => m.to !== "c" || m.type !== "append";
     for (let i = 0; i < 5; i++) cluster.propose("a", `${i}`);
-    cluster.settle();
+    cluster.drain();
     cluster.snapshot("a");
     cluster.heal();
     cluster.advance(500);
-    assertEquals(cluster.texts("c"), cluster.texts("a"));
+    assertEquals(cluster.appliedCommands("c"), cluster.appliedCommands("a"));
   });
 });
 
-describe("nothing is dropped before a snapshot covers it durably", () => {
-  it("the mark is written, then the log is compacted", () => {
+describe("log compaction", () => {
+  it("follows the write of the snapshot mark", () => {
     const solo = new Solo({ members: ["a"], options: { trailingEntries: 1 } });
     solo.lead();
     solo.flush();
@@ -186,12 +186,12 @@ describe("nothing is dropped before a snapshot covers it durably", () => {
     assertEquals(solo.core.status.firstIndex, 4);
   });
 
-  it("some entries stay, so that slow members need no snapshot; by count and by bytes", () => {
-    const cluster = behind(100);
+  it("keeps trailing entries for slow followers, limited by count and bytes", () => {
+    const cluster = withLaggingFollower(100);
     cluster.heal();
     cluster.advance(300);
     assertEquals(of(cluster.at("c").events, "restore"), []);
-    assertEquals(cluster.texts("c").length, 6);
+    assertEquals(cluster.appliedCommands("c").length, 6);
     const solo = new Solo({ members: ["a"], options: { trailingBytes: 25 } });
     solo.lead();
     solo.flush();
@@ -201,7 +201,7 @@ describe("nothing is dropped before a snapshot covers it durably", () => {
     assertEquals(solo.core.status.firstIndex, 10);
   });
 
-  it("one of what is not applied is a mistake of the driver's", () => {
+  it("throws for a snapshot of unapplied entries", () => {
     const solo = new Solo();
     assertThrows(
       () => solo.step({ type: "snapshotTaken", meta: meta(9, 1) }),
@@ -210,7 +210,7 @@ describe("nothing is dropped before a snapshot covers it durably", () => {
     );
   });
 
-  it("an older one than is known changes nothing", () => {
+  it("ignores a stale snapshot", () => {
     const solo = new Solo();
     offer(solo, meta(10, 4));
     solo.flush();
@@ -218,7 +218,7 @@ describe("nothing is dropped before a snapshot covers it durably", () => {
     assertEquals(order(solo.step({ type: "snapshotTaken", meta: meta(1, 1) })), []);
   });
 
-  it("a log that does not reach its snapshot does not start", () => {
+  it("requires the recovered log to match its snapshot", () => {
     const start = (entries: number[], snapshot: SnapshotMeta) => {
       const base = stateWith(["a", "b"], entries, { term: 9 });
       const recovered = { ...base, snapshot };
@@ -229,13 +229,13 @@ describe("nothing is dropped before a snapshot covers it durably", () => {
     assertEquals(start([2, 2], meta(3, 2)).status.appliedIndex, 3);
   });
 
-  it("trailing entries before the snapshot are known again after a start", () => {
-    const cluster = behind(3);
-    cluster.settle();
+  it("keeps trailing entries across a restart", () => {
+    const cluster = withLaggingFollower(3);
+    cluster.drain();
     cluster.crash("a");
     cluster.restart("a");
     const { firstIndex, snapshotIndex, lastIndex } = cluster.at("a").core.status;
-    // The term before the first is not stored: one entry fewer can be sent.
+    // The term before the first entry is not stored, so that entry becomes the offset.
     assertEquals([firstIndex, snapshotIndex, lastIndex], [7, 8, 8]);
   });
 });

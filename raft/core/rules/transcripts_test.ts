@@ -1,5 +1,6 @@
 /**
- * The transcripts of `testdata/`: `UPDATE_TRANSCRIPTS=1 deno task test:deno raft/core/rules/transcripts_test.ts` writes them anew, to be reviewed as a diff.
+ * Checks the transcripts in `testdata/`. Run this file with `UPDATE_TRANSCRIPTS=1` to regenerate
+ * their output, then review the diff.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { env } from "node:process";
 import { describe, it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
-import { retold } from "./_harness_transcript.ts";
+import { runTranscript } from "./_harness_transcript.ts";
 
 const permissions = needs("read", "env");
 
@@ -21,11 +22,11 @@ describe("transcripts", permissions, () => {
     it(name, () => {
       const url = new URL(name, folder);
       const file = readFileSync(url, "utf8");
-      const now = retold(file);
+      const now = runTranscript(file);
       if (isUpdate) writeFileSync(url, now);
       else assertEquals(now.split("\n"), file.replaceAll("\r\n", "\n").split("\n"));
     });
   }
 
-  it("cover each theme", () => assert(files.length >= 20));
+  it("are all present", () => assert(files.length >= 20));
 });

@@ -21,49 +21,49 @@ describe("transfers", () => {
     solo.receive({ type: "heartbeatReply", from: "c", term: 2, round: 0 });
     solo.now = 1100;
     solo.step({ type: "transferLeadership" });
-    assertEquals(sent(solo.effects, "timeoutNow"), [], "b holds all, and was silent for T");
+    assertEquals(sent(solo.effects, "timeoutNow"), [], "b is caught up but inactive");
     assertEquals(sent(solo.acknowledge("c"), "timeoutNow").map((m) => m.to), ["c"]);
   });
 
-  it("to an up-to-date voter succeed at once, whatever the leases", () => {
+  it("to an up-to-date voter succeed immediately, bypassing leases", () => {
     const cluster = begin();
     cluster.step("a", { type: "transferLeadership", to: "b" });
-    cluster.settle();
+    cluster.drain();
     assertEquals([cluster.leader!.id, cluster.leader!.core.status.term], ["b", 3]);
     assertEquals(ended(cluster), ["true"]);
   });
 
-  it("without a name go to the most caught up", () => {
+  it("default to the most up-to-date voter", () => {
     const cluster = begin();
     cluster.filter = (m) => m.to !== "b";
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.heal();
     cluster.step("a", { type: "transferLeadership" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "c");
   });
 
-  it("to a slow one wait until it has caught up", () => {
+  it("wait for a lagging target to catch up", () => {
     const cluster = begin();
     cluster.filter = (m) => m.to !== "b";
     cluster.propose("a", "x");
-    cluster.settle();
+    cluster.drain();
     cluster.heal();
-    const told = () => cluster.network.some((m) => m.type === "timeoutNow");
+    const timeoutNowSent = () => cluster.network.some((m) => m.type === "timeoutNow");
     cluster.step("a", { type: "transferLeadership", to: "b" });
-    assertEquals(told(), false);
-    cluster.settle();
+    assertEquals(timeoutNowSent(), false);
+    cluster.drain();
     assertEquals(cluster.leader!.id, "b");
-    assertEquals(cluster.texts("b"), ["x"]);
+    assertEquals(cluster.appliedCommands("b"), ["x"]);
   });
 
-  it("to a voter that needs a snapshot first succeed too", () => {
+  it("succeed when the target needs a snapshot", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"], options: { trailingEntries: 0 } });
     cluster.elect("a");
     cluster.partition(["a", "b"], ["c"]);
     for (let i = 0; i < 5; i++) cluster.propose("a", `${i}`);
-    cluster.settle();
+    cluster.drain();
     cluster.snapshot("a");
     cluster.advance(200);
     cluster.heal();
@@ -72,7 +72,7 @@ describe("transfers", () => {
     assertEquals(cluster.leader!.id, "c");
   });
 
-  it("to oneself are done, to a learner, a stranger or by a follower nothing", () => {
+  it("to the leader are no-ops, and fail for non-voters or on a follower", () => {
     const cluster = begin();
     cluster.step("a", { type: "transferLeadership", to: "a" });
     cluster.step("a", { type: "transferLeadership", to: "z" });
@@ -92,7 +92,7 @@ describe("transfers", () => {
     assertEquals(cluster.at("a").core.status.transferTo, undefined);
   });
 
-  it("stop proposals while they last, and are given up after T", () => {
+  it("block proposals, and abort after an election timeout", () => {
     const cluster = begin();
     cluster.filter = (m) => m.to !== "b";
     cluster.step("a", { type: "transferLeadership", to: "b" });
@@ -107,11 +107,11 @@ describe("transfers", () => {
     cluster.advance(2);
     assertEquals(ended(cluster), ["false timeout"]);
     cluster.propose("a", "x");
-    cluster.settle();
-    assertEquals(cluster.texts("a"), ["x"]);
+    cluster.drain();
+    assertEquals(cluster.appliedCommands("a"), ["x"]);
   });
 
-  it("have a deadline of their own", () => {
+  it("time out independently of heartbeats", () => {
     const solo = new Solo({ options: { heartbeatMs: 999, checkQuorum: false } });
     solo.lead();
     solo.now = 10;
@@ -131,12 +131,12 @@ describe("transfers", () => {
     assertEquals(ended(cluster), []);
     cluster.step("a", { type: "transferLeadership", to: "c" });
     assertEquals(ended(cluster), ["false replaced"]);
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "c");
     assertEquals(ended(cluster), ["false replaced", "true"]);
   });
 
-  it("end when the leader steps down before the successor was told", () => {
+  it("end when the leader steps down before sending TimeoutNow", () => {
     const cluster = begin();
     cluster.filter = (m) => m.to !== "b";
     cluster.propose("a", "x");
@@ -155,16 +155,16 @@ describe("transfers", () => {
     assertEquals(ended(cluster), ["false steppedDown"]);
   });
 
-  it("come back by another transfer", () => {
+  it("can return leadership to the previous leader", () => {
     const cluster = begin();
     cluster.step("a", { type: "transferLeadership", to: "b" });
-    cluster.settle();
+    cluster.drain();
     cluster.step("b", { type: "transferLeadership", to: "a" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leader!.id, "a");
   });
 
-  it("are taken from the leader of the term only", () => {
+  it("accept TimeoutNow only from the current leader", () => {
     const solo = new Solo();
     solo.append(5, [1, 1], []);
     assertEquals(of(solo.receive({ type: "timeoutNow", from: "c", term: 5 }), "refused").length, 1);

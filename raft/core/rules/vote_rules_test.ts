@@ -4,8 +4,8 @@ import { noLease } from "./_harness_logs.ts";
 import { Cluster } from "./_harness.ts";
 import { of, order, sent, Solo } from "./_harness_solo.ts";
 
-describe("replies wait for the disk", () => {
-  it("a vote stands behind the write of term and vote", () => {
+describe("a response", () => {
+  it("to a vote request waits for the write of term and vote", () => {
     const solo = new Solo();
     const effects = solo.receive({
       type: "vote",
@@ -20,12 +20,12 @@ describe("replies wait for the disk", () => {
     assertEquals(sent(effects, "voteReply")[0]!.granted, true);
   });
 
-  it("an acknowledgement stands behind the write of its entries", () => {
+  it("to an append waits for the write of its entries", () => {
     const effects = new Solo().append(2, [1, 1], [2, 2]);
     assertEquals(order(effects), ["role", "persist", "send:appendReply"]);
   });
 
-  it("what is written by an earlier step is waited for as well, at a barrier", () => {
+  it("waits at a barrier for an earlier step's write", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2]);
     const again = solo.append(2, [1, 1], [2]);
@@ -36,13 +36,13 @@ describe("replies wait for the disk", () => {
     assertEquals(order(solo.append(2, [1, 1], [2])), ["send:appendReply"]);
   });
 
-  it("a refusal waits too", () => {
+  it("that rejects an append also waits for earlier writes", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2]);
     assertEquals(order(solo.append(2, [9, 2], [2])), ["persist", "send:appendReply"]);
   });
 
-  it("an answer to a heartbeat does not", () => {
+  it("to a heartbeat does not wait for writes", () => {
     const solo = new Solo();
     solo.append(2, [1, 1], [2]);
     const effects = solo.receive({ type: "heartbeat", term: 2, commit: 0, round: 7 });
@@ -50,22 +50,22 @@ describe("replies wait for the disk", () => {
   });
 });
 
-describe("a candidacy is durable before votes are asked for", () => {
-  it("requests stand behind the write", () => {
+describe("a candidate", () => {
+  it("persists its term and vote before requesting votes", () => {
     const solo = new Solo({ options: { preVote: false } });
     const effects = solo.step({ type: "campaign" });
     assertEquals(order(effects), ["role", "persist", "send:vote", "send:vote"]);
     assertEquals(of(effects, "persist")[0]!.hardState, { term: 2, votedFor: "a", commit: 1 });
   });
 
-  it("pre-votes do not wait: they assert nothing", () => {
+  it("requests pre-votes without a write", () => {
     const effects = new Solo().step({ type: "campaign" });
     assertEquals(order(effects), ["send:vote", "send:vote", "role"]);
   });
 
-  it("a crash before the write cannot lead the same term twice", () => {
-    // The sequence that breaks a core which sends requests beside its write: the candidate is elected by others, replicates, crashes with nothing on
-    // its disk, and is elected again in the same term with other entries.
+  it("cannot lead the same term twice after a crash", () => {
+    // If requests overlapped the write, a candidate could win, replicate, crash with nothing on
+    // disk, and win the same term again with different entries.
     const cluster = new Cluster({
       members: ["a", "b", "c"],
       options: noLease,
@@ -77,7 +77,7 @@ describe("a candidacy is durable before votes are asked for", () => {
     cluster.restart("a");
     assertEquals(cluster.at("a").core.status.term, 1);
     assertEquals(cluster.at("b").core.status.term, 1);
-    // With the write nothing is lost: the term that it asked in is never begun again.
+    // Once the write is durable, the term is never reused.
     cluster.step("a", { type: "campaign" });
     cluster.flush("a");
     assertEquals(cluster.network.length, 2);
@@ -89,8 +89,8 @@ describe("a candidacy is durable before votes are asked for", () => {
   });
 });
 
-describe("one vote a term", () => {
-  const ask = (from: string, term: number): Parameters<Solo["receive"]>[0] => ({
+describe("the vote of a term", () => {
+  const request = (from: string, term: number): Parameters<Solo["receive"]>[0] => ({
     type: "vote",
     from,
     term,
@@ -100,24 +100,24 @@ describe("one vote a term", () => {
     transfer: false,
   });
 
-  it("first come, first served; the same candidate again is fine", () => {
+  it("goes to the first candidate, which may request it again", () => {
     const solo = new Solo();
     const granted = (from: string, term: number) =>
-      sent(solo.receive(ask(from, term)), "voteReply")[0]!.granted;
+      sent(solo.receive(request(from, term)), "voteReply")[0]!.granted;
     assertEquals(granted("b", 5), true);
     assertEquals(granted("c", 5), false);
     assertEquals(granted("b", 5), true);
     assertEquals(granted("c", 6), true);
   });
 
-  it("is written, also in a term that was known before", () => {
-    const effects = new Solo({ hard: { term: 5 } }).receive(ask("b", 5));
+  it("is persisted even if the term is unchanged", () => {
+    const effects = new Solo({ hard: { term: 5 } }).receive(request("b", 5));
     assertEquals(order(effects), ["persist", "send:voteReply"]);
     const [write] = of(effects, "persist");
     assertEquals([write!.hardState, write!.sync], [{ term: 5, votedFor: "b", commit: 1 }, true]);
   });
 
-  it("is remembered through a loss in the same term, and a restart", () => {
+  it("survives a lost election and a restart", () => {
     const solo = new Solo({ options: noLease });
     solo.step({ type: "campaign" });
     solo.flush();
@@ -126,14 +126,14 @@ describe("one vote a term", () => {
     }
     assertEquals(solo.core.status.role, "follower");
     assertEquals(solo.core.status.votedFor, "a");
-    assertEquals(sent(solo.receive(ask("b", 2)), "voteReply")[0]!.granted, false);
+    assertEquals(sent(solo.receive(request("b", 2)), "voteReply")[0]!.granted, false);
     const again = new Solo({ hard: { term: 7, votedFor: "b" } });
-    assertEquals(sent(again.receive(ask("c", 7)), "voteReply")[0]!.granted, false);
+    assertEquals(sent(again.receive(request("c", 7)), "voteReply")[0]!.granted, false);
   });
 });
 
-describe("the log of a candidate is at least as up to date", () => {
-  it("by last term, then by last index, of the log in memory", () => {
+describe("the election restriction (§5.4.1)", () => {
+  it("compares last term, then last index, with the in-memory log", () => {
     const table: [lastIndex: number, lastTerm: number, granted: boolean][] = [
       [1, 4, true],
       [9, 2, false],
@@ -155,7 +155,7 @@ describe("the log of a candidate is at least as up to date", () => {
         assertEquals(sent(effects, "voteReply")[0]!.granted, granted, `${lastIndex}/${lastTerm}`);
       }
     }
-    // Not yet durable entries count as well: they can only make it refuse more.
+    // Entries that are not yet durable count too, which can only cause more rejections.
     const solo = new Solo();
     solo.append(2, [1, 1], [2, 2]);
     solo.now = 5000;
@@ -172,7 +172,7 @@ describe("the log of a candidate is at least as up to date", () => {
   });
 });
 
-describe("a later term is adopted", () => {
+describe("a higher term", () => {
   const roles = {
     follower: () => new Solo({ options: noLease }),
     preCandidate: () => {
@@ -192,7 +192,7 @@ describe("a later term is adopted", () => {
     },
   };
   for (const [role, begin] of Object.entries(roles)) {
-    it(`by a ${role}, whatever it is told`, () => {
+    it(`is adopted by a ${role} from an append or vote request`, () => {
       const solo = begin();
       assertEquals(solo.core.status.role, role);
       solo.append(9, [1, 1], [9]);
@@ -211,7 +211,7 @@ describe("a later term is adopted", () => {
       assertEquals([voted.core.status.votedFor, voted.core.status.leader], ["b", undefined]);
     });
 
-    it(`but a pre-vote changes nothing of a ${role}`, () => {
+    it(`in a pre-vote request does not affect a ${role}`, () => {
       const solo = begin();
       const before = solo.core.status;
       const effects = solo.receive({
@@ -227,7 +227,7 @@ describe("a later term is adopted", () => {
     });
   }
 
-  it("granted pre-votes carry the term to come, which is not adopted", () => {
+  it("in a granted pre-vote is not adopted", () => {
     const solo = new Solo({ members: ["a", "b", "c", "d", "e"] });
     solo.step({ type: "campaign" });
     solo.receive({ type: "voteReply", term: 2, preVote: true, granted: true });
@@ -235,8 +235,8 @@ describe("a later term is adopted", () => {
   });
 });
 
-describe("an earlier term is answered where silence would block", () => {
-  it("a stale leader learns of the term, and steps down", () => {
+describe("stale terms", () => {
+  it("a stale leader learns the current term and steps down", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"] });
     cluster.elect("a");
     cluster.partition(["a"], ["b", "c"]);
@@ -246,19 +246,19 @@ describe("an earlier term is answered where silence would block", () => {
     cluster.heal();
     assertEquals(cluster.leaders.map((m) => m.id), ["a", "b"]);
     cluster.step("a", { type: "timeout" });
-    cluster.settle();
+    cluster.drain();
     assertEquals(cluster.leaders.map((m) => m.id), ["b"]);
   });
 
   for (const options of [{}, noLease]) {
-    it(`nothing but the term is in the answer, with ${JSON.stringify(options)}`, () => {
+    it(`a stale append gets only the current term, with ${JSON.stringify(options)}`, () => {
       const solo = new Solo({ hard: { term: 5 }, options });
       const [reply] = sent(solo.append(4, [1, 1], []), "appendReply");
       assertEquals([reply!.term, reply!.rejected, reply!.index], [5, false, 0]);
     });
   }
 
-  it("a learner in a later term can still be given the vote that the group then needs", () => {
+  it("a learner in a higher term can still be promoted", () => {
     const cluster = new Cluster({ members: ["a"], blank: ["b"], options: noLease });
     cluster.elect("a");
     const change = (type: "addLearner" | "addVoter") =>
@@ -272,8 +272,8 @@ describe("an earlier term is answered where silence would block", () => {
         },
       });
     change("addLearner");
-    cluster.settle();
-    // Somebody who was taken out asks for votes, and not the leader: of that it knows nothing.
+    cluster.drain();
+    // A removed node requests a vote from the learner, but not from the leader.
     cluster.receive({
       type: "vote",
       from: "c",
@@ -291,7 +291,7 @@ describe("an earlier term is answered where silence would block", () => {
     assertEquals(cluster.at("b").core.status.term, term);
   });
 
-  it("a stale pre-vote and a stale vote are refused with the term", () => {
+  it("stale votes and pre-votes are rejected with the current term", () => {
     const solo = new Solo({ hard: { term: 5 } });
     const vote = { type: "vote", term: 4, lastIndex: 9, lastTerm: 3, transfer: false } as const;
     const [reply] = sent(solo.receive({ ...vote, preVote: true }), "voteReply");
@@ -300,18 +300,18 @@ describe("an earlier term is answered where silence would block", () => {
     assertEquals([refusal!.term, refusal!.granted, refusal!.preVote], [5, false, false]);
   });
 
-  it("a candidate that could win reaches the term of one that cannot", () => {
+  it("an electable candidate catches up with the term of an unelectable one", () => {
     const cluster = new Cluster({ members: ["a", "b", "c"], options: noLease });
     cluster.elect("a");
     cluster.partition(["a", "b"], ["c"]);
     cluster.propose("a", "x");
-    cluster.settle();
-    // In the minority the term runs ahead; nobody else ever asks for votes but b, at c alone.
+    cluster.drain();
+    // The partitioned c runs ahead in term. Afterwards only b campaigns, and can reach only c.
     for (let i = 0; i < 20; i++) cluster.step("c", { type: "campaign" });
     cluster.heal();
     cluster.filter = (m) => m.from !== "a" && m.to !== "a";
     cluster.step("b", { type: "campaign" });
-    cluster.settle();
+    cluster.drain();
     assert(cluster.at("b").core.status.term >= cluster.at("c").core.status.term);
     cluster.elect("b");
     assertEquals(cluster.at("b").core.status.role, "leader");
@@ -330,7 +330,7 @@ describe("an earlier term is answered where silence would block", () => {
     assertEquals(solo.core.status.role, "candidate");
   });
 
-  it("stale answers never reach a role", () => {
+  it("stale responses change no state", () => {
     const solo = new Solo({ options: noLease });
     solo.lead();
     const before = solo.core.status;
@@ -348,8 +348,8 @@ describe("an earlier term is answered where silence would block", () => {
   });
 });
 
-describe("a candidacy is announced once it is durable", () => {
-  it("no further term begins before, however slow the disk is", () => {
+describe("a candidate with a slow disk", () => {
+  it("starts no new term until its candidacy is durable", () => {
     const solo = new Solo({ options: { preVote: false } });
     solo.step({ type: "campaign" });
     const { term } = solo.core.status;

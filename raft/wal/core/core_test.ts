@@ -12,7 +12,7 @@ import { castagnoli } from "./checksum.ts";
 import type { WalOptions } from "./wal_contract.ts";
 import type { DiskStep } from "./step.ts";
 
-/** A log on a disk that performs steps when told. */
+/** A log on a manually stepped disk. */
 class Bench {
   readonly disk = new SimDisk(new Streams(1).named("disk"));
   log: LogOnDisk;
@@ -29,17 +29,17 @@ class Bench {
     return effect.token;
   }
 
-  /** Runs until nothing waits. @returns The steps, and what was said. */
-  run(): { steps: DiskStep["type"][]; said: unknown[] } {
+  /** Runs until idle. @returns The disk steps and the emitted effects. */
+  run(): { steps: DiskStep["type"][]; emitted: unknown[] } {
     const steps: DiskStep["type"][] = [];
-    const said: unknown[] = [...this.log.step({ type: "flush" })];
+    const emitted: unknown[] = [...this.log.step({ type: "flush" })];
     while (this.log.lanes.length > 0) {
       for (const lane of this.log.lanes) {
         steps.push(this.log.pending(lane)!.type);
-        said.push(...this.log.perform(lane));
+        emitted.push(...this.log.perform(lane));
       }
     }
-    return { steps, said };
+    return { steps, emitted };
   }
 
   reopen(snapshots: readonly SnapshotMeta[] = []): LogOnDisk {
@@ -47,19 +47,19 @@ class Bench {
   }
 }
 
-describe("the log's core", () => {
-  it("writes what waits with one write and one sync, and answers with the last token", () => {
+describe("WalCore", () => {
+  it("group-commits staged batches and acknowledges the last token", () => {
     const bench = new Bench();
     bench.append({ entries: entriesFrom(1, 2, 1) });
     bench.append({ entries: entriesFrom(3, 2, 1) });
     const last = bench.append({ hardState: hard(1, 1) });
     assertEquals(bench.run(), {
       steps: ["write", "sync"],
-      said: [{ type: "durable", token: last }],
+      emitted: [{ type: "durable", token: last }],
     });
   });
 
-  it("stages what comes during a write, and writes it right after", () => {
+  it("stages appends during a write and flushes them next", () => {
     const bench = new Bench();
     bench.append({ entries: entriesFrom(1, 1, 1) });
     bench.log.step({ type: "flush" });
@@ -75,22 +75,22 @@ describe("the log's core", () => {
     bench.append({ entries: entriesFrom(1, 1, 1) });
     bench.run();
     const token = bench.append({ hardState: hard(1, 1), sync: false });
-    assertEquals(bench.run(), { steps: ["write"], said: [{ type: "durable", token }] });
+    assertEquals(bench.run(), { steps: ["write"], emitted: [{ type: "durable", token }] });
   });
 
-  it("answers a barrier without touching the disk, after what is before it", () => {
+  it("acknowledges a barrier after earlier writes, without I/O of its own", () => {
     const bench = new Bench();
     const alone = bench.append({});
-    assertEquals(bench.run(), { steps: [], said: [{ type: "durable", token: alone }] });
+    assertEquals(bench.run(), { steps: [], emitted: [{ type: "durable", token: alone }] });
     bench.append({ entries: entriesFrom(1, 1, 1) });
     const after = bench.append({});
     assertEquals(bench.run(), {
       steps: ["write", "sync"],
-      said: [{ type: "durable", token: after }],
+      emitted: [{ type: "durable", token: after }],
     });
   });
 
-  it("has the next segment on disk before it seals one", () => {
+  it("makes the next segment durable before sealing the current one", () => {
     const bench = new Bench();
     bench.append({ entries: [entryAt(1, 1, 1200)] });
     bench.run();
@@ -101,7 +101,7 @@ describe("the log's core", () => {
     assertEquals(bench.log.core.segments.length, 2);
   });
 
-  it("makes a segment larger for a batch that is larger than one", () => {
+  it("extends a segment for an oversized batch", () => {
     const bench = new Bench();
     for (const [i, bytes] of [10, 9000, 10, 5000, 10].entries()) {
       bench.append({ entries: [entryAt(i + 1, 1, bytes)] });
@@ -111,10 +111,10 @@ describe("the log's core", () => {
     assertEquals(entries.map(({ data }) => data.length), [10, 9000, 10, 5000, 10]);
   });
 
-  it("keeps term, vote, commit and marks when the segments that said so are dropped", () => {
+  it("keeps hard state and marks when their segments are dropped", () => {
     const bench = new Bench();
-    const said = { hardState: hard(7, 1, "c"), snapshot: snapshotAt(1, 1) };
-    bench.append({ entries: [entryAt(1, 1, 1000)], ...said });
+    const state = { hardState: hard(7, 1, "c"), snapshot: snapshotAt(1, 1) };
+    bench.append({ entries: [entryAt(1, 1, 1000)], ...state });
     bench.run();
     for (let index = 2; index < 8; index++) {
       bench.append({ entries: [entryAt(index, 7, 1200)] });
@@ -146,7 +146,7 @@ describe("the log's core", () => {
     assert(bench.disk.names.includes("spare.log"));
   });
 
-  it("says once after a pause that all is durable", () => {
+  it("records durability once when idle", () => {
     const bench = new Bench();
     bench.append({ entries: entriesFrom(1, 1, 1) });
     bench.run();
@@ -156,45 +156,47 @@ describe("the log's core", () => {
     assertEquals(bench.run().steps, []);
   });
 
-  it("answers nothing after the disk failed, whichever step did", () => {
+  it("acknowledges nothing after a failure at any disk step", () => {
     for (let failing = 1;; failing++) {
       const bench = new Bench();
       let steps = 0;
       bench.disk.fault = () => ++steps === failing ? "EIO" : undefined;
       bench.append({ entries: [entryAt(1, 1, 1200)] });
-      const first = bench.run().said as { type: string }[];
+      const first = bench.run().emitted as { type: string }[];
       const poisoned = first.some(({ type }) => type === "poisoned");
       if (!poisoned) {
         bench.append({ entries: [entryAt(2, 1, 1200)] });
-        const { said } = bench.run() as { said: { type: string }[] };
+        const { emitted } = bench.run() as { emitted: { type: string }[] };
         if (steps < failing) break;
-        assertEquals(said.at(-1)?.type, "poisoned", `step ${failing}`);
+        assertEquals(emitted.at(-1)?.type, "poisoned", `step ${failing}`);
       }
       assertThrows(() => bench.append({ entries: entriesFrom(3, 1, 1) }), TypeError);
-      assertEquals(bench.run().said, []);
+      assertEquals(bench.run().emitted, []);
       assertEquals(bench.log.step({ type: "close" }), [{ type: "closed" }]);
     }
   });
 
   for (const code of ["ENOSPC", "EDQUOT", "EFBIG"]) {
-    it(`does without a spare on a disk that is full by ${code}, and fails when it needs the room`, () => {
+    it(`tolerates ${code} for the spare, and fails once it needs a new segment`, () => {
       const bench = new Bench();
       bench.disk.fullCode = code;
       bench.append({ entries: [entryAt(1, 1, 600)] });
       bench.disk.capacityBytes = 2100;
-      assertEquals(bench.run().said.length, 1);
+      assertEquals(bench.run().emitted.length, 1);
       bench.append({ entries: [entryAt(2, 1, 600)] });
-      assertEquals((bench.run().said as { type: string }[]).map(({ type }) => type), ["durable"]);
+      assertEquals((bench.run().emitted as { type: string }[]).map(({ type }) => type), [
+        "durable",
+      ]);
       bench.append({ entries: [entryAt(3, 1, 1000)] });
-      const { said } = bench.run() as { said: readonly { type: string; error?: unknown }[] };
-      assertEquals(said.map(({ type }) => type), ["poisoned"]);
-      assert(new StoragePoisonedError(said[0]!.error).full);
+      const { emitted } = bench.run() as { emitted: readonly { type: string; error?: unknown }[] };
+      assertEquals(emitted.map(({ type }) => type), ["poisoned"]);
+      assert(new StoragePoisonedError(emitted[0]!.error).full);
       bench.disk.capacityBytes = Infinity;
       assertEquals(bench.reopen().recovery.opened.entries.length, 2);
     });
   }
 
-  it("leaves the room of an unfinished spare to others on a full disk", () => {
+  it("deletes a partial spare on a full disk", () => {
     const bench = new Bench();
     bench.disk.capacityBytes = 3000;
     bench.append({ entries: [entryAt(1, 1, 600)] });
@@ -202,12 +204,12 @@ describe("the log's core", () => {
     assert(!bench.disk.names.includes("spare.tmp"));
     bench.append({ entries: [entryAt(2, 1, 600)] });
     bench.disk.fault = ({ type }) => type === "remove" || type === "create" ? "ENOSPC" : undefined;
-    bench.run(); // ends, though nothing can be taken away
+    bench.run(); // terminates even though the removal fails
     assertEquals(bench.log.step({ type: "close" }), []);
-    assertEquals(bench.run().said, [{ type: "closed" }]);
+    assertEquals(bench.run().emitted, [{ type: "closed" }]);
   });
 
-  it("reads segments of either checksum, one after the other", () => {
+  it("recovers segments written with another checksum algorithm", () => {
     const bench = new Bench();
     bench.append({ entries: [entryAt(1, 1, 1200)] });
     bench.run();

@@ -1,6 +1,6 @@
 /**
- * Opens the log of a directory, says whether it got it, and keeps it until it is killed. With `parent` it has a child, which lives until the
- * standard input ends.
+ * Opens a directory's log, prints the result and holds the lock until killed. With `parent`, it
+ * also spawns a child that runs until stdin closes.
  */
 import { spawn } from "node:child_process";
 import process from "node:process";

@@ -1,6 +1,6 @@
 /**
- * Appends to the log of a directory until it is killed, sixteen batches under way at a time, and prints the index of each that was
- * acknowledged. Takes snapshots' marks and compacts, so that files come and go.
+ * Appends to a directory's log until killed, with 16 batches in flight, and prints each
+ * acknowledged index. It marks snapshots and compacts, so segments are created and deleted.
  */
 import { writeSync } from "node:fs";
 import process from "node:process";
@@ -9,7 +9,7 @@ import { entriesFrom, hard, persistOf, snapshotAt } from "../_conformance.ts";
 import { FileLogStore } from "../file_log_store.ts";
 import { SNAPSHOT_EVERY, snapshotsUpTo } from "../_harness_kill.ts";
 
-const [directory, most] = process.argv.slice(2);
+const [directory, maxIndex] = process.argv.slice(2);
 const store = new FileLogStore({
   directory: directory!,
   cluster: "kill",
@@ -17,11 +17,11 @@ const store = new FileLogStore({
   segmentBytes: 65_536,
   idleMs: 20,
 });
-const { entries } = await store.open(snapshotsUpTo(Number(most)));
+const { entries } = await store.open(snapshotsUpTo(Number(maxIndex)));
 let next = (entries.at(-1)?.index ?? 0) + 1;
 
-/** On Node the pipe does not block: a disk may be faster than who reads. */
-function say(line: string): void {
+/** Retries on EAGAIN: Node's pipe is non-blocking, and the disk may outpace the reader. */
+function printLine(line: string): void {
   for (;;) {
     try {
       return void writeSync(1, `${line}\n`);
@@ -42,10 +42,10 @@ async function append(): Promise<void> {
     }
     next += count;
     await store.persist(effect);
-    say(`${last}`);
+    printLine(`${last}`);
     if (effect.snapshot !== undefined) await store.compact(effect.snapshot.index - 20);
   }
 }
 
-say("open");
+printLine("open");
 await Promise.all(Array.from({ length: 16 }, append));

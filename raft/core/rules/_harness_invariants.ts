@@ -10,13 +10,13 @@ import type { ClusterConfig, Entry, Index, NodeId, Term } from "../entry.ts";
 import type { Message } from "../message.ts";
 
 /** Coverage counters, which show that a walk was not vacuous. */
-export type Sightings = Record<string, number>;
+export type Coverage = Record<string, number>;
 
 /** Checks every step of a cluster. A violation throws. */
-export class Watch {
-  readonly seen: Sightings = {};
+export class InvariantChecker {
+  readonly seen: Coverage = {};
   readonly #cluster: Cluster;
-  readonly #lives = new Map<NodeId, number>();
+  readonly #incarnations = new Map<NodeId, number>();
   readonly #leaders = new Map<Term, string>();
   readonly #entries = new Map<string, string>();
   readonly #committed = new Map<Index, Term>();
@@ -24,7 +24,6 @@ export class Watch {
   readonly #before = new Map<NodeId, { commit: Index; applied: Index; term: Term }>();
   maxCommitted: Index = 0;
 
-  /** Watches from now on. */
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     cluster.onStep = (member, input, effects) => this.#check(member, input, effects);
@@ -32,20 +31,20 @@ export class Watch {
     for (const member of cluster.members.values()) this.#enter(member.written.entries, 0, 0);
   }
 
-  /** A member starts anew: what it had only in memory is gone. */
+  /** Starts a new incarnation of a member, discarding its volatile state. */
   restarted(id: NodeId): void {
-    this.#lives.set(id, (this.#lives.get(id) ?? 0) + 1);
+    this.#incarnations.set(id, (this.#incarnations.get(id) ?? 0) + 1);
     this.#before.delete(id);
     for (const key of this.#reads.keys()) if (key.startsWith(`${id}/`)) this.#reads.delete(key);
   }
 
-  /** A member is about to read. */
-  asks(id: NodeId, read: number): void {
+  /** Records the minimum index that a new read may return. */
+  readRequested(id: NodeId, read: number): void {
     this.#reads.set(`${id}/${read}`, this.maxCommitted);
   }
 
-  /** Counts a situation. */
-  saw(what: string): void {
+  /** Increments a coverage counter. */
+  cover(what: string): void {
     this.seen[what] = (this.seen[what] ?? 0) + 1;
   }
 
@@ -56,42 +55,43 @@ export class Watch {
     for (const effect of effects) {
       if (effect.type === "persist") {
         if (effect.truncateFrom !== undefined) {
-          this.saw("truncated");
+          this.cover("truncated");
           if (status.role === "leader") {
-            this.#fail("leader append-only", `${id} cut its log while it leads`);
+            this.#fail("leader append-only", `${id} truncated its log as leader`);
           }
         }
-        if (effect.resetLog) this.saw("reset by a snapshot");
+        if (effect.resetLog) this.cover("reset by a snapshot");
         const first = effect.entries[0];
         if (first !== undefined) {
           this.#enter(effect.entries, first.index - 1, termIn(written, first.index - 1) ?? 0);
         }
       } else if (effect.type === "apply") this.#apply(member, effect.entries);
       else if (effect.type === "readReady") {
-        const asked = this.#reads.get(`${id}/${effect.read}`);
-        if (asked === undefined) this.#fail("reads", `${id} answers a read that nobody asked`);
-        else if (effect.index < asked) {
-          this.#fail("reads", `${id} reads at ${effect.index}, ${asked} was committed`);
+        const minIndex = this.#reads.get(`${id}/${effect.read}`);
+        if (minIndex === undefined) {
+          this.#fail("reads", `${id} completed a read that was never requested`);
+        } else if (effect.index < minIndex) {
+          this.#fail("reads", `${id} reads at ${effect.index}, ${minIndex} was committed`);
         }
         this.#reads.delete(`${id}/${effect.read}`);
-        this.saw(status.role === "leader" ? "read by a leader" : "read by a follower");
+        this.cover(status.role === "leader" ? "read by a leader" : "read by a follower");
       } else if (effect.type === "halt") this.#fail("halt", `${id}: ${effect.detail}`);
       else if (effect.type === "refused") {
         this.#fail("refused", `${id}: ${effect.reason}: ${effect.detail}`);
-      } else if (effect.type === "transferEnded" && effect.ok) this.saw("transferred");
+      } else if (effect.type === "transferEnded" && effect.ok) this.cover("transferred");
       else if (effect.type === "config" && status.config.votersOutgoing.length > 0) {
-        this.saw("joint");
-      } else if (effect.type === "role" && effect.role === "leader") this.saw("elected");
+        this.cover("joint");
+      } else if (effect.type === "role" && effect.role === "leader") this.cover("elected");
     }
     this.#progress(member, input);
     if (status.role === "leader") {
-      const life = `${id}#${this.#lives.get(id) ?? 0}`;
+      const incarnation = `${id}#${this.#incarnations.get(id) ?? 0}`;
       const known = this.#leaders.get(status.term);
       if (known === undefined) {
-        this.#leaders.set(status.term, life);
+        this.#leaders.set(status.term, incarnation);
         this.#complete(member);
-      } else if (known !== life) {
-        this.#fail("election safety", `${known} and ${life} lead term ${status.term}`);
+      } else if (known !== incarnation) {
+        this.#fail("election safety", `${known} and ${incarnation} lead term ${status.term}`);
       }
     }
     const { config } = status;
@@ -106,7 +106,7 @@ export class Watch {
     let before = prevTerm;
     let at = prevIndex;
     for (const { index, term, kind, data } of entries) {
-      if (index !== ++at) this.#fail("log matching", `${index} stands where ${at} should`);
+      if (index !== ++at) this.#fail("log matching", `found index ${index}, expected ${at}`);
       const what = `${before} ${kind} ${data.join()}`;
       const key = `${index}/${term}`;
       const known = this.#entries.get(key);
@@ -139,11 +139,11 @@ export class Watch {
       this.#fail("index order", `${id} commits ${commitIndex} of ${lastIndex}`);
     }
     if (appliedIndex > commitIndex) {
-      this.#fail("index order", `${id} applies what is not committed`);
+      this.#fail("index order", `${id} applied an uncommitted entry`);
     }
-    // A snapshot may be said to be restored before its write is said to be durable.
+    // `restored` may be reported before the snapshot's `persisted`.
     if (appliedIndex > Math.max(durableIndex, snapshotIndex)) {
-      this.#fail("index order", `${id} applies what is not durable`);
+      this.#fail("index order", `${id} applied an entry that is not durable`);
     }
     if (durableIndex > lastIndex) this.#fail("index order", `${id} is durable beyond its log`);
     for (let index = before.commit + 1; index <= commitIndex; index++) {
@@ -167,7 +167,7 @@ export class Watch {
       return disk !== undefined && termIn(disk, index, true) === term;
     };
     for (const half of [config.voters, config.votersOutgoing]) {
-      // A later change of the same step may have grown the quorum that counted: the joint entry is what is checked then.
+      // A later change in the same step may have enlarged the quorum, so the count may be too low.
       const count = half.filter(holds).length;
       if (half.length > 0 && count < (half.length >> 1) + 1 && index >= this.maxCommitted) {
         const enough = this.#cluster.leaders.some((m) => m.core.status.configIndex > index);
@@ -181,11 +181,11 @@ export class Watch {
   /** Leader Completeness: a new leader has every committed entry. */
   #complete(member: Member): void {
     for (const [index, term] of this.#committed) {
-      const held = termIn(member.written, index, true);
-      if (held !== term) {
+      const storedTerm = termIn(member.written, index, true);
+      if (storedTerm !== term) {
         this.#fail(
           "leader completeness",
-          `${member.id} leads with ${index}/${held}, committed is ${term}`,
+          `${member.id} leads with ${index}/${storedTerm}, committed is ${term}`,
         );
       }
     }
@@ -229,8 +229,8 @@ export class Watch {
         this.#fail("durable before send", `the vote of ${m.from} for ${m.to} is not durable`);
       }
     } else if (m.type === "appendReply" && !m.rejected && m.index > 0) {
-      const held = termIn(member.disk, m.index, true);
-      if (held === undefined || hard.term < m.term) {
+      const storedTerm = termIn(member.disk, m.index, true);
+      if (storedTerm === undefined || hard.term < m.term) {
         this.#fail(
           "durable before send",
           `${m.from} acknowledges ${m.index}, which is not durable`,
@@ -244,7 +244,7 @@ export class Watch {
   }
 }
 
-/** The term that a disk holds at an index. What a snapshot covers counts as held, in the term that `covered` gives it: any. */
+/** Returns the term at `index` on a disk. With `covered`, also looks inside its snapshot. */
 function termIn(disk: Disk, index: Index, covered = false): Term | undefined {
   const first = disk.entries[0]?.index;
   if (first !== undefined && index >= first) {

@@ -32,7 +32,7 @@ export function inputText(input: RaftInput): string {
     case "snapshotTaken":
       return `took snapshot ${input.meta.index}/${input.meta.term}`;
     case "transferLeadership":
-      return `transfers to ${input.to ?? "anybody"}`;
+      return `transfers to ${input.to ?? "any voter"}`;
     case "unreachable":
       return `cannot reach ${input.node}`;
     case "snapshotSent":
@@ -54,9 +54,9 @@ export function effectText(effect: RaftEffect): string {
     case "send":
       return `send ${messageText(effect.message)}`;
     case "persist": {
-      const parts = [`write ${effect.token}${effect.sync ? "" : " (not waited for)"}`];
+      const parts = [`write ${effect.token}${effect.sync ? "" : " (no sync)"}`];
       if (effect.resetLog) parts.push("reset");
-      if (effect.truncateFrom !== undefined) parts.push(`cut from ${effect.truncateFrom}`);
+      if (effect.truncateFrom !== undefined) parts.push(`truncate from ${effect.truncateFrom}`);
       if (effect.entries.length > 0) parts.push(entriesText(effect.entries));
       const { hardState: hard, snapshot } = effect;
       if (hard !== undefined) {
@@ -108,7 +108,7 @@ function configText(config: ClusterConfig): string {
   }`;
 }
 
-/** Entries: `index/term`, and what they hold if it is something else. */
+/** Formats entries as `index/term`, followed by any non-default contents. */
 export function entriesText(entries: readonly Entry[]): string {
   return `[${
     entries.map(({ index, term, kind, data }) => {
@@ -122,7 +122,7 @@ export function entriesText(entries: readonly Entry[]): string {
   }]`;
 }
 
-/** A message in a line. */
+/** Formats a message. */
 export function messageText(m: Message): string {
   const head = `${m.from}→${m.to} ${m.type}${m.term === 0 ? "" : ` term ${m.term}`}`;
   switch (m.type) {
@@ -132,8 +132,8 @@ export function messageText(m: Message): string {
       }`;
     case "appendReply":
       return m.rejected
-        ? `${head} refuses ${m.index}, try ${m.hintIndex}/${m.hintTerm}`
-        : `${head} holds ${m.index}`;
+        ? `${head} rejects ${m.index}, try ${m.hintIndex}/${m.hintTerm}`
+        : `${head} matches ${m.index}`;
     case "heartbeat":
       return `${head} commit ${m.commit} round ${m.round}`;
     case "heartbeatReply":
