@@ -1,2 +1,2 @@
-/** The leader's log contradicts what this node has committed, as after a disk was restored. */
+/** The leader's log conflicts with locally committed entries, as after restoring a disk. */
 export class InconsistentLogError extends Error {}

@@ -382,21 +382,21 @@ function checkLimits(limits: RaftTransportLimits): void {
   }
 }
 
-function checkBootstrap(founders: readonly Founder[], self: NodeId): void {
-  const ids = new Set(founders.map(({ id }) => id));
+function checkBootstrap(voters: readonly Founder[], self: NodeId): void {
+  const ids = new Set(voters.map(({ id }) => id));
   if (!ids.has(self)) {
     throw new RangeError(
       `Cannot open a node as 'bootstrap' must hold its own id: current value lacks ${self}`,
     );
   }
-  if (ids.size < founders.length || founders.some(({ address }) => !address)) {
+  if (ids.size < voters.length || voters.some(({ address }) => !address)) {
     throw new RangeError(
       `Cannot open a node as 'bootstrap' must name each initial voter once, with its address: current value is ${
-        founders.map(({ id, address }) => `${id} at '${address}'`).join(", ")
+        voters.map(({ id, address }) => `${id} at '${address}'`).join(", ")
       }`,
     );
   }
-  const wrong = founders.find(({ address }) => !isAddress(address));
+  const wrong = voters.find(({ address }) => !isAddress(address));
   if (wrong !== undefined) {
     throw new RangeError(
       `Cannot open a node as 'bootstrap' must have host:port as addresses: current value has ${wrong.address}`,

@@ -255,6 +255,6 @@ describe("WAL recovery", () => {
       () => recoverWal(recoveryInput(corrupted), smallLog, [ieee]),
       ForeignStorageError,
     );
-    assertEquals([error.field, error.recoveryInput], ["version", "2"]);
+    assertEquals([error.field, error.found], ["version", "2"]);
   });
 });

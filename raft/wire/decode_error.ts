@@ -1,19 +1,19 @@
 import { WireDecodeError } from "../../kit/pure/decode_error.ts";
 
-/** Why bytes were refused: a metric label. */
+/** The reason a frame was rejected, used as a metric label. */
 export type DecodeReason =
   /** A checksum does not match. */
   | "crc"
-  /** Another wire version. */
+  /** The wire version is unsupported. */
   | "version"
-  /** A frame type that does not exist or does not belong here. */
+  /** The frame type is unknown or unexpected. */
   | "type"
-  /** More or larger than allowed. */
+  /** A size or count exceeds its limit. */
   | "limit"
-  /** Anything else. */
+  /** The frame is otherwise malformed. */
   | "decode";
 
-/** Bytes from a peer that are no message. Nothing changed; the stream that they came on cannot be read any further. */
+/** A peer sent a malformed frame. No state changed, but its stream must be closed. */
 export class DecodeError extends WireDecodeError<DecodeReason> {
   constructor(what: string, offset: number, reason: DecodeReason = "decode") {
     super(`Cannot decode a frame as ${what}`, { offset, reason });
