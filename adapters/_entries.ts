@@ -25,7 +25,7 @@ export function storeKey(key: string): string {
 /** A store with keys of any length. A hashed key is stored with its value, so that it can be listed. */
 export class Entries<V> {
   readonly #calls: StoreCalls<unknown>;
-  readonly #readsLocally: boolean;
+  readonly #from: CacheOptions["from"];
   readonly #isCache: boolean;
 
   constructor(
@@ -35,7 +35,7 @@ export class Entries<V> {
     options: CacheOptions,
   ) {
     this.#calls = new StoreCalls(cluster, action, () => defaultName, options);
-    this.#readsLocally = options.from === "nearest";
+    this.#from = options.from;
     this.#isCache = options.evict === "lru";
   }
 
@@ -48,14 +48,14 @@ export class Entries<V> {
     return (await this.entry(key))?.value;
   }
 
-  /** The leader confirms a local miss, so that a cache does not recompute what was just stored. */
+  /** A linearizable read confirms a miss of `nearest`, so that a cache does not recompute what was just stored. */
   entry(key: string, { awaitsPendingWrites = false } = {}): Promise<StoreEntry<V> | undefined> {
     return this.#calls.run(async (store, signal) => {
       const stored = storeKey(key);
+      const from = this.#from;
       const options = { signal, [AWAIT_PENDING_WRITES]: awaitsPendingWrites };
-      const entry =
-        (this.#readsLocally && await store.entry(stored, { from: "nearest", signal })) ||
-        await store.entry(stored, options);
+      const entry = (from === "nearest" && await store.entry(stored, { from, signal })) ||
+        await store.entry(stored, from === "leader" ? { ...options, from } : options);
       return entry && { value: unwrap<V>(key, entry.value), expiresAt: entry.expiresAt };
     });
   }

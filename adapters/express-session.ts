@@ -125,7 +125,8 @@ class ClusterSessionStore extends BaseStore {
 
   get(id: string, callback: Callback<SessionData | null>): void {
     settle(callback, async () => {
-      // express-session sends a redirect's headers before its write has been committed.
+      // express-session sends a redirect's headers before its write has been committed, so the
+      // leader confirms a miss.
       const entry = await this.#entries.entry(id, { awaitsPendingWrites: true });
       if (entry === undefined) return null;
       const data = JSON.parse(entry.value);

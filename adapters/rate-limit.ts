@@ -5,6 +5,7 @@
  */
 import type { Cluster, StoreEntry } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
+import { AWAIT_PENDING_WRITES } from "../store/client/arguments.ts";
 import { storeKey } from "./_entries.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
@@ -16,6 +17,17 @@ const MAX_EQUAL_LIMITERS = 32;
 
 /** How many unnamed limiters each member has, by their settings. */
 const unnamedLimiters = new WeakMap<Cluster, Map<string, number>>();
+
+/** Options of {@link rateLimitStore}. */
+export interface RateLimitStoreOptions extends AdapterOptions {
+  /**
+   * `leader` counts a request without waiting for replication, which is faster. Counts stay exact
+   * until a leader fails; the requests of its last moments may then be forgotten.
+   *
+   * @default {"all"}
+   */
+  readonly confirm?: "all" | "leader";
+}
 
 /** A client's count in its current window. */
 export interface RateLimitInfo {
@@ -63,10 +75,14 @@ export interface RateLimitStore {
  */
 export function rateLimitStore(
   cluster: Cluster | PromiseLike<Cluster>,
-  options: AdapterOptions = {},
+  options: RateLimitStoreOptions = {},
 ): RateLimitStore {
   const action = "create a rate limit store";
-  checkArguments(action, cluster, options);
+  checkArguments(action, cluster, options, ["confirm"]);
+  const { confirm = "all" } = options;
+  if (confirm !== "all" && confirm !== "leader") {
+    throw new TypeError(misuse(action, "'confirm' must be all or leader", confirm));
+  }
   let settings = "";
   let ttlMs = 0;
   const open = () =>
@@ -91,16 +107,20 @@ export function rateLimitStore(
       ttlMs = windowMs;
     },
     async get(key) {
-      const entry = await counters().run((store, signal) => store.entry(keyOf(key), { signal }));
+      // Only the leader knows the counts that it has not replicated yet.
+      const exact = confirm === "leader" && { from: confirm, [AWAIT_PENDING_WRITES]: true };
+      const entry = await counters().run((store, signal) =>
+        store.entry(keyOf(key), { signal, ...exact })
+      );
       return entry && infoOf(entry, 0);
     },
     async increment(key) {
       const entry = await counters().run((store, signal) =>
-        store.increment(keyOf(key), 1, { ttlMs, signal })
+        store.increment(keyOf(key), 1, { ttlMs, confirm, signal })
       );
       return infoOf(entry, 1);
     },
-    decrement: async (key) => await decrement(counters(), keyOf(key), ttlMs),
+    decrement: async (key) => await decrement(counters(), keyOf(key), ttlMs, confirm),
     resetKey: async (key) =>
       await counters().run((store, signal) => store.delete(keyOf(key), { signal })),
     resetAll: async () => void await counters().runLong((store, signal) => store.clear({ signal })),
@@ -112,10 +132,15 @@ export function rateLimitStore(
  * was reset, the count is negative until it is repaired. An increment that arrives in between
  * cancels out, exactly as if it had preceded the decrement.
  */
-function decrement(calls: StoreCalls<number>, key: string, ttlMs: number): Promise<void> {
+function decrement(
+  calls: StoreCalls<number>,
+  key: string,
+  ttlMs: number,
+  confirm: "all" | "leader",
+): Promise<void> {
   return calls.run(async (store, signal) => {
     const sentMs = Math.floor(calls.wallMs());
-    const { value, expiresAt } = await store.increment(key, -1, { ttlMs, signal });
+    const { value, expiresAt } = await store.increment(key, -1, { ttlMs, confirm, signal });
     if (value >= 0) return;
     const hasStartedWindow = Number(expiresAt) - ttlMs >= sentMs;
     const zero = hasStartedWindow ? undefined : 0;

@@ -19,7 +19,13 @@ import type { ClusterView } from "./view.ts";
 /** This member's identity, session and lease. Each read gives the current value. */
 export type LocalMember = Pick<
   Strategy,
-  "member" | "session" | "holdsLease" | "leaseExpiresMs" | "leaseMs" | "hasQuorum"
+  | "member"
+  | "session"
+  | "holdsLease"
+  | "holdsReadLease"
+  | "leaseExpiresMs"
+  | "leaseMs"
+  | "hasQuorum"
 >;
 
 /** What the store, jobs and objects may use of a running member. */

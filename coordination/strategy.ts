@@ -11,6 +11,7 @@ import type { Protocols } from "../transport/protocols/protocols.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { Command, Outcome } from "./core/commands.ts";
+import type { Instant } from "./core/lease.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
 
@@ -97,6 +98,8 @@ export interface Strategy {
   readonly session: number;
   /** Whether the lease is valid now. */
   readonly holdsLease: boolean;
+  /** Whether every commit still waits for the replicas that a version of the state lists as in sync here. */
+  holdsReadLease?(version: number, now: Instant): boolean;
   /** When the lease expires unless renewed, on the monotonic clock. */
   readonly leaseExpiresMs: number;
   /** Whether this member is in contact with a quorum. */

@@ -89,7 +89,8 @@ describe("unawaited calls of one member on one key", () => {
     intercept((send) => (sent++, send()));
     const reads = range(100).map(() => (store.increment("k"), store.get("k")));
     assert(sent > 180, `${sent}`);
-    assertEquals([await Promise.all(reads), sent], [range(101).slice(1), 200]);
+    // The last eight reads have no backlog behind them, so they take turns and are local.
+    assertEquals([await Promise.all(reads), sent], [range(101).slice(1), 192]);
   });
 
   it("are sent again at most once after the first was refused", async () => {

@@ -50,6 +50,8 @@ export class StoreCounters {
   readonly writes: CallStats = new CallStats();
   /** Reads that found a value. */
   hits: number = 0;
+  /** Reads that needed no other member. */
+  localReads: number = 0;
   /** Entries that this member evicted as their leader. */
   evictions: number = 0;
 }

@@ -55,14 +55,12 @@ export function storeOf<V>(
   if (options !== undefined && options !== null) configure(name, options, host);
   return Object.freeze<Store<V>>({
     async get(key, options = NO_OPTIONS) {
-      return decode<V>((await calls.read(calls.enter(options, READ_OPTIONS), key, options)).text);
+      const read = calls.read(calls.enter(options, READ_OPTIONS), key, options);
+      return decode<V>(("text" in read ? read : await read).text);
     },
     async entry(key, options = NO_OPTIONS) {
-      const { text, expiresAtMs } = await calls.read(
-        calls.enter(options, READ_OPTIONS),
-        key,
-        options,
-      );
+      const read = calls.read(calls.enter(options, READ_OPTIONS), key, options);
+      const { text, expiresAtMs } = "text" in read ? read : await read;
       return text === null ? undefined : entryOf(decode<V>(text)!, expiresAtMs);
     },
     set: (key, value, options: WriteOptions & { readonly [IF_EXISTS]?: boolean } = NO_OPTIONS) =>

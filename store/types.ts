@@ -27,7 +27,11 @@ export interface WriteOptions extends CallOptions {
 
 /** Options of {@link Store.get}. */
 export interface ReadOptions extends CallOptions {
-  /** `nearest` reads this member's replica if it has one. That may lag behind other members' writes, but not behind its own. @default {"leader"} */
+  /**
+   * By default a read is linearizable: this member serves it if its replica is provably current, and
+   * otherwise asks the leader. `leader` always asks the leader. `nearest` reads this member's replica
+   * if it has one, which may lag behind other members' writes, but not behind its own.
+   */
   readonly from?: "leader" | "nearest";
 }
 

@@ -62,6 +62,10 @@ export function storeMetrics({ runtime }: HttpContext): MetricTables {
           ),
       ],
       store_hits_total: ["Reads that found a value", byStore(({ hits }) => hits)],
+      store_local_reads_total: [
+        "Reads that this member served from its own replicas",
+        byStore(({ localReads }) => localReads),
+      ],
       store_evictions_total: [
         "Entries that this member evicted as their leader",
         byStore(({ evictions }) => evictions),

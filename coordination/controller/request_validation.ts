@@ -87,6 +87,7 @@ const isCommand = byType({
   storeMany: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
   configureStore: shape({ name: isString, evict: isFlag, maxBytes: optional(isCount) }),
   advance: shape({ past: (value) => isCount(value) && (value as number) < 2 ** 52 }),
+  revoked: shape({ session: isCount, through: isCount }),
   restore: shape({
     id: isString,
     phase: (value) => value === "begin" || value === "load" || value === "end",

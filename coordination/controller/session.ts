@@ -83,6 +83,11 @@ export class MemberSession {
     return false;
   }
 
+  /** See {@link SessionLease.permitsReads}. */
+  holdsReadLease(version: number, now: Instant): boolean {
+    return this.#lease.permitsReads(version, now);
+  }
+
   /** When the lease expires, on the monotonic clock. */
   get untilMs(): number {
     return this.#lease.untilMs;
@@ -267,7 +272,7 @@ export class MemberSession {
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
       this.refusal = undefined;
-      this.#lease.renewed(response.number, leaseStartMs);
+      this.#lease.renewed(response.number, leaseStartMs, response.readsFrom);
       if (isChange) sessionChanged();
       this.#started.resolve();
     } else if (response.type === "gone") void this.transition(() => this.#identity.forget(cluster));

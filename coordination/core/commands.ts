@@ -193,6 +193,13 @@ export interface SetRestore {
   readonly replaces?: string;
 }
 
+/** Ends a session's revocations up to a command number: it no longer reads those replicas. Needs level 3. */
+export interface Revoked {
+  readonly type: "revoked";
+  readonly session: number;
+  readonly through: number;
+}
+
 /** Commands that members send for individual partitions. Their only failure is `outdated`. */
 export type BatchedCommand = Copied | Release | BeginStore | BeginStores;
 
@@ -220,6 +227,7 @@ export type Command =
   | Upgrade
   | Advance
   | SetRestore
+  | Revoked
   | Batch
   | BeginStores
   | SetQuarantine

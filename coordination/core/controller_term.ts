@@ -8,6 +8,7 @@ import type { Command, End } from "./commands.ts";
 import { Quarantines } from "./quarantines.ts";
 import { Rebalancer } from "./rebalancer.ts";
 import type { ReplicaRetention } from "./replica_retention.ts";
+import { READ_LEASE_LEVEL } from "./revocations.ts";
 import { ExpiryTracker } from "./session_expiry.ts";
 import {
   hasOnlyDurableReplica,
@@ -31,7 +32,8 @@ export type Verdict =
   | { readonly type: "refused"; readonly reason: string; readonly detail: string }
   /** The incarnation must be above this one. */
   | { readonly type: "older"; readonly life: number }
-  | { readonly type: "session"; readonly number: number }
+  /** With `readsFrom`, it is also a read lease for states from that version on. */
+  | { readonly type: "session"; readonly number: number; readonly readsFrom?: number }
   /** The requester is not a member. */
   | { readonly type: "gone" };
 
@@ -48,6 +50,7 @@ export class ControllerTerm {
   readonly #leaseMs: number;
   readonly #sessions: ExpiryTracker<number>;
   readonly #down: ExpiryTracker<string>;
+  readonly #revocations: ExpiryTracker<string>;
   readonly #rebalancer: Rebalancer;
   readonly #quarantines: Quarantines;
   /** When each contender first asked for a name that has a session. */
@@ -67,6 +70,7 @@ export class ControllerTerm {
     this.#leaseMs = leaseMs;
     this.#sessions = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
     this.#down = new ExpiryTracker(evictAfterMs, leaseMs / 4, nowMs);
+    this.#revocations = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
     this.#quarantines = new Quarantines(leaseMs, evictAfterMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
     this.#rebalancer = new Rebalancer(longestMs, nowMs, rebalanceDelayMs);
@@ -94,8 +98,9 @@ export class ControllerTerm {
       return this.#nameConflict(record, requester.start, nowMs);
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
+    const readLease = levelOf(state) >= READ_LEASE_LEVEL && { readsFrom: state.version };
     return this.#sessions.renew(record.session.number, nowMs)
-      ? { type: "session", number: record.session.number }
+      ? { type: "session", number: record.session.number, ...readLease }
       : { type: "wait" };
   }
 
@@ -148,17 +153,27 @@ export class ControllerTerm {
     }
     const [session] = this.#sessions.tick(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
     const [gone] = this.#down.tick(down, nowMs);
+    const revoked = this.#expiredRevocation(state, nowMs);
     if (session !== undefined) {
       const { name, leaving } = live.get(session)!;
       if (leaving === undefined) this.#quarantines.expired(name, nowMs);
       const atMs = wallMs - Math.round(nowMs - this.#sessions.lastContactMs(session)!);
       return this.#end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
+    if (revoked !== undefined) return revoked;
     if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
     return (levelOf(state) >= 2 ? this.#quarantines.next(state, nowMs) : undefined) ??
       this.#rebalancer.next(state, nowMs, wallMs);
+  }
+
+  /** For a member that renews its session, but does not receive the state. */
+  #expiredRevocation(state: State, nowMs: number): Command | undefined {
+    const all = new Map(state.revocations?.map((one) => [`${one.session} ${one.number}`, one]));
+    const leaseOf = (key: string) => memberWithSession(state, all.get(key)!.session)?.leaseMs;
+    const expired = all.get(this.#revocations.tick(all.keys(), nowMs, leaseOf).at(-1) ?? "");
+    return expired && { type: "revoked", session: expired.session, through: expired.number };
   }
 
   /**

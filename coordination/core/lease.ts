@@ -10,6 +10,8 @@ export interface Instant {
 /** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
 const USABLE_FRACTION = 0.9;
 const WALL_RESOLUTION_MS = 1;
+/** A lease spans four renewals. */
+const MAX_READ_LEASES = 4;
 
 /**
  * A member's lease, which runs from when the renewal was sent. Its time is the monotonic clock plus
@@ -22,6 +24,8 @@ export class SessionLease {
   /** The wall clock minus the monotonic clock, after the last step. */
   #offsetMs: number | undefined;
   #forwardStepsMs = 0;
+  /** Newest first. An older one serves while the member has not applied the version of a newer one. */
+  #readLeases: { readonly fromVersion: number; readonly deadlineMs: number }[] = [];
 
   constructor(leaseMs: number) {
     this.#usableMs = leaseMs * USABLE_FRACTION;
@@ -48,12 +52,20 @@ export class SessionLease {
     return monotonicMs + this.#forwardStepsMs;
   }
 
-  /** Records an opened or renewed session. @param sentMs From {@link timeOf}, when the request was sent. */
-  renewed(session: number, sentMs: number): void {
+  /**
+   * Records an opened or renewed session.
+   *
+   * @param sentMs From {@link timeOf}, when the request was sent.
+   * @param readsFrom The state version from which it is also a read lease.
+   */
+  renewed(session: number, sentMs: number, readsFrom?: number): void {
     if (session < this.#session) return;
     if (session > this.#session) this.ended();
     this.#session = session;
     this.#deadlineMs = Math.max(this.#deadlineMs, sentMs + this.#usableMs);
+    if (readsFrom === undefined) return;
+    const granted = { fromVersion: readsFrom, deadlineMs: sentMs + this.#usableMs };
+    this.#readLeases = [granted, ...this.#readLeases].slice(0, MAX_READ_LEASES);
   }
 
   /** Resets the lease, so that any session number is accepted next. */
@@ -65,6 +77,16 @@ export class SessionLease {
   /** Invalidates the lease when its session ends or is abandoned. */
   ended(): void {
     this.#deadlineMs = -Infinity;
+    this.#readLeases = [];
+  }
+
+  /** Whether no partition can commit without the replicas that this version of the state lists as in sync here. */
+  permitsReads(version: number, now: Instant): boolean {
+    const nowMs = this.timeOf(now);
+    for (const { fromVersion, deadlineMs } of this.#readLeases) {
+      if (fromVersion <= version && nowMs < deadlineMs) return true;
+    }
+    return false;
   }
 
   /** Whether the lease is valid. */

@@ -35,6 +35,7 @@ const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze(
   storeMany: 2,
   configureStore: 2,
   quarantine: 2,
+  revoked: 3,
 });
 
 /** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */

@@ -20,6 +20,7 @@ import { StateDraft } from "./draft.ts";
 import { end, join, lowerMinInSync, open, release, setQuarantine } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
 import { setRestore } from "./reduce_restore.ts";
+import { withRevocations } from "./revocations.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 import { levelOf, permits, supports } from "./levels.ts";
 import { beginStores, configureStore } from "./reduce_stores.ts";
@@ -32,6 +33,11 @@ export interface Reduced {
 
 /** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
+  const { state: after, outcome } = execute(state, command, index);
+  return { state: withRevocations(state, after, command), outcome };
+}
+
+function execute(state: State, command: Command, index: number): Reduced {
   if (command.type === "found") return bootstrap(state, command, index);
   const base = command.type === "advance" && command.past > state.base + index
     ? command.past - index
@@ -128,6 +134,7 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
     case "restore":
       return setRestore(draft, command) ?? done;
     case "advance":
+    case "revoked":
       return done;
     case "upgrade": {
       const { level } = command;

@@ -162,6 +162,17 @@ export interface StoreRecord {
   readonly maxBytes?: number;
 }
 
+/**
+ * In-sync replicas that were removed from a live member, which may still serve reads from them.
+ * Their partitions commit nothing until it has confirmed, or its read lease has expired. Needs level 3.
+ */
+export interface Revocation {
+  readonly session: number;
+  /** Number of the command that removed them. */
+  readonly number: number;
+  readonly partitions: readonly number[];
+}
+
 /** The cluster state. */
 export interface State {
   /** The cluster id, which changes at a re-bootstrap. Empty before the first command. */
@@ -194,6 +205,8 @@ export interface State {
   readonly restore?: { readonly id: string; readonly hasData?: true } | undefined;
   /** The id of the last restore that ended. */
   readonly lastRestore?: string;
+  /** Oldest first; absent if there are none. Each lasts at most one lease. */
+  readonly revocations?: readonly Revocation[];
   /** The protocol level; 1 if absent. */
   readonly level?: number;
   /** Stores with a policy other than the default. The array keeps its identity while unchanged. */

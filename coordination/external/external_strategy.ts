@@ -9,6 +9,7 @@ import { pause, within } from "../../kit/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
+import type { Instant } from "../core/lease.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import { MemberSession } from "../controller/session.ts";
@@ -85,6 +86,10 @@ export class ExternalStrategy implements Strategy {
 
   get holdsLease(): boolean {
     return this.#session.holdsLease;
+  }
+
+  holdsReadLease(version: number, now: Instant): boolean {
+    return this.#session.holdsReadLease(version, now);
   }
 
   get leaseExpiresMs(): number {

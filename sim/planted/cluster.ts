@@ -23,8 +23,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A member counts its lease from the response, not from the request.",
     patches: [{
       file: "coordination/controller/session.ts",
-      search: "this.#lease.renewed(response.number, leaseStartMs);",
-      replace: "this.#lease.renewed(response.number, this.#lease.timeOf(this.#now()));",
+      search: "this.#lease.renewed(response.number, leaseStartMs,",
+      replace: "this.#lease.renewed(response.number, this.#lease.timeOf(this.#now()),",
     }],
   },
   {

@@ -35,7 +35,7 @@ export function checkedTtlMs(ttlMs: unknown): number {
   return ttlMs > MAX_TTL_MS ? 0 : Math.ceil(ttlMs);
 }
 
-/** An internal option of `get`: the leader waits for the key's uncommitted writes, of any member. */
+/** An internal option of `get`: unless it is a local hit, the leader waits for the key's uncommitted writes, of any member. */
 export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
 /** An internal option of `set`, from protocol level 3 on: an absent key stays absent. */
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");

@@ -25,6 +25,7 @@ import { Call, CallList, type CallSettings, type ResultHandler, type Served } fr
 import { CallOrder } from "./call_order.ts";
 import { failureOf } from "./failures.ts";
 import { OwnWrites } from "./own_writes.ts";
+import { ReadPacer } from "./read_pacer.ts";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
 import { SendWindow } from "./window.ts";
 
@@ -44,6 +45,7 @@ const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 /** See the module. One timer serves all calls. */
 export class StoreClient {
   readonly ownWrites: OwnWrites;
+  readonly pacer: ReadPacer;
   readonly order: CallOrder = new CallOrder({
     start: (call) => this.#start(call),
     canLogReads: () => this.#data.level >= 3,
@@ -83,6 +85,7 @@ export class StoreClient {
     this.#context = context;
     this.#data = data;
     this.#id = id;
+    this.pacer = new ReadPacer(context);
     this.ownWrites = new OwnWrites(data);
   }
 

@@ -28,6 +28,8 @@ export const READ_OPTIONS: readonly string[] = ["from", "signal"];
 const WRITE_OPTIONS = ["ttlMs", "id", "confirm", "signal"];
 const PREFIX_OPTIONS = ["prefix", "signal"];
 
+type InternalReadOptions = ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boolean };
+
 /** Decodes a stored value; `undefined` if there is none. */
 export const decode = <V>(text: string | null | undefined): V | undefined =>
   typeof text === "string" ? decodeValue(text) as V : undefined;
@@ -93,45 +95,70 @@ export class StoreCalls {
     return result as Value;
   };
 
-  read(
-    context: StoreContext,
-    key: string,
-    options: ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boolean },
-  ): Value | Promise<Value> {
-    const { from = "leader", signal } = options;
-    if (from !== "leader" && from !== "nearest") invalid("'from' must be leader or nearest", from);
+  read(context: StoreContext, key: string, options: InternalReadOptions): Value | Promise<Value> {
+    const { from, signal } = options;
+    if (from !== undefined && from !== "leader" && from !== "nearest") {
+      invalid("'from' must be leader or nearest", from);
+    }
     checkKey(key);
     const { requests } = context;
-    const [partition, fullKey] = [this.#host.partition(key), this.namespace + key];
-    const stats = this.#counters.reads;
-    stats.count++;
-    if (from === "nearest" && !requests.hasPendingWrites(partition, fullKey)) {
-      signal?.throwIfAborted();
-      const value = this.#readReplica(context, partition, fullKey);
-      if (value !== undefined) return this.#countHit(value);
-    }
-    const readLocally = from === "nearest"
-      ? () => this.#readReplica(context, partition, fullKey)
+    const partition = this.#host.partition(key);
+    const fullKey = this.namespace + key;
+    const nowMs = context.clock.now();
+    this.#counters.reads.count++;
+    signal?.throwIfAborted();
+    const value = from !== "leader" && !requests.hasPendingWrites(partition, fullKey)
+      ? this.#readReplica(context, partition, fullKey, options, nowMs)
       : undefined;
+    if (value === undefined) return this.#readInOrder(context, partition, fullKey, options, nowMs);
+    this.#counters.localReads++;
+    this.#countHit(value);
+    const turn = requests.pacer.admit(nowMs);
+    return turn === undefined ? value : this.#host.waiting(turn.then(() => value));
+  }
+
+  /** Reads after this member's writes of the key: locally if that is possible by then, or from the leader. */
+  #readInOrder(
+    context: StoreContext,
+    partition: number,
+    fullKey: string,
+    options: InternalReadOptions,
+    nowMs: number,
+  ): Promise<Value> {
+    const { requests, data, clock, local } = context;
+    const { from, signal } = options;
+    const counters = this.#counters;
+    const isLed = data.assignments.leaderOf(partition)?.id === local.member;
+    const readLocally = from === "leader" ? undefined : () => {
+      const value = this.#readReplica(context, partition, fullKey, options, clock.now());
+      if (value !== undefined && !isLed) counters.localReads++;
+      return value;
+    };
     const get = operation("get", fullKey, null, options[AWAIT_PENDING_WRITES] ? AWAIT_COMMIT : 0);
-    return this.#host.waiting(
-      requests.run(partition, get, { signal, stats, isOrdered: true, readLocally }, this.#countHit),
-    );
+    const settings = { signal, stats: counters.reads, isOrdered: true, readLocally };
+    const result = requests.run(partition, get, settings, this.#countHit);
+    if (isLed) counters.localReads++;
+    const turn = isLed ? requests.pacer.admit(nowMs) : undefined;
+    return this.#host.waiting(turn === undefined ? result : result.finally(() => turn));
   }
 
   #readReplica(
     context: StoreContext,
     partition: number,
     fullKey: string,
+    options: InternalReadOptions,
+    nowMs: number,
   ): Value | undefined {
     const { requests, data } = context;
-    const replica = requests.ownWrites.readable(partition);
-    if (replica === undefined) return undefined;
-    const value = replica.entries.get(fullKey);
-    if (value !== ABSENT && data.replicas.usage.isEvictable(this.namespace)) {
-      data.evictor.noteRead(partition, fullKey);
-    }
-    const isExpired = value.expiresAtMs < Infinity && value.expiresAtMs <= context.wallMs();
+    const isNearest = options.from === "nearest";
+    const value = isNearest
+      ? requests.ownWrites.readable(partition)?.entries.get(fullKey)
+      : data.localReads.get(partition, fullKey, nowMs);
+    if (value === undefined) return undefined;
+    if (value === ABSENT) return options[AWAIT_PENDING_WRITES] ? undefined : value;
+    if (data.replicas.usage.isEvictable(this.namespace)) data.evictor.noteRead(partition, fullKey);
+    const isExpired = isNearest && value.expiresAtMs < Infinity &&
+      value.expiresAtMs <= context.wallMs();
     return isExpired ? ABSENT : value;
   }
 

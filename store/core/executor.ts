@@ -55,6 +55,8 @@ export class Executor<Caller> {
   readonly queues: KeyQueues<ClientRequest<Caller>> = new KeyQueues();
   /** Until it is set, `call` and `query` are refused as busy. */
   procedure: Procedure | undefined;
+  /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
+  isHandingOff: boolean = false;
   readonly #options: ExecutorOptions<Caller>;
   readonly #tail: LogTail;
   readonly #order: WriteOrder;
@@ -275,8 +277,9 @@ export class Executor<Caller> {
     if ("reason" in change) return this.#respond(caller, change, 0);
     if (operation.stamp !== undefined) this.#order.markAppended(operation.stamp);
     const { position, epoch } = change;
-    if (operation.leaderOnly) this.#respond(caller, done(outcome.result), this.#options.firstIndex);
-    else this.#respond(caller, done(outcome.result, position, epoch), position);
+    if (operation.leaderOnly && !this.isHandingOff) {
+      this.#respond(caller, done(outcome.result), this.#options.firstIndex);
+    } else this.#respond(caller, done(outcome.result, position, epoch), position);
   }
 
   #enqueue(key: string, input: ClientRequest<Caller>): void {

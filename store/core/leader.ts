@@ -21,6 +21,8 @@ import { Replicator, type ReplicatorEffect } from "./replicator.ts";
 export const TICK_MS = 50;
 /** A commit of more than this is announced at once, so that followers can free its memory. */
 const ANNOUNCE_BYTES = 64 * 1024;
+/** Leader-only writes wait for a batch only while less than this is uncommitted. */
+const MAX_BATCH_BYTES = 32 * 1024;
 /** Responses that wait for a commit. Retries of reads would otherwise pile up while nothing commits. */
 const MAX_WAITING = 65_536;
 /** An idle log's time advances at most this often. */
@@ -53,7 +55,7 @@ export type LeaderInput<Caller> =
     readonly start: SnapshotStart;
     readonly outcome: "chunk" | "complete" | "failed";
   }
-  /** `flush` ends a turn of the event loop in which `needsFlush` became true. `tick` is due at the deadline. */
+  /** `flush` ends a turn of the event loop in which `needsFlush` became true, or the wait of a batch. `tick` is due at the deadline. */
   | { readonly type: "flush" | "tick" | "heartbeat" | "close" };
 
 interface Respond<Caller> {
@@ -96,6 +98,9 @@ export class Leader<Caller> {
   /** Followers are told without delay of commits up to here. */
   #announceIndex = 0;
   #tickedIndex = 0;
+  /** The changes after the first position, up to the second, are leader-only writes that may wait for a batch. */
+  #batchAfter = 0;
+  #batchEnd = 0;
 
   constructor({ replica, assignment, limits, leaseMs }: LeaderOptions, nowMs: number) {
     assert(replica.isComplete, "only a complete replica leads");
@@ -116,9 +121,18 @@ export class Leader<Caller> {
 
   get needsFlush(): boolean {
     const { lastIndex, commitIndex } = this.#replica.log;
+    const dueIndex = this.hasBatch ? this.#batchAfter : lastIndex;
     return !this.isClosed &&
-      (this.#flushedIndex < lastIndex ||
-        this.replicator.hasUnsent(Math.min(this.#announceIndex, commitIndex)));
+      (this.#flushedIndex < dueIndex ||
+        this.replicator.hasUnsent(Math.min(this.#announceIndex, commitIndex), dueIndex));
+  }
+
+  /** Whether the log ends in unsent writes for which no response waits. They need a `flush` soon, but not in this turn. */
+  get hasBatch(): boolean {
+    const { log } = this.#replica;
+    const waiting = this.#waiting;
+    return this.#batchEnd === log.lastIndex && log.uncommittedBytes < MAX_BATCH_BYTES &&
+      (waiting.size === 0 || waiting.at(waiting.size - 1)!.afterIndex <= this.#batchAfter);
   }
 
   step(input: LeaderInput<Caller>, now: LeaderTime): readonly LeaderEffect<Caller>[] {
@@ -142,7 +156,7 @@ export class Leader<Caller> {
   #serve(input: Extract<LeaderInput<Caller>, { caller: Caller }>, now: LeaderTime): void {
     const { caller } = input;
     if (this.isClosed || !now.holdsLease) return this.#respond(caller, REFUSED.notLeader, 0);
-    if (input.type === "request") return this.executor.execute(input, now);
+    if (input.type === "request") return this.#execute(input, now);
     if (input.type === "barrier") {
       return this.#respond(caller, done(null), this.#replica.log.lastIndex);
     }
@@ -153,6 +167,15 @@ export class Leader<Caller> {
     );
     if ("reason" in change) this.#respond(caller, change, 0);
     else this.#respond(caller, done(null), change.position);
+  }
+
+  #execute(input: ClientRequest<Caller>, now: LeaderTime): void {
+    const { log } = this.#replica;
+    const { lastIndex } = log;
+    this.executor.execute(input, now);
+    if (!input.operation.leaderOnly || log.lastIndex === lastIndex) return;
+    if (this.#batchEnd !== lastIndex) this.#batchAfter = lastIndex;
+    this.#batchEnd = log.lastIndex;
   }
 
   #handle(input: Exclude<LeaderInput<Caller>, { caller: Caller }>, now: LeaderTime): void {
@@ -198,6 +221,7 @@ export class Leader<Caller> {
       this.#emit({ type: "sync", index: lastIndex });
     }
     this.#flushedIndex = lastIndex;
+    this.#batchEnd = 0;
     this.#commit();
   }
 

@@ -20,6 +20,8 @@ export interface Assignment {
   readonly down: readonly ReplicaId[];
   /** Nothing is committed with fewer in-sync replicas. */
   readonly minInSync: number;
+  /** Nothing is committed while a removed replica may still serve reads. */
+  readonly isRevoking?: boolean;
 }
 
 /** Carries changes. Without any, it is a heartbeat that announces the commit index. */

@@ -47,11 +47,6 @@ export const OPERATIONS = [
 /** Makes a `get` wait for its key's uncommitted changes. */
 export const AWAIT_COMMIT = 1;
 
-/** Whether a read must also stay behind writes that wait at the leader before they are appended. */
-export function awaitsWrites({ type, argument }: Operation): boolean {
-  return type === "get" && argument === AWAIT_COMMIT;
-}
-
 /** The place of an attempt among its member's writes to a partition, from protocol 3 on. */
 export interface OrderStamp {
   readonly client: string;

@@ -23,9 +23,17 @@ export class Progress {
   isPromoting: boolean = false;
   /** Commits stop here until its next response, or it might never catch up with continuous writes. */
   commitLimit: number = Infinity;
+  #session: number | undefined;
 
   constructor(id: ReplicaId) {
     this.id = id;
+  }
+
+  /** A restarted follower serves no reads before an append has checked its log, and the state in which it was down may have been skipped. */
+  observeSession(session: number | undefined): void {
+    if (session === undefined || session === this.#session) return;
+    this.#session = session;
+    this.announcedIndex = -1;
   }
 }
 

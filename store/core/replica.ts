@@ -2,6 +2,7 @@ import type { KeyHash } from "../table/hash.ts";
 import { type Change, type Mark, resultOf } from "./change.ts";
 import { ChangeLog } from "./change_log.ts";
 import { DeduplicationTable } from "./deduplication.ts";
+import { DirtyKeys } from "./dirty_keys.ts";
 import { Entries } from "./entries.ts";
 import {
   type Ack,
@@ -39,6 +40,9 @@ export class Replica {
   #chunkCount = Infinity;
   /** The snapshot is consistent once the changes up to here are applied over it. */
   #consistentIndex = 0;
+  /** The epoch whose leader has found all its commits in this log. It is not persisted, as a disk may go back in time. */
+  #checkedEpoch = 0;
+  #dirtyKeys: DirtyKeys | undefined;
 
   /** @param isComplete True for a partition that has no data yet. */
   constructor(isComplete: boolean, usage: Usage, hash: KeyHash) {
@@ -51,6 +55,19 @@ export class Replica {
   /** The bytes that eviction cannot free. */
   get pinnedBytes(): number {
     return this.entries.pinnedBytes + this.deduplication.bytes;
+  }
+
+  /** Whether the log is a prefix of that of an epoch's leader, with all that was committed when it last checked. */
+  isConfirmedIn(epoch: number): boolean {
+    const { log } = this;
+    const isChecked = this.#checkedEpoch === epoch || this.followers?.epoch === epoch;
+    return isChecked && this.isComplete && this.epoch === epoch &&
+      log.epochAt(log.commitIndex) === epoch;
+  }
+
+  /** Whether a change that is not known to be committed writes the key. */
+  isDirty(key: string): boolean {
+    return (this.#dirtyKeys ??= new DirtyKeys(this.log)).has(key);
   }
 
   /** Handles a leader's request. The response may be sent once all records are synced. */
@@ -66,6 +83,7 @@ export class Replica {
   }
 
   put(change: Change): void {
+    if (change.position <= this.log.lastIndex) this.#dirtyKeys = undefined;
     this.log.put(change);
     this.persist?.(["change", packChange(change)]);
   }
@@ -127,6 +145,8 @@ export class Replica {
   /** Frees all data. The log continues after `from`. */
   clear(from: Mark = { position: 0, epoch: 0 }): void {
     this.isComplete = false;
+    this.#checkedEpoch = 0;
+    this.#dirtyKeys = undefined;
     this.log.reset(from);
     this.entries.clear();
     this.deduplication.clear();
@@ -139,6 +159,7 @@ export class Replica {
   #append({ epoch, previous, changes, commitIndex }: Append): ReplicaResponse {
     const { log } = this;
     this.fence(epoch);
+    this.#checkedEpoch = 0;
     const committedCount = Math.min(changes.length, log.commitIndex - previous.position);
     if (this.#contradicts(committedCount > 0 ? changes[committedCount - 1]! : previous)) {
       return { type: "diverged", committed: log.markAt(log.commitIndex) };
@@ -153,6 +174,7 @@ export class Replica {
     // Changes beyond this request may be an earlier leader's.
     const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
     this.isUnconfirmed = false;
+    if (matchIndex >= commitIndex) this.#checkedEpoch = epoch;
     this.#completeSnapshot();
     if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
     return this.#ack(matchIndex);

@@ -66,10 +66,11 @@ export class Replicator {
     }
   }
 
-  /** The highest position that all in-sync replicas have; 0 while there are too few. */
+  /** The highest position that all in-sync replicas have; 0 while there are too few, or during a revocation. */
   get replicatedIndex(): number {
     const { inSync, minInSync } = this.assignment;
     if (inSync.length < minInSync) return 0;
+    if (this.assignment.isRevoking) return 0;
     let index = Math.min(this.#replica.log.lastIndex, this.syncedIndex);
     for (const { isInSync, isPromoting, matchIndex, commitLimit } of this.#followers.all) {
       if (isInSync || isPromoting) index = Math.min(index, matchIndex);
@@ -85,10 +86,10 @@ export class Replicator {
     this.#followers.update(assignment);
   }
 
-  /** Whether {@link send} would send anything. */
-  hasUnsent(announceIndex: number): boolean {
+  /** Whether a follower that can be sent to lacks `dueIndex`, or the commit of `announceIndex`. */
+  hasUnsent(announceIndex: number, dueIndex: number): boolean {
     for (const follower of this.#followers.all) {
-      if (this.#isDue(follower, announceIndex)) return true;
+      if (this.#isDue(follower, announceIndex, dueIndex)) return true;
     }
     return false;
   }
@@ -154,9 +155,13 @@ export class Replicator {
     return index;
   }
 
-  #isDue(follower: Progress, announceIndex: number): boolean {
+  #isDue(
+    follower: Progress,
+    announceIndex: number,
+    dueIndex: number = this.#replica.log.lastIndex,
+  ): boolean {
     return !follower.isInFlight && !follower.isPaused &&
-      ((follower.sentIndex ?? -1) < this.#replica.log.lastIndex ||
+      ((follower.sentIndex ?? -1) < dueIndex ||
         follower.announcedIndex < announceIndex);
   }
 

@@ -14,7 +14,7 @@ import { TICK_MS } from "../core/leader.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import {
   ABSENT,
-  awaitsWrites,
+  AWAIT_COMMIT,
   done,
   type Operation,
   REFUSED,
@@ -32,11 +32,14 @@ import { type PeerHandlers, type Peers, peersOf } from "../wire/peers.ts";
 import { Assignments, parseReplicaId } from "./assignments.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
+import { LocalReads } from "./local_reads.ts";
 import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
 import { Proposals } from "./proposals.ts";
 import type { Replicas } from "./replicas.ts";
+import { Revocations } from "./revocations.ts";
 import { Sweeper } from "./sweeper.ts";
 import { TransferShare } from "./transfer_share.ts";
+import { WriteBatches } from "./write_batches.ts";
 
 /** Options of {@link DataPlane}. */
 export interface DataPlaneOptions
@@ -63,6 +66,9 @@ export class DataPlane implements LeaderHost {
   readonly budget: MemoryBudget;
   readonly evictor: Evictor;
   readonly expiryClock: ExpiryClock;
+  readonly localReads: LocalReads;
+  readonly revocations: Revocations;
+  readonly batches: WriteBatches;
   readonly stats: StoreStats = new StoreStats();
   readonly transfers: Set<Transfer> = new Set();
   readonly transferShare: TransferShare;
@@ -93,6 +99,9 @@ export class DataPlane implements LeaderHost {
     const proposals = this.proposals = new Proposals(context);
     const budget = this.budget = new MemoryBudget(context, replicas, options.maxDataBytes);
     const expiryClock = this.expiryClock = new ExpiryClock(context);
+    this.localReads = new LocalReads(context, replicas, expiryClock);
+    this.revocations = new Revocations(context, (partition) => leaders.get(partition)?.reassign());
+    this.batches = new WriteBatches(context, leaders);
     this.transferShare = new TransferShare(clock, local.leaseMs);
     this.epochOf = options.epochOf;
     this.#checkHealth = options.checkHealth;
@@ -232,6 +241,8 @@ export class DataPlane implements LeaderHost {
       this.#updateLeader(partition, hasChanged);
       if (this.#cancelHeartbeat === undefined) this.#scheduleHeartbeat();
     }
+    this.localReads.update(state);
+    this.revocations.update(state);
     this.budget.update(state, this.level);
     this.dataChanged();
     this.assignments.resume(false);
@@ -264,6 +275,7 @@ export class DataPlane implements LeaderHost {
 
   close(): void {
     this.#isClosed = true;
+    this.batches.flush();
     for (const leader of this.#leaders.values()) leader.step({ type: "close" });
     this.#cancelHeartbeat?.();
     this.#cancelTick?.();
@@ -282,7 +294,8 @@ export class DataPlane implements LeaderHost {
 
   #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
     if (this.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
-    const storing = awaitsWrites(operation) ? this.proposals.storing(partition) : undefined;
+    const awaitsWrites = operation.type === "get" && operation.argument === AWAIT_COMMIT;
+    const storing = awaitsWrites ? this.proposals.storing(partition) : undefined;
     if (storing !== undefined) {
       return void storing.then(() => this.#execute(partition, operation, reply));
     }

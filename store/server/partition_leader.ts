@@ -5,6 +5,7 @@ import { bytesOfChange, type Write } from "../core/change.ts";
 import { Leader, type LeaderEffect, type LeaderInput, type LeaderTime } from "../core/leader.ts";
 import {
   type Append,
+  type Assignment,
   compareSnapshots,
   type ReplicaId,
   type ReplicaRequest,
@@ -12,7 +13,7 @@ import {
   type SnapshotChunk,
   type SnapshotStart,
 } from "../core/messages.ts";
-import { awaitsWrites, type Operation, REFUSED, type Result } from "../core/operation.ts";
+import { type Operation, REFUSED, type Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { PartitionLimits } from "../memory/partition_limits.ts";
@@ -23,6 +24,7 @@ import { type Assignments, parseReplicaId } from "./assignments.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LocalReplica, Replicas } from "./replicas.ts";
+import type { Revocations } from "./revocations.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
 import type { TransferShare } from "./transfer_share.ts";
 
@@ -42,6 +44,8 @@ export interface LeaderHost {
   readonly transfers: Set<Transfer>;
   readonly transferShare: TransferShare;
   readonly peers: Peers;
+  readonly revocations: Revocations;
+  readonly batches: { add(leader: PartitionLeader): void; guardHandoffs(): void };
   /** Whether clients are writing, and no member waits to leave. */
   readonly isBusy: boolean;
   /** The epoch in which this member leads a partition at this moment. */
@@ -67,7 +71,7 @@ export class PartitionLeader implements PartitionData {
 
   constructor(host: LeaderHost, partition: number, local: LocalReplica) {
     const { context, assignments, budget } = host;
-    const assignment = assignments.of(partition);
+    const assignment = assignmentOf(host, partition);
     const replica = this.replica = local.replica;
     const limits = this.#limits = new PartitionLimits(
       budget,
@@ -131,11 +135,12 @@ export class PartitionLeader implements PartitionData {
   execute(operation: Operation, caller: Caller): void {
     if (
       !this.#host.expiryClock.isChecked &&
-      (operation.ttlMs > 0 || (awaitsWrites(operation) && this.#host.expiryClock.hasWaiting) ||
+      (operation.ttlMs > 0 || this.#host.expiryClock.hasWaiting ||
         this.replica.entries.earliestExpiryMs < Infinity)
     ) {
       return this.#host.expiryClock.afterCheck(() => this.execute(operation, caller));
     }
+    if (operation.leaderOnly) this.#host.batches.guardHandoffs();
     const now = this.#now();
     this.step({ type: "request", operation, caller, receivedMs: now.monotonicMs }, now);
   }
@@ -143,7 +148,14 @@ export class PartitionLeader implements PartitionData {
   /** Applies the partition's current assignment. */
   reassign(): void {
     const { assignments } = this.#host;
-    const assignment = assignments.of(this.#partition);
+    const assignment = assignmentOf(this.#host, this.#partition);
+    const { next } = assignments.state.partitions[this.#partition]!;
+    this.core.executor.isHandingOff = next !== undefined;
+    for (const follower of this.replica.followers!.all) {
+      follower.observeSession(
+        assignments.member(parseReplicaId(follower.id).member)?.session?.number,
+      );
+    }
     this.#addresses = new Map(
       [...assignment.inSync, ...assignment.lagging].map((
         id,
@@ -176,9 +188,10 @@ export class PartitionLeader implements PartitionData {
     }
     for (const effect of effects) this.#perform(effect);
     if (core.deadline < Infinity) this.#host.scheduleTick();
+    if (core.hasBatch && !core.isClosed) this.#host.batches.add(this);
     if (this.#isFlushDue || !core.needsFlush) return;
     this.#isFlushDue = true;
-    this.#host.context.defer(this.#flush);
+    this.#host.context.defer(this.flush);
   }
 
   /** Replication needs neither the lease nor the wall clock, which are costly to read. */
@@ -193,7 +206,8 @@ export class PartitionLeader implements PartitionData {
     });
   }
 
-  readonly #flush = (): void => {
+  /** Sends and syncs what was appended. */
+  readonly flush = (): void => {
     this.#isFlushDue = false;
     const { transferShare } = this.#host;
     if (!transferShare.isHolding || this.#local.hasLaggingPeer || !this.core.isReady) {
@@ -297,6 +311,11 @@ export class PartitionLeader implements PartitionData {
       transfers.delete(transfer);
     }
   }
+}
+
+function assignmentOf({ assignments, revocations }: LeaderHost, partition: number): Assignment {
+  const isRevoking = revocations.isPending(assignments.state, partition);
+  return { ...assignments.of(partition), isRevoking };
 }
 
 class AppendCallback implements Callback<ReplicaResponse> {

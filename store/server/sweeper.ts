@@ -31,8 +31,8 @@ export class Sweeper {
 
   /** Starts a pass over all partitions, unless one is in progress. */
   start(): void {
-    const { replicas, leaders, expiryClock } = this.#options;
-    const hasTtl = leaders.values().some(({ replica }) =>
+    const { replicas, expiryClock } = this.#options;
+    const hasTtl = replicas.all.values().some(({ replica }) =>
       replica.entries.earliestExpiryMs < Infinity
     );
     if (hasTtl || expiryClock.skewMs !== 0) expiryClock.check();

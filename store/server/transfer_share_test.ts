@@ -48,6 +48,7 @@ describe("TransferShare", () => {
       world.pause("a", 100);
       await write(40);
     }
+    await world.advance(10); // b learns of the last promotion after a
     assertEquals((await Array.fromAsync((await joined).store("s").entries())).length, 1_500);
   });
 });

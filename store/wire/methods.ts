@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Revoked } from "../../coordination/core/commands.ts";
 import type { Codec } from "../../transport/rpc/encoding.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
@@ -76,6 +77,9 @@ export const EVICT: Method<Eviction, null> = jsonMethod("store.evict", "data");
 /** Tells a leader which keys were read from a follower. */
 export const MARK_USED: Method<readonly (readonly [key: string, partition: number])[], null> =
   jsonMethod("store.used", "data");
+
+/** From a member to the leaders of the replicas that it has stopped reading, from protocol 3 on. */
+export const REVOKED: Method<Revoked, null> = jsonMethod("store.revoked", "data");
 
 /** Reads a member's wall clock. */
 export const WALL_TIME: Method<null, number> = jsonMethod("store.time", "control");

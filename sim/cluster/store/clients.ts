@@ -81,6 +81,7 @@ export class StoreClients implements Workload {
     const text = `<${++this.#texts}>`;
     if (draw < 0.02) return this.#getAfterPause(process, key);
     if (draw < 0.07) return this.#getBehindWrite(process, key, text);
+    if (draw < 0.10) return this.#get(process, key, "leader");
     if (draw < 0.22) return this.#get(process, key);
     if (draw < 0.29) return this.#get(process, key, "nearest");
     if (draw < 0.31) return this.#entries(process);
@@ -97,10 +98,10 @@ export class StoreClients implements Workload {
   }
 
   /** Only an in-sync replica may give a stale response. */
-  async #get(process: Process, key: string, from: "leader" | "nearest" = "leader"): Promise<void> {
+  async #get(process: Process, key: string, from?: "leader" | "nearest"): Promise<void> {
     const mayLag = from === "nearest" && isInSync(process, key);
     const invocation = this.#history.invoke(mayLag ? "staleRead" : "leaseRead", key);
-    invocation.ok(await storeOn(process).get(key, { from }) ?? null);
+    invocation.ok(await storeOn(process).get(key, from && { from }) ?? null);
     this.#count(key);
   }
 

@@ -171,7 +171,7 @@ const callOrder: Model = (keyOf) => async ({ cluster, expect, random, serial, sl
     const bit = mayRead && at % 2 === 1 ? 0 : 1 << at;
     const options = random() < 0.1 ? { id: `${at}` } : {};
     const result = bit === 0
-      ? store.get(key, { from: random() < 0.5 ? "nearest" : "leader" })
+      ? store.get(key, random() < 0.5 ? {} : { from: random() < 0.5 ? "nearest" : "leader" })
       : random() < 0.05
       ? store.update(key, (sum = 0) => sum + bit, options)
       : store.increment(key, bit, options).then(({ value }) => value);

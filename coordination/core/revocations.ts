@@ -1,0 +1,48 @@
+/**
+ * The revocation of read leases.
+ *
+ * Each renewal of a session grants a read lease, which is valid once the member has applied the
+ * controller's state of that moment. So only leases from before a replica's removal permit reads
+ * from it. They end when the member confirms the removal, with its session, or a lease later.
+ *
+ * @module
+ */
+import type { Command } from "./commands.ts";
+import { levelOf } from "./levels.ts";
+import { memberOf, memberWithSession, type Revocation, type State } from "./state.ts";
+
+/** The first protocol level with read leases. */
+export const READ_LEASE_LEVEL = 3;
+
+/** Completes a command's result. It compares the states, so that no way to remove a replica is missed. */
+export function withRevocations(before: State, after: State, command: Command): State {
+  if (after === before || levelOf(before) < READ_LEASE_LEVEL) return after;
+  const { revocations: old = [], ...rest } = after;
+  const kept = old.filter(({ session, number }) =>
+    memberWithSession(after, session) !== undefined &&
+    !(command.type === "revoked" && command.session === session && number <= command.through)
+  );
+  const added = revocationsOf(before, after);
+  if (kept.length === old.length && added.length === 0) return after;
+  const revocations = Object.freeze([...kept, ...added]);
+  return Object.freeze(revocations.length === 0 ? rest : { ...rest, revocations });
+}
+
+function revocationsOf(before: State, after: State): readonly Revocation[] {
+  if (before.partitions === after.partitions) return [];
+  const bySession = new Map<number, number[]>();
+  before.partitions.forEach(({ synced, stored, doubt }, partition) => {
+    const remaining = after.partitions[partition]!.synced;
+    if (remaining === synced || stored === undefined || doubt === true) return;
+    for (const { member, added } of synced) {
+      if (remaining.some((one) => one.member === member && one.added === added)) continue;
+      const session = memberOf(after, member)?.session?.number;
+      // A session that this command opens has had no lease.
+      if (session === undefined || session === after.version) continue;
+      if (!bySession.get(session)?.push(partition)) bySession.set(session, [partition]);
+    }
+  });
+  return [...bySession].map(([session, partitions]) =>
+    Object.freeze({ session, number: after.version, partitions: Object.freeze(partitions) })
+  );
+}
