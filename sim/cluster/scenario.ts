@@ -42,7 +42,7 @@ export interface Scenario {
   /** The share of seeds in which members have disks. @default {0.35} */
   readonly diskChance?: number;
   /** Makes the strategy of one process. @default {Raft} */
-  strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy;
+  strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy | undefined;
   /** Paths in patches are relative to the repository's root. */
   readonly bugs?: readonly ClusterBug[];
 }

@@ -6,7 +6,7 @@ import { StoreClients } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
-import type { ClusterWorld } from "../world.ts";
+import { mixedVersions } from "../store/mixed_versions.ts";
 
 /** Clients of a store on every member, mostly with disks, and now and then beside hooks. */
 export const scenario: Scenario = {
@@ -14,17 +14,8 @@ export const scenario: Scenario = {
   workloads(world) {
     const withHooks = world.chance(0.15);
     const faults = new DiskFaults(world, withHooks);
-    // Some clusters stay at an older protocol level, and some are upgraded by their restarts.
-    const upgradeMs = world.chance(0.7) ? -1 : world.chance(0.5) ? 2_000 : Infinity;
-    const oldLevel = world.chance(0.5) ? 1 : 2;
     return [
-      {
-        options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? oldLevel : 3 }),
-        // An old release that was never a member is refused by a cluster of new ones.
-        expectsRefusal: ({ state }, error) =>
-          state === undefined && `${error}`.includes(`supports at most ${oldLevel}:`),
-        calm: () => upgradeRefused(world),
-      },
+      mixedVersions(world),
       ...withHooks ? [new Application(world)] : [],
       faults,
       bursts(world),
@@ -35,15 +26,3 @@ export const scenario: Scenario = {
   },
   bugs: storeBugs,
 };
-
-/** Does what health tells an operator to do: upgrades a member that was evicted before the level rose. */
-function upgradeRefused(world: ClusterWorld): void {
-  for (const process of [...world.living.values()]) {
-    if (!process.cluster.health.reasons.some((reason) => reason.includes("'maxProtocol'"))) {
-      continue;
-    }
-    world.kill(process);
-    world.start(process);
-  }
-  world.time.at(world.time.nowMs + 1_000, () => upgradeRefused(world));
-}

@@ -1,0 +1,67 @@
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { bug } from "../../planted/cluster.ts";
+import { EtcdModel } from "../etcd_model.ts";
+import { TIMES } from "../process.ts";
+import type { Scenario } from "../scenario.ts";
+import { StoreClients } from "../store/clients.ts";
+import { LocalReadChecks } from "../store/local_reads.ts";
+import { mixedVersions } from "../store/mixed_versions.ts";
+
+const READS = "store/server/local_reads.ts";
+
+/** Local reads, with Raft and with a model of etcd. */
+export const scenario: Scenario = {
+  diskChance: 0.5,
+  workloads(world) {
+    const etcd = world.chance(0.4) ? new EtcdModel(world.time, world.random) : undefined;
+    const versions = etcd === undefined ? [mixedVersions(world)] : [];
+    return [...versions, new StoreClients(world), new LocalReadChecks(world, etcd)];
+  },
+  strategy(options, { addr, sim }, { workloads, disks }) {
+    const { etcd } = workloads.find((one) => one instanceof LocalReadChecks)!;
+    return etcd && new ExternalStrategy({
+      ...options,
+      leaseMs: TIMES.leaseMs,
+      keyValue: etcdKeyValue(etcd.client(addr, sim)),
+      keys: keysOf("/clusterkit", "simulated"),
+      stores: disks?.get(addr),
+    });
+  },
+  bugs: [
+    bug("dirty-key-read", "A follower serves a key that has an uncommitted change.", [
+      READS,
+      "replica.isDirty(key)",
+      "false",
+    ]),
+    bug("read-without-lease", "A follower serves reads after its lease has expired.", [
+      READS,
+      "!local.holdsReadLease?.(version, now)",
+      "false",
+    ]),
+    bug("revocation-ignored", "A leader commits while a removed replica holds a read lease.", [
+      "store/core/replicator.ts",
+      "if (this.assignment.isRevoking)",
+      "if (false)",
+    ]),
+    bug("read-lease-for-old-state", "A renewal permits reads by a state that is outdated.", [
+      "coordination/core/lease.ts",
+      "fromVersion <= version && ",
+      "",
+    ]),
+    bug(
+      "unconfirmed-replica-read",
+      "A restarted follower serves reads before its log is checked.",
+      ["store/core/replica.ts", "return isChecked && ", "return "],
+    ),
+    bug("read-near-expiry", "A follower decides on an entry that is about to expire.", [
+      READS,
+      "now.wallMs + MAX_SKEW_MS",
+      "now.wallMs",
+    ]),
+    bug("skewed-follower-reads", "A follower trusts its clock against most members'.", [
+      READS,
+      " || !this.#expiryClock.agrees(now)",
+      "",
+    ]),
+  ],
+};

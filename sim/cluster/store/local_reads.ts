@@ -1,0 +1,153 @@
+import { nameOf, type State } from "../../../coordination/core/state.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { storeNamespace } from "../../../store/core/keys.ts";
+import type { Value } from "../../../store/core/operation.ts";
+import { MAX_SKEW_MS } from "../../../store/server/expiry_clock.ts";
+import type { EtcdModel } from "../etcd_model.ts";
+import { Losses } from "../losses.ts";
+import { keyIn, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+
+const STORE = "counters";
+const { leaseMs } = TIMES;
+
+interface Counter {
+  readonly key: string;
+  /** The highest value that was acknowledged, or that any member could read. */
+  floor: number;
+}
+
+/**
+ * Reads counters on every member after every instant, as no client's random reads could. In the
+ * healed cluster it then aims one fault at each condition of a local read.
+ */
+export class LocalReadChecks implements Workload {
+  readonly etcd: EtcdModel | undefined;
+  readonly #world: ClusterWorld;
+  readonly #losses: Losses;
+  /** By partition. That of a lost partition is replaced. */
+  readonly #counters: Counter[] = [0, 1].map((id) => ({ key: keyIn(id), floor: 0 }));
+  #isOver = false;
+
+  constructor(world: ClusterWorld, etcd: EtcdModel | undefined) {
+    this.etcd = etcd;
+    this.#world = world;
+    this.#losses = new Losses(world.living);
+  }
+
+  committed(state: State): void {
+    for (const partition of this.#losses.committed(state)) {
+      const old = this.#counters[partition];
+      if (old) this.#counters[partition] = { key: keyIn(partition, `${old.key}-`), floor: 0 };
+    }
+  }
+
+  async run(process: Process, random: Prng): Promise<void> {
+    while (!process.closing && !this.#isOver) {
+      await this.#increment(process, random() < 0.8 ? 0 : 1).catch(() => {});
+      await sleep(process, random() * 800);
+    }
+  }
+
+  look(): string | undefined {
+    for (const [partition, counter] of this.#counters.entries()) {
+      for (const process of this.#world.living.values()) {
+        const value = readLocally(process, partition, counter.key);
+        if (value === undefined) continue;
+        const count = Number(value.text);
+        if (count < counter.floor) {
+          return `${process.name} would serve the stale value ${count} after ${counter.floor}`;
+        }
+        counter.floor = count;
+        this.#world.count("local");
+      }
+    }
+    return undefined;
+  }
+
+  async finish(): Promise<string | undefined> {
+    this.#isOver = true;
+    const episodes = [this.#rewind, this.#expire, this.#remove];
+    for (const episode of episodes) {
+      const { living, time } = this.#world;
+      do await new Promise<void>((resolve) => time.at(time.nowMs + leaseMs, resolve)); while (
+        this.#world.unsettled() !== undefined
+      );
+      const all = [...living.values()];
+      const { level = 1, partitions: [record] } = all[0]!.state!;
+      const replicas = all.filter(({ name }) =>
+        record!.synced.some(({ member }) => nameOf(member) === name)
+      );
+      const leader = replicas.find(({ strategy }) => strategy!.member === record!.leader?.member);
+      const follower = replicas.find((one) => one !== leader && !one.strategy!.controller?.self);
+      if (level < 3 || replicas.length < 3 || !leader || !follower) continue;
+      await this.#increment(leader, 0);
+      await sleep(leader, leaseMs / 2);
+      await episode(leader, follower);
+    }
+    return undefined;
+  }
+
+  async #increment({ cluster }: Process, partition: number): Promise<void> {
+    const counter = this.#counters[partition]!;
+    const value = await cluster.store<number>(STORE).update(counter.key, (count = 0) => count + 1);
+    counter.floor = Math.max(counter.floor, value!);
+  }
+
+  /** The partition stays quiet, so that the follower returns in sync. */
+  readonly #rewind = async (leader: Process, follower: Process): Promise<void> => {
+    const world = this.#world;
+    const restore = world.disks?.get(follower.addr)?.data.snapshot();
+    if (restore === undefined) return;
+    await this.#increment(leader, 0);
+    await sleep(leader, leaseMs / 2);
+    world.say(`rewinds the data of ${follower.name}`);
+    world.kill(follower);
+    restore();
+    world.start(follower);
+  };
+
+  /** The follower's clock is behind, within the tolerance or far beyond, and it does not learn of the deletion. */
+  readonly #expire = async (leader: Process, follower: Process): Promise<void> => {
+    const world = this.#world;
+    const key = keyIn(0, "expiring");
+    const wallMs = Math.max(...world.living.values().map(({ sim }) => sim.wallMs()));
+    for (const { sim } of world.living.values()) sim.setWall(wallMs - sim.wallMs());
+    const behindMs = MAX_SKEW_MS * (world.chance(0.5) ? 0.5 : 10);
+    world.say(`sets the clock of ${follower.name} by ${-behindMs}`);
+    follower.sim.setWall(-behindMs);
+    const store = leader.cluster.store(STORE);
+    await store.set(key, 1, { ttlMs: leaseMs });
+    await sleep(leader, 0.7 * leaseMs);
+    world.cut(leader.addr, follower.addr);
+    await sleep(leader, 0.3 * leaseMs);
+    const { expiresAtMs = Infinity } = readLocally(follower, 0, key) ?? {};
+    if (expiresAtMs <= leader.sim.wallMs()) {
+      world.fail(`${follower.name} would serve an expired entry`);
+    }
+    follower.sim.setWall(behindMs);
+    world.heal();
+  };
+
+  /** The follower holds a lease, and does not learn of its removal. With etcd it even renews the lease. */
+  readonly #remove = async (leader: Process, follower: Process): Promise<void> => {
+    const world = this.#world;
+    const runtime = runtimeOf(leader)!;
+    const { number: on, synced: before } = runtime.state.partitions[0]!;
+    const synced = before.map(({ member }) => member).filter((id) => nameOf(id) !== follower.name);
+    world.say(`drops the replica of ${follower.name}, which does not learn of it`);
+    if (this.etcd === undefined) world.isolate(follower);
+    else this.etcd.cutUntilMs.set(follower.addr, world.time.nowMs + 3 * leaseMs);
+    await runtime.propose({ type: "assign", changes: [{ partition: 0, on, synced }], atMs: 0 });
+    await this.#increment(leader, 0);
+    await sleep(leader, 1);
+    world.heal();
+  };
+}
+
+function readLocally(process: Process, partition: number, key: string): Value | undefined {
+  if (process.strategy === undefined || !process.sim.awake) return undefined;
+  const nowMs = process.sim.clock.now();
+  return runtimeOf(process)?.data.localReads.get(partition, storeNamespace(STORE) + key, nowMs);
+}
