@@ -9,6 +9,7 @@ import { AWAIT_PENDING_WRITES } from "../store/client/arguments.ts";
 import { storeKey } from "./_entries.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 export type { AdapterOptions } from "./_options.ts";
 
@@ -99,9 +100,7 @@ export function rateLimitStore(
       return `${options.name ?? calls?.name ?? ""}\0`;
     },
     init({ windowMs, limit }) {
-      if (!(Number.isFinite(windowMs) && windowMs > 0)) {
-        throw new RangeError(misuse("limit requests", "'windowMs' must be above 0", windowMs));
-      }
+      assertRange("limit requests", "windowMs", windowMs, { type: "finite number", above: 0 });
       settings = `${windowMs}:${typeof limit === "number" ? limit : "dynamic"}`;
       calls ??= open();
       ttlMs = windowMs;

@@ -21,6 +21,7 @@ import { type Cell, render, type RowResult, showCell } from "./raft/results.ts";
 import { type Measured, type Row, rows, type Scale } from "./raft/rows.ts";
 import { help } from "../tasks/usage.ts";
 import { ProgramError } from "../tests/support/program.ts";
+import { packages } from "../tasks/runtimes.ts";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 
@@ -123,6 +124,7 @@ if (chosen.length === 0) {
     }`,
   );
 }
+if (values.peer.length > 0) await packages();
 const contenders: Contender[] = [
   ...(values["no-go"] ? [] : [await buildGo()]),
   ...values.peer.map(outside),

@@ -1,3 +1,5 @@
+import { assertRange, type NumberRange } from "../../kit/pure/arguments.ts";
+
 /** Returns a random number in [0, 1). */
 export type Prng = () => number;
 
@@ -129,25 +131,19 @@ export function raftSettings(options: RaftOptions = {}): RaftSettings {
       `Cannot use raft settings as '${name}' must be ${rule}: current value is ${settings[name]}`,
     );
   };
-  if (!(settings.learnerHeartbeatMs >= 0)) fail("learnerHeartbeatMs", "0 or more");
-  if (!(settings.heartbeatMs >= 1 && settings.heartbeatMs < Infinity)) {
-    fail("heartbeatMs", "1 or more");
-  }
+  const check = (name: keyof RaftSettings, range: NumberRange) =>
+    assertRange("use raft settings", name, settings[name], range);
+  check("learnerHeartbeatMs", { min: 0 });
+  check("heartbeatMs", { min: 1, below: Infinity });
   if (
     !(settings.electionTimeoutMs > settings.heartbeatMs && settings.electionTimeoutMs < Infinity)
   ) fail("electionTimeoutMs", "more than 'heartbeatMs'");
-  for (const name of counts) {
-    if (!(Number.isSafeInteger(settings[name]) && settings[name] >= 1)) fail(name, "1 or more");
-  }
+  for (const name of counts) check(name, { type: "safe integer", min: 1 });
   for (const name of ["trailingEntries", "trailingBytes", "minTerm"] as const) {
-    if (!(Number.isSafeInteger(settings[name]) && settings[name] >= 0)) fail(name, "0 or more");
+    check(name, { type: "safe integer", min: 0 });
   }
-  const { maxEntryBytes, maxClockDrift } = settings;
-  if (
-    !(Number.isSafeInteger(maxEntryBytes) && maxEntryBytes >= 1 &&
-      maxEntryBytes <= hardMaxEntryBytes)
-  ) fail("maxEntryBytes", `1 to ${hardMaxEntryBytes}`);
-  if (!(maxClockDrift >= 0 && maxClockDrift < 1)) fail("maxClockDrift", "0 to below 1");
+  check("maxEntryBytes", { type: "integer", min: 1, max: hardMaxEntryBytes });
+  check("maxClockDrift", { min: 0, below: 1 });
   if (settings.leaseReads && !settings.checkQuorum) {
     fail("checkQuorum", "true as 'leaseReads' is");
   }

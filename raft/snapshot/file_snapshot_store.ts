@@ -15,6 +15,7 @@ import { FileSink, UnfinishedFile, type UnfinishedFileOptions } from "./file_sin
 import { isSnapshotFileName, snapshotFileName } from "./core/format.ts";
 import { SnapshotFile } from "./snapshot_file.ts";
 import { checkSnapshotId, compareNewestFirst, originKey } from "./core/snapshot_id.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link FileSnapshotStore}. */
 export interface FileSnapshotStoreOptions {
@@ -74,13 +75,11 @@ export class FileSnapshotStore implements SnapshotStore {
         `Cannot keep snapshots as 'directory' must be a string: current value is ${directory}`,
       );
     }
-    if (!Number.isSafeInteger(chunkBytes) || chunkBytes < 1 || chunkBytes > 2 ** 26) {
-      throw new RangeError(
-        `Cannot keep snapshots as 'chunkBytes' must be 1 to ${
-          2 ** 26
-        }: current value is ${chunkBytes}`,
-      );
-    }
+    assertRange("keep snapshots", "chunkBytes", chunkBytes, {
+      type: "integer",
+      min: 1,
+      max: 2 ** 26,
+    });
     this.#directory = directory;
     this.#chunkBytes = chunkBytes;
     this.#onCorrupt = onCorrupt;

@@ -1,8 +1,9 @@
 import { LivingOwners } from "../../kit/lock/living_owners.ts";
 import { machineProcesses, type ProcessTable } from "../../kit/lock/process_table.ts";
-import { assertKnown } from "../../kit/pure/options.ts";
 import type { FileSystem } from "../../kit/files/file_system.ts";
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of `FileLogStore`. */
 export interface FileLogStoreOptions {
@@ -98,17 +99,11 @@ export function resolveFileLogStoreOptions(
     inlineSyncBelowMs: options.inlineSyncBelowMs ?? 1,
   };
   const { segmentBytes, inlineSyncBelowMs } = resolved;
-  if (!Number.isSafeInteger(segmentBytes) || segmentBytes < 4096 || segmentBytes > 2 ** 30) {
-    throw new RangeError(
-      `Cannot open a log as 'segmentBytes' must be 4096 to ${
-        2 ** 30
-      }: current value is ${segmentBytes}`,
-    );
-  }
-  if (!(inlineSyncBelowMs >= 0)) {
-    throw new RangeError(
-      `Cannot open a log as 'inlineSyncBelowMs' must not be negative: current value is ${inlineSyncBelowMs}`,
-    );
-  }
+  assertRange("open a log", "segmentBytes", segmentBytes, {
+    type: "integer",
+    min: 4096,
+    max: 2 ** 30,
+  });
+  assertRange("open a log", "inlineSyncBelowMs", inlineSyncBelowMs, { min: 0 });
   return resolved;
 }

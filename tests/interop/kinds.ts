@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { packages, runtime } from "../../tasks/runtimes.ts";
+import { runtime } from "../../tasks/runtimes.ts";
 import { fromFileUrl } from "./paths.ts";
 
 /** A kind of peer. */
@@ -28,7 +28,6 @@ export const runtimes: readonly string[] = ["deno", "bun", "node"];
  */
 export async function ours(name: string): Promise<PeerKind> {
   const script = `${here}peer.ts`;
-  if (name !== "deno") await packages();
   switch (name) {
     case "deno":
       return {
