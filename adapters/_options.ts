@@ -10,7 +10,7 @@ import { misuse } from "../kit/pure/options.ts";
 import { type ClusterOrPromise, isPromise } from "./_join.ts";
 
 /** Options of every adapter on the store. */
-export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes"> {
+export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" | "persist"> {
   /** The name of the store that holds the entries. Adapters with the same name share them. */
   readonly name?: string;
   /**
@@ -36,7 +36,14 @@ export function checkArguments(
   // A rate limit store may not look at the promise until its limiter is created.
   if (isPromise(cluster)) cluster.then(() => {}, () => {});
   else internalsOf(cluster, action);
-  assertOptions(action, options, ["name", "evict", "maxBytes", "timeoutMs", ...ownOptions]);
+  assertOptions(action, options, [
+    "name",
+    "evict",
+    "maxBytes",
+    "persist",
+    "timeoutMs",
+    ...ownOptions,
+  ]);
   const { from = "leader", timeoutMs } = options;
   if (from !== "leader" && from !== "nearest") {
     throw new TypeError(misuse(action, "'from' must be leader or nearest", from));

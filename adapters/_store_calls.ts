@@ -48,13 +48,13 @@ export class StoreCalls<V> {
     cluster: ClusterOrPromise,
     action: string,
     defaultName: (member: Cluster) => string,
-    { name, evict, maxBytes, timeoutMs }: AdapterOptions,
+    { name, evict, maxBytes, persist, timeoutMs }: AdapterOptions,
   ) {
     this.#timeoutMs = timeoutMs;
     this.#deadlines = this.#longDeadlines = joinDeadlines(timeoutMs ?? DEFAULT_JOIN_TIMEOUT_MS);
     whenJoined(cluster, action, (member) => {
       this.#name = name === undefined ? defaultName(member) : name;
-      this.#store = member.store<V>(this.#name, { evict, maxBytes } as StoreOptions);
+      this.#store = member.store<V>(this.#name, { evict, maxBytes, persist } as StoreOptions);
       internalsOf(member, action).onStart((context) => this.#attach(context));
       this.#startWaiting();
     }, (error) => {

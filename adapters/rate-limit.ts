@@ -58,7 +58,8 @@ export interface RateLimitStore {
 
 /**
  * Creates the store for one limiter. Limiters with the same `name` share their counters. Without a
- * name, members match their limiters by window, limit and order of creation.
+ * name, members match their limiters by window, limit and order of creation. Counters are not
+ * persisted in PostgreSQL unless `persist` is `true`.
  *
  * @example Usage
  * ```ts
@@ -87,7 +88,10 @@ export function rateLimitStore(
   let settings = "";
   let ttlMs = 0;
   const open = () =>
-    new StoreCalls<number>(cluster, action, (member) => defaultName(member, settings), options);
+    new StoreCalls<number>(cluster, action, (member) => defaultName(member, settings), {
+      ...options,
+      persist: options.persist ?? false,
+    });
   let calls = options.name === undefined ? undefined : open();
 
   function counters(): StoreCalls<number> {

@@ -168,7 +168,9 @@ export class MemberRuntime implements DataContext {
       call: options.applyAssignment,
       copied: (copies) => {
         const { partitions } = this.#localView.state;
-        const own = copies.filter(([partition]) => partitions[partition]?.stored === undefined);
+        const own = copies.filter(([partition]) =>
+          partitions[partition]?.stored === undefined || partitions[partition].loading
+        );
         if (own.length === 0) return; // the store's leader reports its in-sync replicas
         this.#send({ type: "copied", member: this.strategy.member, copies: own });
       },
@@ -179,6 +181,7 @@ export class MemberRuntime implements DataContext {
     this.data = new DataPlane(this, {
       replicas: this.persistence.replicas,
       maxDataBytes: this.options.maxDataBytes,
+      storage: this.strategy.storage,
       epochOf: (partition) =>
         this.leaderships.tokenOf(partition) ?? this.soleReplicas.tokenOf(partition),
       isHandedOff: (partition, added) =>
@@ -229,6 +232,7 @@ export class MemberRuntime implements DataContext {
   async start(signal?: AbortSignal): Promise<void> {
     assertPersistentAssignments(this.options);
     await this.persistence.open();
+    if (this.data.database !== undefined) await this.data.database.open(signal);
     if (this.#closed) throw new StoppedError("start");
     await this.strategy.start(signal);
     if (this.#closed) return;

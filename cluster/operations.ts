@@ -16,6 +16,7 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
 import { dueUpgrade } from "../coordination/core/levels.ts";
+import { isPersistenceDue } from "../coordination/core/persistence.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);
@@ -143,7 +144,7 @@ export async function rebalance(runtime: MemberContext, signal?: AbortSignal): P
 export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal): Promise<void> {
   await runtime.until(
     (state) => {
-      if (dueUpgrade(state) !== undefined) return false;
+      if (dueUpgrade(state) !== undefined || isPersistenceDue(state)) return false;
       const { members, partitions } = state;
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
       const anyHolds = members.some(canHostReplicas);
@@ -161,7 +162,8 @@ export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal)
 /** Resolves once calls can be routed. It does not wait for leaders, which may wait for hooks that make calls. */
 export function awaitPartitionTable(runtime: MemberContext): Promise<void> {
   return runtime.until(
-    (state) => state.partitions.length > 0 && dueUpgrade(state) === undefined,
+    (state) =>
+      state.partitions.length > 0 && dueUpgrade(state) === undefined && !isPersistenceDue(state),
     "start",
   );
 }

@@ -57,7 +57,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly hash?: "xxh64" | "md5";
   /** Replicas per partition, including the leader. Where members differ, the largest number counts. 1 to 7. @default {3} */
   readonly replicas?: number;
-  /** The minimum number of replicas on live members. Replicas above it stay assigned to members that are down. @default {2} or `replicas` */
+  /** The minimum number of replicas on live members. Replicas above it stay assigned to members that are down. @default {2} or `replicas`; 1 with `persist` */
   readonly minReplicas?: number;
   /** How long a member may be down before it is evicted; allow for a restart. 1,000 to 2^31 ms. @default {60000} or four leases */
   readonly evictAfterMs?: number;
@@ -199,6 +199,9 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (rebalanceDelayMs !== 0 && backend.hasConsensus === false) {
     fail("rebalanceDelayMs", "must be 0 with gossip(), which rebalances at once", rebalanceDelayMs);
   }
+  if (backend.persists && (options.maxProtocol ?? MAX_PROTOCOL) < 3) {
+    fail("maxProtocol", "must be at least 3 with 'persist'", options.maxProtocol);
+  }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
   const evictAfterMs = integer(
     "evictAfterMs",
@@ -225,7 +228,12 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       : integer("partitions", options.partitions, 1, 4_096),
     hash,
     replicas,
-    minReplicas: integer("minReplicas", options.minReplicas ?? Math.min(2, replicas), 1, replicas),
+    minReplicas: integer(
+      "minReplicas",
+      options.minReplicas ?? Math.min(backend.persists ? 1 : 2, replicas),
+      1,
+      replicas,
+    ),
     evictAfterMs,
     maxDataBytes: options.maxDataBytes === undefined
       ? undefined

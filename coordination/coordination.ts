@@ -17,6 +17,8 @@ export interface Backend {
   readonly durable: boolean;
   /** Stores and objects persist in the `data` subdirectory, which has its own lock. */
   readonly dir?: string | undefined;
+  /** Whether the coordination database also holds the data. */
+  readonly persists?: boolean;
   /** `false` if each member computes its own state. See {@link assertConsensus}. */
   readonly hasConsensus?: false;
   /**

@@ -14,6 +14,7 @@ import type { Command, Outcome } from "./core/commands.ts";
 import type { Instant } from "./core/lease.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
+import type { PartitionStorage } from "./core/partition_storage.ts";
 
 /** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {
@@ -129,6 +130,8 @@ export interface Strategy {
   refreshCandidates?(): Promise<void>;
   /** Latencies of calls to etcd or PostgreSQL, by operation. */
   readonly operations?: ReadonlyMap<string, Durations>;
+  /** The database that persists partitions, if this member has one. */
+  readonly storage?: PartitionStorage | undefined;
   /** Re-bootstraps the cluster without the members that are permanently lost. */
   recover(): Promise<void>;
   /** Shuts down after handoff. With `returns`, it stays a member. */

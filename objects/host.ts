@@ -55,8 +55,10 @@ export class Host {
     this.owner.pools.declare(kind);
     const { coordination, logger, monitor } = this.#context;
     monitor.declareKind(kind.name);
-    const { durable, simulatedHost } = backendOf(coordination)!;
-    if (!kind.storage || durable || simulatedHost !== undefined || this.#hasWarned) return;
+    const { durable, persists, simulatedHost } = backendOf(coordination)!;
+    if (!kind.storage || durable || persists || simulatedHost !== undefined || this.#hasWarned) {
+      return;
+    }
     this.#hasWarned = true;
     logger.warn(
       `the data of objects is lost when all members stop: give each a directory, as in ${coordination.name}({ dir })`,

@@ -244,6 +244,7 @@ describe("a store's handle", () => {
       const nowMs = { monotonic: 0, wall: 0 };
       const state = (token) => ({ members: [], partitions: [{ leader: { token } }] });
       const context = {
+        state: state(1),
         clock: { now: () => nowMs.monotonic, setTimer: () => () => {} },
         wallMs: () => nowMs.wall,
         local: {},

@@ -116,7 +116,10 @@ export function storeOf<V>(
 }
 
 function configure(name: string, options: StoreOptions, host: StoreHost): void {
-  const { evict, maxBytes } = options;
+  const { evict, maxBytes, persist } = options;
+  if (persist !== undefined && typeof persist !== "boolean") {
+    invalid("'persist' must be true or false", persist);
+  }
   if (evict !== undefined && evict !== "lru" && evict !== "none") {
     invalid("'evict' must be lru or none", evict);
   }
@@ -124,12 +127,16 @@ function configure(name: string, options: StoreOptions, host: StoreHost): void {
     invalid("'maxBytes' must be a number of at least 1", maxBytes, RangeError);
   }
   host.onStart((context) => {
-    warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes"]);
-    if (evict === undefined && maxBytes === undefined) return;
+    warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes", "persist"]);
+    const keepsLimits = evict === undefined && maxBytes === undefined;
+    const setsPersist = persist !== undefined && context.data.database !== undefined;
+    if (keepsLimits && !setsPersist) return;
     const isLimited = maxBytes !== undefined && maxBytes <= Number.MAX_SAFE_INTEGER;
     declarePolicy(context, {
       name,
       evict: evict === "lru",
+      ...(keepsLimits && { keepsLimits }),
+      ...(setsPersist && { persist }),
       ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
     });
   });

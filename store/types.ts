@@ -13,6 +13,13 @@ export interface StoreOptions {
   readonly evict?: "lru" | "none";
   /** The most bytes of this store on each member. Beyond it, entries are evicted or writes fail with `full`. @default {Infinity} */
   readonly maxBytes?: number;
+  /**
+   * With `postgres({ persist: true })`: whether the database holds this store, in the whole cluster.
+   * `false` deletes its rows. If omitted, an existing store stays as it is.
+   *
+   * @default {true} but `false` for a new store with `evict: "lru"`
+   */
+  readonly persist?: boolean;
 }
 
 /** Options of the methods that write to a {@link Store}. */

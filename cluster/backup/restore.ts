@@ -117,8 +117,13 @@ export class Restore {
   }
 
   async #configure(policies: readonly StoreRecord[]): Promise<void> {
-    for (const { name, evict, maxBytes } of policies) {
-      const policy = { name, evict, ...(maxBytes !== undefined && { maxBytes }) };
+    for (const { name, evict, maxBytes, persist } of policies) {
+      const policy = {
+        name,
+        evict,
+        ...(maxBytes !== undefined && { maxBytes }),
+        ...(typeof persist === "boolean" && { persist }),
+      };
       await this.#context.propose({ type: "configureStore", ...policy });
     }
   }

@@ -21,7 +21,8 @@ export async function handOffPartitions(
   const { member } = strategy;
   const staying = () => stayingMembers(runtime);
   const { durable, disk } = persistence.profile;
-  const holds = ({ synced }: PartitionRecord) => synced.some((one) => one.member === member);
+  const holds = ({ synced, loading }: PartitionRecord) =>
+    !loading && synced.some((one) => one.member === member);
   const wouldBeLost = (partition: PartitionRecord) =>
     ((partition.stored !== undefined && !disk) || (provide !== undefined && !durable)) &&
     partition.synced.length === 1 && holds(partition);

@@ -29,11 +29,14 @@ export function hasData({ settings, partitions }: State): boolean {
   return settings.length > 0 || partitions.some(({ data }) => data);
 }
 
-/** Counts this member's partitions with data that no staying member has in sync. */
+/** Counts this member's partitions with data that neither a staying member nor the database has. */
 export function lastReplicaCount(context: RuntimeContext): number {
   const staying = new Set(stayingMembers(context).map(({ id }) => id));
-  return context.state.partitions.filter(({ data, synced }) =>
-    data && synced.some(({ member }) => member === context.local.member) &&
+  const hasOwnData = context.state.members.some(({ copies }) => copies);
+  return context.state.partitions.filter(({ data, synced, persisted }) =>
+    data && (persisted === undefined || hasOwnData) && synced.some(({ member }) =>
+      member === context.local.member
+    ) &&
     !synced.some(({ member }) => staying.has(member))
   ).length;
 }

@@ -21,6 +21,7 @@ import { jobMetrics } from "./job_metrics.ts";
 import type { Labelled, Table } from "./metric_tables.ts";
 import { queueMetrics } from "./queue_metrics.ts";
 import { storeMetrics } from "./store_metrics.ts";
+import { persistenceMetrics } from "./persistence_metrics.ts";
 
 /** Makes the metrics, in a registry of their own. */
 export function clusterMetrics(context: HttpContext): OwnRegistry {
@@ -29,6 +30,7 @@ export function clusterMetrics(context: HttpContext): OwnRegistry {
   const areas = [
     { gauges: gauges(context), counters: counters(context), histograms: histograms(context) },
     storeMetrics(context),
+    persistenceMetrics(context),
     jobMetrics(context),
     queueMetrics(context),
   ];

@@ -145,6 +145,7 @@ export class LocalInventory {
   }
 
   #memory(): MemoryStatus {
+    const { database } = this.#context.data;
     const { usage, maxBytes } = this.#context.data.replicas;
     return {
       member: this.#name,
@@ -153,6 +154,16 @@ export class LocalInventory {
       objectBytes: usage.bytesOf(OBJECT_DATA),
       taskBytes: usage.bytesOf(namespaceOf(TASKS)) + usage.bytesOf(namespaceOf(TASK_STATES)),
       budgetBytes: maxBytes < Infinity ? maxBytes : undefined,
+      ...(database &&
+        {
+          database: {
+            commitMs: database.writer.commitMs,
+            writtenRows: database.writer.writtenRows,
+            loadedRows: database.loader.loadedRows,
+            loading:
+              this.#context.state.partitions.filter((_, id) => database.loader.epochOf(id)).length,
+          },
+        }),
     };
   }
 }

@@ -10,7 +10,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
-import { hasData } from "../handoff/successors.ts";
+import { hasData, lastReplicaCount } from "../handoff/successors.ts";
 import { raise } from "./raise.ts";
 import { MEMBER_LISTENER, passiveListenerCount, ProgramListeners } from "./program_listeners.ts";
 
@@ -137,7 +137,9 @@ export async function closeAfterSignal(
   await cluster.close({ signal }).finally(cancel);
 }
 
-function expectsRestartingPeer({ state, strategy, options, wallMs }: RuntimeContext): boolean {
+function expectsRestartingPeer(runtime: RuntimeContext): boolean {
+  const { state, strategy, options, wallMs } = runtime;
+  if (state.persistence !== undefined && lastReplicaCount(runtime) === 0) return false;
   const { durable, hasConsensus: hasConsensus = true } = backendOf(options.coordination)!;
   return hasConsensus && !durable && hasData(state) && strategy.hasQuorum &&
     isLast(state, strategy.member) &&

@@ -30,24 +30,32 @@ export async function recoverReplicas(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly ReplicaReport[] }[];
   return partitions.flatMap((partition): PartitionChange | [] => {
-    const { number: on, synced, behind } = state.partitions[partition]!;
+    const { number: on, synced, behind, persisted } = state.partitions[partition]!;
     const isKnown = ({ copy }: ReplicaReport) =>
       synced.some(({ member, added }) => copy === `${member}#${added}`);
     const copies = responses.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
     const [newest, ...others] = copies;
+    // An outdated replica never continues a partition that can be loaded.
+    if (persisted !== undefined && !copies.some(isKnown)) {
+      return { partition, on, chosen: true, synced: [], behind: [] };
+    }
     if (newest === undefined) return { partition, on, chosen: true, empty: true, lost: true };
     if (!newest.isCarried) { // transfer the application-managed data first
       const placed = behind.map(({ member }) => member);
       return placed.includes(newest.id) ? [] : { partition, on, behind: [...placed, newest.id] };
     }
+    // Until the database is repaired, the crash of one member must not cause a load.
+    const equal = others.filter((one) =>
+      persisted !== undefined && isKnown(one) && one.last.join() === newest.last.join()
+    );
     return {
       partition,
       on,
       chosen: true,
-      synced: [newest.id],
-      behind: others.map(({ id }) => id),
+      synced: [newest, ...equal].map(({ id }) => id),
+      behind: others.filter((one) => !equal.includes(one)).map(({ id }) => id),
       ...(!isKnown(newest) && { lost: true }),
     };
   });

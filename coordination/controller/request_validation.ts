@@ -53,6 +53,7 @@ const isProfile = shape({
   copies: isFlag,
   leaseMs: optional(within(1, 60_000)),
   protocols: isProtocolRange,
+  persists: optional((value) => value === true),
   session: absent,
   quarantine: absent,
 });
@@ -85,7 +86,13 @@ const isCommand = byType({
   pause: shape({ forMs: within(0, 86_400_000), atMs: isCount }),
   store: shape({ partition: isCount, token: isCount }),
   storeMany: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
-  configureStore: shape({ name: isString, evict: isFlag, maxBytes: optional(isCount) }),
+  configureStore: shape({
+    name: isString,
+    evict: isFlag,
+    maxBytes: optional(isCount),
+    persist: optional(isFlag),
+  }),
+  persisted: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
   advance: shape({ past: (value) => isCount(value) && (value as number) < 2 ** 52 }),
   revoked: shape({ session: isCount, through: isCount }),
   restore: shape({

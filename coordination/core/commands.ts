@@ -76,6 +76,8 @@ export interface PartitionChange {
   readonly silent?: true;
   /** A live member lost its replica, so nothing waits for it. */
   readonly gone?: true;
+  /** Replaces all replicas by one on this member, which loads it from the database. Needs level 3. */
+  readonly load?: MemberId;
 }
 
 /** Changes partition assignments. */
@@ -167,6 +169,21 @@ export interface BeginStores {
 /** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. Needs level 2. */
 export interface ConfigureStore extends StoreRecord {
   readonly type: "configureStore";
+  /** Only `persist` changes. This and `persist` need level 3. */
+  readonly keepsLimits?: true;
+  /** The store has entries, so it stays persisted when it becomes a cache. */
+  readonly hasEntries?: true;
+}
+
+/** Switches persistence in the database on, if all members support it. Needs level 3. */
+export interface BeginPersistence {
+  readonly type: "persist";
+}
+
+/** These leaders have written a complete copy to the database, or loaded one. Needs level 3. */
+export interface MarkPersisted {
+  readonly type: "persisted";
+  readonly tokens: BeginStores["tokens"];
 }
 
 /** Starts or changes a member's quarantine; without `quarantine`, ends it. Needs level 2. */
@@ -231,6 +248,8 @@ export type Command =
   | Batch
   | BeginStores
   | SetQuarantine
+  | BeginPersistence
+  | MarkPersisted
   | ConfigureStore;
 
 /** The result of applying a command. */

@@ -24,6 +24,7 @@ import {
   type State,
 } from "./state.ts";
 import { dueUpgrade, incompatibility, levelOf } from "./levels.ts";
+import { isPersistenceDue, replacedMember } from "./persistence.ts";
 
 /** A response that needs no commit. */
 export type Verdict =
@@ -42,7 +43,7 @@ interface Requester {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
-  readonly profile: Pick<Profile, "protocols">;
+  readonly profile: Pick<Profile, "protocols" | "persists">;
 }
 
 /** One controller term. `nowMs` is always monotonic. */
@@ -152,7 +153,7 @@ export class ControllerTerm {
       else if (!hasOnlyDurableReplica(state, member.id)) down.push(member.id);
     }
     const [session] = this.#sessions.tick(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
-    const [gone] = this.#down.tick(down, nowMs);
+    const [gone = replacedMember(state)] = this.#down.tick(down, nowMs);
     const revoked = this.#expiredRevocation(state, nowMs);
     if (session !== undefined) {
       const { name, leaving } = live.get(session)!;
@@ -164,6 +165,7 @@ export class ControllerTerm {
     if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
+    if (isPersistenceDue(state)) return { type: "persist" };
     return (levelOf(state) >= 2 ? this.#quarantines.next(state, nowMs) : undefined) ??
       this.#rebalancer.next(state, nowMs, wallMs);
   }

@@ -18,7 +18,17 @@ type Changes =
   & Partial<Pick<PartitionRecord, "synced" | "behind">>
   & {
     readonly [
-      K in "leader" | "next" | "data" | "lost" | "stored" | "floor" | "doubt" | "chosen"
+      K in
+        | "leader"
+        | "next"
+        | "data"
+        | "lost"
+        | "stored"
+        | "floor"
+        | "doubt"
+        | "chosen"
+        | "persisted"
+        | "loading"
     ]?: PartitionRecord[K] | undefined;
   };
 
@@ -137,6 +147,8 @@ export class StateDraft {
       ...(floor !== undefined && { floor }),
       ...(doubt === true && { doubt }),
       ...(chosen !== undefined && { chosen }),
+      ...(merged.persisted !== undefined && { persisted: merged.persisted }),
+      ...(merged.loading === true && { loading: true }),
     });
   }
 

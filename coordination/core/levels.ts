@@ -11,7 +11,7 @@ import type { Profile, ProtocolRange, State } from "./state.ts";
 export const MAX_PROTOCOL = 3;
 
 /** A profile, member record or hello. */
-type Announcer = Pick<Profile, "protocols">;
+type Announcer = Pick<Profile, "protocols" | "persists">;
 
 const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze({
   found: 1,
@@ -35,6 +35,8 @@ const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze(
   storeMany: 2,
   configureStore: 2,
   quarantine: 2,
+  persist: 3,
+  persisted: 3,
   revoked: 3,
 });
 
@@ -74,10 +76,14 @@ export function permits(state: State, { type }: Command): boolean {
   return COMMAND_LEVELS[type] <= levelOf(state);
 }
 
-/** Cause and remedy if a member does not speak the cluster's level. */
+/** Cause and remedy if a member does not speak the cluster's level, or lacks its persistence. */
 export function incompatibility(state: State, member: Announcer): string | undefined {
   const level = levelOf(state);
-  if (supports(member, level)) return undefined;
+  if (supports(member, level)) {
+    return state.persistence === undefined || member.persists
+      ? undefined
+      : "the cluster persists its data in PostgreSQL, and this member does not: pass persist: true to postgres()";
+  }
   const [min, max] = rangeOf(member);
   return `the cluster uses protocol version ${level}, and this member ` +
     (max < level

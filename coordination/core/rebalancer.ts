@@ -19,6 +19,7 @@ import {
 import { ReplicaRetention } from "./replica_retention.ts";
 import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
 import { TransferWindow } from "./transfer_window.ts";
+import { awaitsLoads, dueLoads } from "./persistence.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
 export const BALANCE_DELAY_MS = 1_000;
@@ -95,6 +96,8 @@ export class Rebalancer {
       this.#idle = { state, mayBalance };
       return undefined;
     }
+    const loads = dueLoads(state);
+    if (loads.length > 0) return assign(wallMs, loads);
     const free = state.partitions.flatMap(({ leader, doubt }, id) =>
       leader === undefined && doubt === undefined ? [id] : []
     );
@@ -126,7 +129,7 @@ export class Rebalancer {
   /** Marks new members that have received their planned replicas, or all of them during a pause. */
   #placed(state: State, wallMs: number): Assign | undefined {
     const waiting = state.members.filter(({ awaitsShare, session }) => awaitsShare && session);
-    if (waiting.length === 0) return undefined;
+    if (waiting.length === 0 || awaitsLoads(state)) return undefined;
     const targets = new Set([
       ...wallMs < (state.pausedUntilMs ?? 0) ? [] : this.planned(state).map(({ to }) => to),
       ...state.partitions.flatMap(({ behind }) => behind.map(({ member }) => member)),
@@ -154,7 +157,14 @@ export class Rebalancer {
     // Moves off a draining member are never delayed.
     const drains = ({ from }: Transfer) =>
       from !== undefined && !canHostReplicas(members.get(ids.get(from)!)!);
-    const transfers = [...repairs, ...moves.filter((transfer) => mayBalance || drains(transfer))];
+    // Loads get the memory and the processor first, unless a drain or `minReplicas` waits.
+    const isLoading = awaitsLoads(state);
+    const transfers = [...repairs, ...moves.filter((transfer) => mayBalance || drains(transfer))]
+      .filter((transfer) => {
+        const { loading, floor = 1, persisted } = state.partitions[transfer.partition]!;
+        return !isLoading ||
+          (!loading && (persisted === undefined || floor > 1 || drains(transfer)));
+      });
     const changes = new Map<number, PartitionChange>();
     const change = (partition: number, what: Omit<PartitionChange, "partition" | "on">) => {
       const before = changes.get(partition) ??
@@ -281,8 +291,10 @@ function requestHandoffs(
 
 /** Partitions with store data whose in-sync set is unknown. */
 export function partitionsInRecovery({ partitions }: State): readonly number[] {
-  return partitions.flatMap(({ stored, doubt, synced }, id) =>
-    stored !== undefined && (doubt === true || synced.length === 0) ? [id] : []
+  return partitions.flatMap(({ stored, doubt, synced, persisted }, id) =>
+    stored !== undefined && (doubt === true || (synced.length === 0 && persisted === undefined))
+      ? [id]
+      : []
   );
 }
 

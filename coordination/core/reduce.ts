@@ -24,6 +24,7 @@ import { withRevocations } from "./revocations.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 import { levelOf, permits, supports } from "./levels.ts";
 import { beginStores, configureStore } from "./reduce_stores.ts";
+import { beginPersistence, markPersisted } from "./reduce_persistence.ts";
 
 /** The state after a command, and the command's outcome. */
 export interface Reduced {
@@ -73,7 +74,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
         if (record === undefined || replica === undefined) continue;
         if (how === "begun" && record.synced.length > 0) continue;
         // For stores only the leader can report a replica in sync, and only for the current record.
-        if (record.stored !== undefined && command.on !== record.number) continue;
+        const startsLoad = record.loading && record.synced.length === 0;
+        if (!startsLoad && record.stored !== undefined && command.on !== record.number) continue;
         any = true;
         const synced = [...record.synced, replica];
         draft.setPartition(partition, {
@@ -127,6 +129,10 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       return beginStores(draft, command.tokens) ?? done;
     case "configureStore":
       return configureStore(draft, command) ?? done;
+    case "persist":
+      return beginPersistence(draft) ?? done;
+    case "persisted":
+      return markPersisted(draft, command) ?? done;
     case "batch": {
       const results = command.commands.map((one) => applied(draft, one).done);
       return results.includes(true) ? { ...done, applied: results } : outdated;

@@ -16,11 +16,11 @@ import {
 } from "./commands.ts";
 import type { StateDraft } from "./draft.ts";
 import { incarnationOf, nameOf } from "./state.ts";
-import { levelOf, supports } from "./levels.ts";
+import { incompatibility } from "./levels.ts";
 
 /** A new incarnation replaces one that is down. It inherits the name, but no replicas. */
 export function join(draft: StateDraft, { member, profile }: Join): Outcome | undefined {
-  if (!supports(profile, levelOf(draft.before))) return outdated;
+  if (incompatibility(draft.before, profile) !== undefined) return outdated;
   const before = draft.named(nameOf(member));
   if (before?.id === member) return undefined;
   if (before?.session !== undefined) return nameTaken;
@@ -42,7 +42,7 @@ export function open(draft: StateDraft, command: Open): Outcome {
   const { member, start, profile, atMs, quarantine } = command;
   const before = draft.member(member);
   if (before === undefined) return gone;
-  if (!supports(profile, levelOf(draft.before))) return outdated;
+  if (incompatibility(draft.before, profile) !== undefined) return outdated;
   if (before.session !== undefined) {
     return before.session.start === start
       ? { done: true, number: before.session.number }

@@ -2,6 +2,7 @@ import type { Assign, PartitionChange } from "./commands.ts";
 import { levelOf } from "./levels.ts";
 import type { StateDraft } from "./draft.ts";
 import type { MemberId, PartitionRecord, Replica } from "./state.ts";
+import { beginLoad } from "./reduce_persistence.ts";
 
 /** Applies the assignments that are still valid. @returns Whether any was. */
 export function assign(
@@ -36,6 +37,7 @@ function changed(draft: StateDraft, change: PartitionChange): boolean {
   const { partition, on, lead, next, lost, chosen, empty, silent, gone } = change;
   const before = draft.partitions[partition];
   if (before === undefined || before.number !== on) return false;
+  if (change.load !== undefined) return beginLoad(draft, partition, change.load);
   const known = new Map([...before.synced, ...before.behind].map((one) => [one.member, one]));
   const replicas = (ids: readonly MemberId[]): readonly Replica[] =>
     ids.filter((id) => draft.member(id) !== undefined)

@@ -11,6 +11,9 @@ import {
   tooLarge,
 } from "./commands.ts";
 import type { StateDraft } from "./draft.ts";
+import { levelOf } from "./levels.ts";
+import { changePersistencePolicy } from "./reduce_persistence.ts";
+import { isPersistedStore, type State, type StoreRecord } from "./state.ts";
 
 const MAX_STORE_RECORDS = 1_024;
 
@@ -26,6 +29,7 @@ export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): O
     draft.setPartition(partition, {
       data: true,
       stored: draft.number,
+      ...(draft.before.persistence !== undefined && { persisted: draft.number }),
       floor: Math.min(minReplicas, record.synced.length),
     });
   }
@@ -35,16 +39,40 @@ export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): O
 /** Replaces a store's policy. The default policy needs no record. */
 export function configureStore(
   draft: StateDraft,
-  { name, evict, maxBytes }: ConfigureStore,
+  command: ConfigureStore,
 ): Outcome | undefined {
-  const { stores = [] } = draft.before;
+  const { stores = [], persistence } = draft.before;
+  const { name } = command;
   const before = stores.find((store) => store.name === name);
-  if (evict === (before?.evict ?? false) && maxBytes === before?.maxBytes) return undefined;
+  const record = configured(draft.before, command);
+  if (record === before) return undefined;
   const after = stores.filter((store) => store !== before);
-  if (evict || maxBytes !== undefined) {
-    after.push(Object.freeze({ name, evict, ...(maxBytes !== undefined && { maxBytes }) }));
-  }
+  if (record !== undefined) after.push(record);
   if (after.length > MAX_STORE_RECORDS) return tooLarge;
   draft.set({ stores: Object.freeze(after) });
+  if (persistence !== undefined && isPersistedStore(record) !== isPersistedStore(before)) {
+    changePersistencePolicy(draft);
+  }
   return undefined;
+}
+
+/** A store's record after a command: the same object if nothing changes, and `undefined` for the default. */
+export function configured(state: State, command: ConfigureStore): StoreRecord | undefined {
+  const { name, keepsLimits, hasEntries } = command;
+  const before = state.stores?.find((store) => store.name === name);
+  const { evict = false, maxBytes } = (keepsLimits ? before : command) ?? {};
+  const exists = state.persistence !== undefined && (before !== undefined || hasEntries);
+  const wanted = command.persist ?? (exists ? isPersistedStore(before) : before?.persist);
+  const isDefault = wanted !== evict && (command.persist ?? before?.persist) === undefined;
+  const persist = levelOf(state) >= 3 && !isDefault ? wanted : undefined;
+  if (!evict && maxBytes === undefined && persist === undefined) return undefined;
+  if (evict === before?.evict && maxBytes === before.maxBytes && persist === before.persist) {
+    return before;
+  }
+  return Object.freeze({
+    name,
+    evict,
+    ...(maxBytes !== undefined && { maxBytes }),
+    ...(persist !== undefined && { persist }),
+  });
 }

@@ -36,6 +36,8 @@ export interface Profile {
   readonly disk?: "works" | "fails";
   /** The protocol versions that it speaks. If absent, only version 1. */
   readonly protocols?: ProtocolRange;
+  /** Whether it can persist data in the database. */
+  readonly persists?: true;
 }
 
 /** A session makes a member live and eligible to lead. */
@@ -117,6 +119,10 @@ export interface PartitionRecord {
   readonly chosen?: number;
   /** Number of the last command that continued without a complete replica. */
   readonly lost?: number;
+  /** Set once it can be loaded from the database: its `stored` at that time, which loads do not change. */
+  readonly persisted?: number;
+  /** Its only replica is being loaded from the database. */
+  readonly loading?: true;
 }
 
 /** A replica move. */
@@ -160,6 +166,8 @@ export interface StoreRecord {
   readonly evict: boolean;
   /** Its size limit per member. */
   readonly maxBytes?: number;
+  /** Whether a database holds its entries. If absent, it does unless they may be evicted. */
+  readonly persist?: boolean;
 }
 
 /**
@@ -211,6 +219,8 @@ export interface State {
   readonly level?: number;
   /** Stores with a policy other than the default. The array keeps its identity while unchanged. */
   readonly stores?: readonly StoreRecord[];
+  /** Set once data is persisted in the database: the last command that changed which stores are. */
+  readonly persistence?: number;
 }
 
 /** Before the first command. */
@@ -224,6 +234,11 @@ export const NO_STATE: State = Object.freeze({
   departed: Object.freeze([]),
   settings: Object.freeze([]),
 });
+
+/** Whether a database holds the entries of a store with this policy. */
+export function isPersistedStore(policy: StoreRecord | undefined): boolean {
+  return policy?.persist ?? !policy?.evict;
+}
 
 /** Finds a member by name. */
 export function memberNamed(state: State, name: string): MemberRecord | undefined {

@@ -35,6 +35,7 @@ export class ExternalStrategy implements Strategy {
   readonly leaseMs: number;
   readonly operations: ReadonlyMap<string, Durations>;
   readonly protocols: Protocols;
+  readonly storage: Strategy["storage"];
   readonly #options: ExternalStrategyOptions;
   readonly #rpc: JsonRpc;
   readonly #localState: LocalState;
@@ -48,8 +49,12 @@ export class ExternalStrategy implements Strategy {
   #closing: Promise<void> | undefined;
   #cancelTick: () => void = () => {};
 
-  constructor(options: ExternalStrategyOptions) {
+  constructor(given: ExternalStrategyOptions) {
+    const options: ExternalStrategyOptions = given.storage === undefined
+      ? given
+      : { ...given, profile: () => ({ ...given.profile(), persists: true }) };
     this.#options = options;
+    this.storage = options.storage;
     const { clock, leaseMs, profile } = options;
     this.leaseMs = leaseMs;
     const { service, operations } = options.keyValue;

@@ -2,12 +2,14 @@ import type { KeyValue } from "./key_value.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Keys } from "./document.ts";
+import type { PartitionStorage } from "../core/partition_storage.ts";
 
 /** Options shared by the parts of the external strategy. */
 export interface ExternalStrategyOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly keyValue: KeyValue;
   readonly keys: Keys;
+  readonly storage?: PartitionStorage | undefined;
   /** The member's directory, if it has one. */
   readonly stores: Pick<MemberStorage, "open" | "save" | "requireLevel" | "close"> | undefined;
 }

@@ -33,10 +33,11 @@ export function needsPostgres(): { readonly skip: string | false } {
 }
 
 /** Resolves when both accept connections. The superuser is `app`, with the password `hunter2`. */
-export async function startPostgres(): Promise<TestPostgres> {
+export async function startPostgres({ fsync = false } = {}): Promise<TestPostgres> {
   const [port, bouncerPort] = await listenablePorts(2);
   const directory = await mkdtemp(`${tmpdir()}/ck-postgres-`);
   const server = new TestPostgres(directory, port!, bouncerPort!);
+  server.fsync = fsync;
   try {
     await server.create();
     return server;
@@ -51,6 +52,7 @@ export class TestPostgres {
   readonly url: string;
   /** Through PgBouncer in transaction mode, which shares two server connections among all clients. */
   readonly bouncerUrl: string;
+  fsync: boolean = false;
   readonly #directory: string;
   readonly #port: number;
   readonly #bouncerPort: number;
@@ -95,7 +97,15 @@ export class TestPostgres {
 
   /** Starts the database, and resolves when it accepts connections. */
   start(): Promise<void> {
-    const args = ["-Ddata", "-h127.0.0.1", `-p${this.#port}`, "-k", "", "-F", "-clc_messages=C"];
+    const args = [
+      "-Ddata",
+      "-h127.0.0.1",
+      `-p${this.#port}`,
+      "-k",
+      "",
+      `-cfsync=${this.fsync}`,
+      "-clc_messages=C",
+    ];
     this.#server = this.#spawn([program("postgres"), ...args]);
     return this.#server.writes("err", "ready to accept");
   }
@@ -113,6 +123,15 @@ export class TestPostgres {
     process.kill(pid, "SIGSTOP"); // so that it forks and reaps no more
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
     for (const one of [...children, pid]) process.kill(Number(one), signal);
+  }
+
+  /** The CPU time of the database's processes, including those that have ended. */
+  get cpuMs(): number {
+    const { pid } = this.#server!;
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+    return [...children, pid].filter((one) => existsSync(`/proc/${one}`)).flatMap((one) =>
+      readFileSync(`/proc/${one}/stat`, "utf8").split(") ")[1]!.split(" ").slice(11, 15)
+    ).reduce((sum, ticks) => sum + 10 * Number(ticks), 0);
   }
 
   async pool(config: PoolConfig = {}): Promise<Pool> {

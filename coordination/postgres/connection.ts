@@ -26,6 +26,8 @@ const GRACE_MS = 20;
 export class Connection {
   /** The role that the application had set on the latest connection. */
   inheritedRole: string | undefined;
+  /** The number of connections so far. */
+  checkouts: number = 0;
   readonly #options: ConnectionOptions;
   readonly #closed = new AbortController();
   #client: PostgresClient | undefined;
@@ -43,13 +45,13 @@ export class Connection {
    * @param signal Stops the wait. A query that was already sent continues.
    * @throws What `pg` throws, or a {@link KeyValueError} after `timeoutMs`.
    */
-  query(text: string, timeoutMs: number, signal: AbortSignal): Promise<unknown> {
+  query(text: string, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
     const result = this.#queue.then(() => {
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       return this.#run(text, timeoutMs);
     });
     this.#queue = result.catch(() => {});
-    return abortable(result, signal);
+    return signal ? abortable(result, signal) : result;
   }
 
   /** Closes the connection once the queued queries have ended. The next query gets another. */
@@ -96,6 +98,7 @@ export class Connection {
 
   async #checkOut(): Promise<PostgresClient> {
     const client = this.#client = await this.#options.pool.connect();
+    this.checkouts++;
     this.#isPrepared = false;
     client.on("error", () => this.#release(client));
     if (this.#closed.signal.aborted) this.#release(client);

@@ -43,15 +43,21 @@ export function postgresError(error: unknown, table: string): KeyValueError {
   const detail = `${code} ${message}`.replace(/\p{C}+/gu, " ").slice(0, 160);
   const [, reason, meaning] = KNOWN.find(([pattern]) => pattern.test(detail)) ??
     [undefined, "away", "does not answer: start it, or correct the pool's host and port"];
-  return new KeyValueError(
+  const converted = new KeyValueError(
     reason,
     `PostgreSQL ${meaning.replace("TABLE", table)} (${detail.trim()})`,
   );
+  return isUnprepared(error) ? Object.assign(converted, { cause: error }) : converted;
 }
 
 /** Whether a statement failed because the table does not exist. */
 export function isMissingTable(error: unknown): boolean {
   return Object(error).code === "42P01";
+}
+
+/** Whether a statement failed because this session has not prepared it. */
+export function isUnprepared(error: unknown): boolean {
+  return Object(error).code === "26000";
 }
 
 /** Whether the connection is still of use. Class 25 is a wrong transaction state, such as read-only. */

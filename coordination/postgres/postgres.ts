@@ -14,7 +14,7 @@ import type { PostgresPool } from "./pool.ts";
 export interface PostgresOptions {
   /**
    * A `Pool` of the `pg` package, connected to the primary. A member keeps one of its connections,
-   * and the controller two. End it after the member has closed.
+   * one more with `persist`, and one more as the controller. End it after the member has closed.
    */
   readonly pool: PostgresPool;
   /**
@@ -25,6 +25,14 @@ export interface PostgresOptions {
    * @default {"ck_cluster"}
    */
   readonly table?: string;
+  /**
+   * Stores the data of stores, queues, objects, jobs and locks in the table `<table>_data`, so that it
+   * survives the loss of all members. Writes wait for the database, and memory serves all reads.
+   * `minReplicas` then defaults to 1. It excludes `dir`, and cannot be switched off again.
+   *
+   * @default {false}
+   */
+  readonly persist?: boolean;
   /**
    * A persistent directory, one per member, for the data of stores and objects.
    *
@@ -62,7 +70,7 @@ const TABLE = /^([a-z_]\w{0,62}\.)?[a-z_]\w{0,62}$/i;
  * ```
  *
  * @throws {TypeError} When an option is unknown or of the wrong kind.
- * @throws {RangeError} When `leaseMs` is out of range, or the pool allows only one connection.
+ * @throws {RangeError} When `leaseMs` is out of range, or the pool allows too few connections.
  */
 export function postgres(options: PostgresOptions): Coordination {
   // Checked first, so that `postgres(pool)` and `postgres(url)` get this message.
@@ -72,7 +80,7 @@ export function postgres(options: PostgresOptions): Coordination {
       `Cannot ${ACTION} as 'pool' must be a Pool of the package pg: use postgres({ pool: new pg.Pool(…) })`,
     );
   }
-  assertKnown(ACTION, options, ["pool", "table", "dir", "leaseMs"]);
+  assertKnown(ACTION, options, ["pool", "table", "persist", "dir", "leaseMs"]);
   const { table = "ck_cluster", dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (typeof table !== "string" || !TABLE.test(table)) {
     const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";
@@ -84,23 +92,42 @@ export function postgres(options: PostgresOptions): Coordination {
   if (typeof leaseMs !== "number" || !(leaseMs >= 500 && leaseMs <= 60_000)) {
     throw new RangeError(misuse(ACTION, "'leaseMs' must be from 500 to 60,000", leaseMs));
   }
-  const max = pool.options?.max ?? Infinity;
-  if (max < 2) throw new RangeError(misuse(ACTION, "the pool's 'max' must be at least 2", max));
+  const { persist = false } = options;
+  if (typeof persist !== "boolean") {
+    throw new TypeError(misuse(ACTION, "'persist' must be true or false", persist));
+  }
+  if (persist && dir !== undefined) {
+    throw new TypeError(misuse(ACTION, "'dir' and CK_DIR must be unset with 'persist'", dir));
+  }
+  if (persist && table.split(".").at(-1)!.length > 58) {
+    throw new TypeError(
+      misuse(ACTION, "the name in 'table' must have at most 58 characters with 'persist'", table),
+    );
+  }
+  const [max, needed] = [pool.options?.max ?? Infinity, persist ? 3 : 2];
+  if (max < needed) {
+    throw new RangeError(misuse(ACTION, `the pool's 'max' must be at least ${needed}`, max));
+  }
   return coordination("postgres", {
     durable: dir !== undefined,
+    persists: persist,
     dir,
     leaseMs,
     servers: remoteServersOf(pool),
     load: async () => {
-      const { ExternalStrategy, keysOf, PostgresKeyValue } = await import("./mod.ts");
+      const { ExternalStrategy, keysOf, PostgresKeyValue, PostgresStorage } = await import(
+        "./mod.ts"
+      );
       const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
       return (strategyOptions) => {
         const { name, clusterName, clock } = strategyOptions;
         const keys = keysOf("", clusterName);
+        const keyValue = new PostgresKeyValue({ pool, table, prefix: keys.prefix, clock, leaseMs });
         return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,
-          keyValue: new PostgresKeyValue({ pool, table, prefix: keys.prefix, clock, leaseMs }),
+          keyValue,
+          storage: persist ? new PostgresStorage(keyValue, clusterName) : undefined,
           keys,
           stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
         });

@@ -22,7 +22,7 @@ import { isMissingTable, postgresError } from "./failures.ts";
 import { type Fields, locate } from "./location.ts";
 import { PollingMirror, type Row, type Summary } from "./polling_mirror.ts";
 import type { PostgresPool } from "./pool.ts";
-import { prelude, Statements } from "./statements.ts";
+import { identifier, prelude, Statements } from "./statements.ts";
 
 /** Options of {@link PostgresKeyValue}. */
 export interface PostgresKeyValueOptions {
@@ -34,10 +34,14 @@ export interface PostgresKeyValueOptions {
   readonly leaseMs: number;
 }
 
-type Operation = "get" | "poll" | "load" | "swap" | "create";
+/** A query on the table of persisted partitions. */
+export type DataOperation = `data_${"open" | "fence" | "verify" | "write" | "read" | "purge"}`;
+type Operation = "get" | "poll" | "load" | "swap" | "create" | DataOperation;
 
 interface Table {
   readonly statements: Statements;
+  /** The quoted name of the table of persisted partitions. */
+  readonly dataTable: string;
   readonly role: string | undefined;
 }
 
@@ -45,6 +49,9 @@ interface Table {
 const MIN_TIMEOUT_MS = 500;
 /** Multiplies the timeout of a load, which may transfer megabytes. */
 const LOAD_FACTOR = 4;
+/** No lease depends on a query for data, and one that is cancelled only runs again. */
+const DATA_FACTOR = 8;
+const DATA_SUFFIX = "_data";
 
 /** One member's client. A missing table reads as empty, and the first write creates it. */
 export class PostgresKeyValue implements KeyValue {
@@ -59,7 +66,10 @@ export class PostgresKeyValue implements KeyValue {
   #replacedMs = -Infinity;
   /** Separate, so that leases are renewed while a commit waits for a disk or a standby. */
   readonly #lanes: Readonly<
-    Record<"read" | "write", { readonly connection: Connection; readonly timeout: AdaptiveTimeout }>
+    Record<
+      "read" | "write" | "data",
+      { readonly connection: Connection; readonly timeout: AdaptiveTimeout }
+    >
   >;
   /** Without a listener, the pool ends the process when the database closes an idle connection. */
   readonly #ignore = () => {};
@@ -70,7 +80,7 @@ export class PostgresKeyValue implements KeyValue {
       connection: new Connection({ ...options, idleMs: 2 * options.leaseMs }),
       timeout: new AdaptiveTimeout(4),
     });
-    this.#lanes = { read: lane(), write: lane() };
+    this.#lanes = { read: lane(), write: lane(), data: lane() };
     options.pool.on("error", this.#ignore);
   }
 
@@ -107,6 +117,24 @@ export class PostgresKeyValue implements KeyValue {
     });
   }
 
+  /** The name of the table of persisted partitions, for messages. */
+  get dataTable(): string {
+    return this.#options.table + DATA_SUFFIX;
+  }
+
+  get dataConnections(): number {
+    return this.#lanes.data.connection.checkouts;
+  }
+
+  /** Queries that table on a connection of its own. `undefined`: it is missing. */
+  async queryData(
+    op: DataOperation,
+    text: (table: string) => string,
+  ): Promise<Fields[] | undefined> {
+    const { dataTable, role } = await this.#located();
+    return await this.#send(op, text(dataTable), role, undefined);
+  }
+
   close(): void {
     for (const { connection } of Object.values(this.#lanes)) connection.close();
     this.#options.pool.off("error", this.#ignore);
@@ -118,12 +146,16 @@ export class PostgresKeyValue implements KeyValue {
     signal: AbortSignal,
   ): Promise<Fields[] | undefined> {
     signal.throwIfAborted();
+    const { statements, role } = await abortable(this.#located(), signal);
+    return await this.#send(op, text(statements), role, signal);
+  }
+
+  #located(): Promise<Table> {
     if (this.#table === undefined) {
       this.#table = this.#locate();
       this.#table.catch(() => this.#table = undefined);
     }
-    const { statements, role } = await abortable(this.#table, signal);
-    return await this.#send(op, text(statements), role, signal);
+    return this.#table;
   }
 
   /** Calls share it, so none of them aborts it. */
@@ -135,7 +167,9 @@ export class PostgresKeyValue implements KeyValue {
     await this.#send("get", "", undefined, signal); // checks out a connection
     const { inheritedRole } = this.#lanes.read.connection;
     const { schema, role } = await locate({ table, prefix, inheritedRole, query });
-    return { statements: new Statements(schema, table.split(".").at(-1)!), role };
+    const name = table.split(".").at(-1)!;
+    const dataTable = `${identifier(schema)}.${identifier(name + DATA_SUFFIX)}`;
+    return { statements: new Statements(schema, name), dataTable, role };
   }
 
   /** @returns The rows of the last statement, or `undefined` if the table is missing. */
@@ -143,11 +177,14 @@ export class PostgresKeyValue implements KeyValue {
     op: Operation,
     text: string,
     role: string | undefined,
-    signal: AbortSignal,
+    signal: AbortSignal | undefined,
   ): Promise<Fields[] | undefined> {
     const { clock, leaseMs, table } = this.#options;
-    const { connection, timeout } = this.#lanes[/swap|create/.test(op) ? "write" : "read"];
-    const usualMs = Math.max(MIN_TIMEOUT_MS, leaseMs / 4) * (op === "load" ? LOAD_FACTOR : 1);
+    const isData = op.startsWith("data_");
+    const { connection, timeout } =
+      this.#lanes[isData ? "data" : /swap|create/.test(op) ? "write" : "read"];
+    const usualMs = Math.max(MIN_TIMEOUT_MS, leaseMs / 4) *
+      (isData ? DATA_FACTOR : op === "load" ? LOAD_FACTOR : 1);
     const timeoutMs = Math.round(usualMs * timeout.factor);
     const beganMs = clock.now();
     try {
@@ -173,13 +210,13 @@ export class PostgresKeyValue implements KeyValue {
       timeout.answered((clock.now() - beganMs) / usualMs);
       return results.at(-1)!.rows;
     } catch (error) {
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       if (isMissingTable(error)) {
         await this.#send(op, "", role, signal); // the error hides whether this is a standby
         return undefined;
       }
       timeout.failed();
-      throw postgresError(error, table);
+      throw postgresError(error, isData ? this.dataTable : table);
     } finally {
       if (!this.operations.has(op)) this.operations.set(op, new Durations());
       this.operations.get(op)!.add(clock.now() - beganMs);

@@ -78,6 +78,17 @@ export interface MemoryStatus {
   readonly taskBytes: number;
   /** `undefined` without a limit, and for the default one until the member has data. */
   readonly budgetBytes?: number | undefined;
+  /** Present if the member persists its data in PostgreSQL. */
+  readonly database?: {
+    /** A moving average of its recent commits; `undefined` before the first. */
+    readonly commitMs?: number | undefined;
+    /** Rows written or deleted since the member started. */
+    readonly writtenRows: number;
+    /** Rows loaded since the member started. */
+    readonly loadedRows: number;
+    /** The partitions that it has yet to load. */
+    readonly loading: number;
+  } | undefined;
 }
 
 /** The store calls of one interval, which ends at `atMs`. The latencies are those of the slowest member. */

@@ -81,6 +81,9 @@ const INVENTORY = record({
     member: text,
     ...numbers(["dataBytes", "evictableBytes", "objectBytes", "taskBytes"]),
     budgetBytes: optional(number),
+    database: optional(
+      record({ commitMs: optional(number), ...numbers(["writtenRows", "loadedRows", "loading"]) }),
+    ),
   })),
   traffic: list(
     record({ atMs: date, ...numbers(RATES), p50Ms: optional(number), p99Ms: optional(number) }),

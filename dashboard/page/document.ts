@@ -69,6 +69,7 @@ ${card("findings")}
 ${card("jobs")}
 ${card("queues")}
 <div class="columns">${card("stores")}${card("locks")}${card("kinds")}</div>
+${card("database")}
 ${card("members")}
 <div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>
 </main>

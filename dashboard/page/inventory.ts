@@ -49,6 +49,7 @@ export function inventorySections(
     stores: when(hasStores, stores),
     locks: when(Object.values(inventory?.counts ?? {}).some(Boolean), locks),
     kinds: when(inventory?.kinds.length, kinds),
+    database: when(inventory?.memory.some(({ database }) => database), database),
   };
 }
 
@@ -202,6 +203,23 @@ function locks(inventory: Inventory, nowMs: number): Markup {
   return markup`${title}${
     scrolling("Locks and singleton tasks", facts(["Name", "Holder", "Since", "Waiting"], rows))
   }`;
+}
+
+function database(inventory: Inventory): Markup {
+  const rows = inventory.memory.flatMap(({ member, database }) =>
+    !database ? [] : [[
+      markup`<b>${member}</b>`,
+      database.commitMs !== undefined && `${database.commitMs.toFixed(1)} ms`,
+      compact(database.writtenRows),
+      compact(database.loadedRows),
+      database.loading > 0
+        ? markup`<span class="warn">${counted(database.loading, "partition")}</span>`
+        : "none",
+    ]]
+  );
+  const columns = ["Member", "Commit latency", "Rows written", "Rows loaded", "Left to load"];
+  return markup`${head("PostgreSQL", inventory, [])}
+${scrolling("Persistence of each member", facts(columns, rows))}`;
 }
 
 function memory(inventory: Inventory): Markup {

@@ -1,6 +1,7 @@
 import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
 import { replicaId } from "../../store/server/assignments.ts";
 import { type Process, replicaOf } from "./process.ts";
+import type { ModelStorage } from "./database/model.ts";
 
 /**
  * Detects the partitions whose acknowledged writes may be gone, because no in-sync replica is left in the cluster. It does not trust
@@ -42,8 +43,17 @@ export class Losses {
 
   #isLost(partition: number, state: State): boolean {
     const before = this.#records[partition];
-    const { stored, chosen } = state.partitions[partition]!;
+    const { stored, chosen, persisted } = state.partitions[partition]!;
     if (before?.stored === undefined) return false;
+    // A load loses only the writes that the database itself had lost.
+    if (persisted === (before.persisted ?? before.stored)) {
+      return stored !== before.stored &&
+        this.#living.values().some(({ strategy }) =>
+          (strategy?.storage as ModelStorage | undefined)?.model.lossyLoads.has(
+            `${partition} ${stored}`,
+          )
+        );
+    }
     if (stored !== before.stored) return true;
     if (chosen === before.chosen) return false;
     return !before.synced.some((place) =>

@@ -44,17 +44,29 @@ export function failureOf(call: Call, context: MemberContext): ClusterError {
 
 function causeOfTimeout(
   call: Call,
-  { state, local }: MemberContext,
+  { state, local, monitor }: MemberContext,
 ): [reason: string, cause: string] {
   if (!local.hasQuorum) {
+    if (state.persistence !== undefined) {
+      return [
+        "noMajority",
+        "this member cannot reach PostgreSQL or the controller. See cluster.health",
+      ];
+    }
     return ["noMajority", "this member cannot reach a majority. See cluster.health"];
   }
-  const { leader, synced = [] } = state.partitions[call.partition] ?? {};
+  const { leader, synced = [], loading } = state.partitions[call.partition] ?? {};
   const members = synced.flatMap(({ member }) => memberOf(state, member) ?? []);
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
   if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
   const tooFew = tooFewReplicas(state, call.partition);
   if (tooFew !== undefined) return ["tooFewReplicas", tooFew];
+  const problem = monitor.reportOf(leader.member)?.problems.find((one) =>
+    one.includes("PostgreSQL")
+  );
+  if (problem !== undefined || loading) {
+    return ["databaseUnavailable", problem ?? "it is still loading from PostgreSQL. Try again"];
+  }
   const failed = members.find(({ disk }) => disk === "fails");
   if (failed !== undefined) {
     return ["diskFailed", `the disk of "${failed.name}" accepts no writes. Free space on it`];

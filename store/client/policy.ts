@@ -1,38 +1,86 @@
-import type { MemberContext } from "../../coordination/member_context.ts";
+import type { ConfigureStore } from "../../coordination/core/commands.ts";
+import { configured } from "../../coordination/core/reduce_stores.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { levelOf } from "../../coordination/protocol.ts";
+import { pause } from "../../kit/pause.ts";
+import { storeNamespace } from "../core/keys.ts";
+import { operation, type Page } from "../core/operation.ts";
 import { warnOnce } from "./arguments.ts";
+import type { StoreContext } from "./member.ts";
+import { pages } from "./scans.ts";
 
-/** How a store limits its memory, in the whole cluster. */
-export interface Policy {
-  readonly name: string;
-  readonly evict: boolean;
-  readonly maxBytes?: number;
-}
+/** How a store limits its memory and whether it is persisted, in the whole cluster. */
+export type Policy = Omit<ConfigureStore, "type" | "hasEntries">;
+
+const RETRY_MS = 250;
 
 /**
  * Commits a policy as soon as the protocol level allows. A process proposes each policy once, so
  * that members with different code do not overwrite each other with every request.
  */
-export function declarePolicy(context: MemberContext, policy: Policy): void {
-  const { name, evict, maxBytes } = policy;
+export function declarePolicy(context: StoreContext, policy: Policy): void {
+  const { name } = policy;
   const declared = context.service(
     "store policies",
-    () => new Map<string, { policy: Policy; done: Promise<void> }>(),
+    () => new Map<string, { text: string; done: Promise<void> }>(),
   );
-  const isSame = (other: Policy | undefined) =>
-    (other?.evict ?? false) === evict && other?.maxBytes === maxBytes;
+  const text = JSON.stringify(policy);
   const previous = declared.get(name);
-  if (previous !== undefined && isSame(previous.policy)) return;
+  if (previous?.text === text) return;
+  const release = holdWrites(context, storeNamespace(name));
   const commit = async () => {
     await previous?.done;
-    await context.until((state) => levelOf(state) >= 2, "configure a store");
-    if (isSame(context.state.stores?.find((store) => store.name === name))) return;
-    if ((await context.propose({ type: "configureStore", ...policy })).done) return;
-    declared.delete(name);
-    warnOnce(
-      context,
-      "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
-    );
+    for (const level of policy.persist === undefined ? [2] : policy.keepsLimits ? [3] : [2, 3]) {
+      await context.until((state) => levelOf(state) >= level, "configure a store");
+      if (await propose(context, { type: "configureStore", ...policy })) continue;
+      declared.delete(name);
+      return warnOnce(
+        context,
+        "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
+      );
+    }
   };
-  declared.set(name, { policy, done: commit().catch(() => {}) }); // the member has closed
+  declared.set(name, { text, done: commit().catch(() => {}).then(release) }); // the member has closed
+}
+
+async function propose(context: StoreContext, command: ConfigureStore): Promise<boolean> {
+  const { state } = context;
+  const before = state.stores?.find(({ name }) => name === command.name);
+  if (configured(state, command) === before) return true;
+  const mayBeNewCache = before === undefined && command.evict && command.persist === undefined;
+  if (mayBeNewCache && state.persistence !== undefined && await hasEntries(context, command.name)) {
+    command = { ...command, hasEntries: true };
+  }
+  return (await context.propose(command)).done;
+}
+
+/** A store with the default policy has no record, so only its entries show that it exists. */
+async function hasEntries(context: StoreContext, name: string): Promise<boolean> {
+  const fetch = (partition: number, cursor: number) =>
+    context.requests.run(
+      partition,
+      operation("scan", storeNamespace(name), null, cursor),
+      {},
+      (page) => page as Page,
+    );
+  for (;; await pause(context.clock, RETRY_MS)) {
+    try {
+      for await (const page of pages({ running: () => context, waiting: (work) => work }, fetch)) {
+        if (page.entries.length > 0) return true;
+      }
+      return false;
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+    }
+  }
+}
+
+/** With a database, a store's writes wait until the returned function is called. */
+function holdWrites({ data }: StoreContext, namespace: string): () => void {
+  const pending = data.database?.pendingPolicies;
+  pending?.set(namespace, (pending.get(namespace) ?? 0) + 1);
+  return () => {
+    if (pending?.get(namespace) === 1) pending.delete(namespace);
+    else pending?.set(namespace, pending.get(namespace)! - 1);
+  };
 }

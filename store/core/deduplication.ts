@@ -143,6 +143,17 @@ export class DeduplicationTable {
     }
   }
 
+  /** A copy of the records of a client that is not a named request. */
+  recordOf(name: string): { oldest: number; timeMs: number; done: [number, string | null][] } {
+    const { oldest = 0, timeMs = 0, sequences, results } = this.#clients.get(name) ?? {};
+    const all = sequences?.slice(0, sequences.size) ?? [];
+    return {
+      oldest,
+      timeMs,
+      done: all.map((sequence) => [sequence, results?.get(sequence) ?? null]),
+    };
+  }
+
   restore(name: string, { oldest, timeMs, done }: ClientRecord): void {
     for (const [sequence, result] of done) this.add([name, sequence, oldest], result, timeMs);
   }

@@ -227,7 +227,8 @@ export class Leader<Caller> {
 
   #commit(): void {
     const { log } = this.#replica;
-    const index = this.replicator.replicatedIndex;
+    const { replicatedIndex } = this.replicator;
+    const index = this.#replica.database?.limit(replicatedIndex) ?? replicatedIndex;
     if (index < this.#firstIndex || index <= log.commitIndex) return;
     const { uncommittedBytes } = log;
     this.tail.commit(index);

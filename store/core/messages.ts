@@ -54,6 +54,8 @@ export interface SnapshotStart {
   readonly timeMs: number;
   /** The size of the data that cannot be evicted, for the receiver's memory budget. */
   readonly bytes: number;
+  /** With a database: the last change up to `from` that it must have. */
+  readonly persistedIndex?: number;
 }
 
 /** An entry in a snapshot. */

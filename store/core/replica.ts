@@ -18,6 +18,14 @@ import type { Followers } from "./progress.ts";
 import { packChange, type ReplicaRecord, unpackChange } from "./records.ts";
 import type { Usage } from "./usage.ts";
 
+/** A database for which a leader's commits wait. */
+export interface CommitGate {
+  /** The database has no change after this position. */
+  readonly offeredIndex: number;
+  /** Takes the position that all in-sync replicas have, and returns the one that may be committed. */
+  limit(replicatedIndex: number): number;
+}
+
 /** One member's replica of a partition, and the follower's side of replication. */
 export class Replica {
   /** The highest leader epoch seen; requests from older epochs are rejected. */
@@ -36,6 +44,11 @@ export class Replica {
   followers: Followers | undefined;
   /** Receives every transition, with persistence. */
   persist: ((record: ReplicaRecord) => void) | undefined;
+  /** With a database: set for each epoch in which this replica leads. */
+  database: CommitGate | undefined;
+  /** With a database: no later committed change needs to be in it. */
+  persistedIndex: number = 0;
+  readonly #usage: Usage;
   readonly #chunks = new Set<number>();
   #chunkCount = Infinity;
   /** The snapshot is consistent once the changes up to here are applied over it. */
@@ -47,6 +60,7 @@ export class Replica {
   /** @param isComplete True for a partition that has no data yet. */
   constructor(isComplete: boolean, usage: Usage, hash: KeyHash) {
     this.isComplete = isComplete;
+    this.#usage = usage;
     this.log = new ChangeLog(usage);
     this.entries = new Entries(usage, hash);
     this.deduplication = new DeduplicationTable(usage, hash);
@@ -97,6 +111,7 @@ export class Replica {
     while (log.commitIndex < end) {
       const change = log.commitNext();
       this.timeMs = change.timeMs;
+      if (this.#usage.persistence?.covers(change)) this.persistedIndex = change.position;
       for (const write of change.writes) {
         entries.apply(write[0], write[1], change.position, write.length > 2 ? write[2] : Infinity);
       }
@@ -148,6 +163,7 @@ export class Replica {
     this.#checkedEpoch = 0;
     this.#dirtyKeys = undefined;
     this.log.reset(from);
+    this.persistedIndex = from.position;
     this.entries.clear();
     this.deduplication.clear();
     this.#chunks.clear();
@@ -188,10 +204,11 @@ export class Replica {
     return own === undefined ? epoch > log.epochAt(log.commitIndex)! : epoch !== own;
   }
 
-  #startSnapshot({ epoch, snapshot, from, timeMs }: SnapshotStart): Ack {
+  #startSnapshot({ epoch, snapshot, from, timeMs, persistedIndex }: SnapshotStart): Ack {
     if (compareSnapshots(snapshot, this.snapshot) > 0) {
       this.fence(epoch);
       this.apply(["begin", { position: from.position, reign: from.epoch }, timeMs, snapshot]);
+      this.persistedIndex = persistedIndex ?? from.position;
     }
     return this.#ack(undefined);
   }

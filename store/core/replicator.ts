@@ -215,6 +215,8 @@ export class Replicator {
     if (isInSync || wasInSync || handoffVersion < version) return;
     // Commits wait for it before the proposal leaves, or it could be promoted without one of them.
     if (matchIndex >= log.commitIndex) follower.isPromoting = true;
+    // The database must never be ahead of a possible leader.
+    if (follower.matchIndex < (this.#replica.database?.offeredIndex ?? 0)) return;
     if (follower.isPromoting && follower.matchIndex >= log.commitIndex) {
       this.#propose("promote", follower);
     }
@@ -281,6 +283,7 @@ export class Replicator {
       from,
       timeMs,
       bytes,
+      ...(this.#replica.database && { persistedIndex: this.#replica.persistedIndex }),
     });
   }
 

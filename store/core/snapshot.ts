@@ -13,6 +13,7 @@ import type { Replica } from "./replica.ts";
 export function* chunksOf(
   replica: Replica,
   chunkBytes: () => number,
+  includes: (namespace: string) => boolean = () => true,
 ): Generator<Pick<SnapshotChunk, "entries" | "clients" | "isLast">> {
   let entries: SnapshotEntry[] = [];
   let clients: [string, ClientRecord][] = [];
@@ -23,6 +24,7 @@ export function* chunksOf(
     return chunk;
   };
   for (const table of [...replica.entries.tables.values()]) {
+    if (!includes(table.prefix)) continue;
     for (let cursor = 0; cursor < END_CURSOR;) {
       const page = table.scan(cursor, freeBytes);
       cursor = page.cursor;

@@ -1,3 +1,5 @@
+import type { Change } from "./change.ts";
+
 /** The memory of one namespace, over all replicas of a member. */
 export interface NamespaceUsage {
   bytes: number;
@@ -16,6 +18,8 @@ export class Usage {
   uncommittedBytes: number = 0;
   /** A logical clock for LRU: it ticks with each read and write. */
   tick: number = 0;
+  /** With a database: which changes it must have. */
+  persistence: { covers(change: Change): boolean } | undefined;
   readonly #namespaces = new Map<string, NamespaceUsage>();
   #evictable: ReadonlySet<string> = new Set();
 

@@ -145,6 +145,12 @@ export class MemoryBudget {
     return fits;
   }
 
+  /** Whether a load from the database may add this much. */
+  admitsLoad(bytes: number): boolean {
+    this.#applyDefault();
+    return this.replicas.usage.pinnedBytes + bytes <= this.replicas.maxBytes * HARD_LIMIT_SHARE;
+  }
+
   /** Not before there is data, as finding the default loads `node:v8`. */
   #applyDefault(): void {
     if (this.replicas.maxBytes === Infinity) this.replicas.maxBytes = defaultMaxDataBytes();

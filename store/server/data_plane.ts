@@ -40,11 +40,14 @@ import { Revocations } from "./revocations.ts";
 import { Sweeper } from "./sweeper.ts";
 import { TransferShare } from "./transfer_share.ts";
 import { WriteBatches } from "./write_batches.ts";
+import type { PartitionStorage } from "../../coordination/core/partition_storage.ts";
+import { Database } from "../database/database.ts";
 
 /** Options of {@link DataPlane}. */
 export interface DataPlaneOptions
   extends Pick<FollowerOptions, "replicas" | "isHandedOff">, Pick<LeaderHost, "epochOf"> {
   readonly maxDataBytes: number | undefined;
+  readonly storage?: PartitionStorage | undefined;
   /** Called when {@link DataPlane.healthReasons} may have changed. */
   readonly checkHealth: () => void;
 }
@@ -72,6 +75,7 @@ export class DataPlane implements LeaderHost {
   readonly stats: StoreStats = new StoreStats();
   readonly transfers: Set<Transfer> = new Set();
   readonly transferShare: TransferShare;
+  readonly database: Database | undefined;
   readonly epochOf: LeaderHost["epochOf"];
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
   level: number = 1;
@@ -105,6 +109,7 @@ export class DataPlane implements LeaderHost {
     this.transferShare = new TransferShare(clock, local.leaseMs);
     this.epochOf = options.epochOf;
     this.#checkHealth = options.checkHealth;
+    this.database = options.storage && new Database(this, options.storage);
     this.evictor = new Evictor({ context, budget, assignments, leaders, stats: this.stats });
     this.#sweeper = new Sweeper({ clock, expiryClock, replicas, leaders });
     this.#follower = new Follower({
@@ -118,7 +123,12 @@ export class DataPlane implements LeaderHost {
     const handlers: PeerHandlers = {
       execute: ({ partition, version, body }, reply) => {
         if (assignments.has(partition, version)) this.#execute(partition, body, reply);
-        else assignments.await(partition, version, () => this.#execute(partition, body, reply));
+        else {assignments.await(partition, version, () => {
+            // The caller may know that its store is persisted now.
+            if (this.database && !assignments.has(partition, version)) {
+              reply.resolve(REFUSED.notLeader);
+            } else this.#execute(partition, body, reply);
+          });}
       },
       replicate: ({ partition, version, body }, reply) => {
         if (assignments.has(partition, version)) this.#replicate(partition, body, reply);
@@ -158,7 +168,12 @@ export class DataPlane implements LeaderHost {
     const disk = this.replicas.hasDiskFailed && !this.#isClosed && own?.disk === "works"
       ? [`the disk of ${own.name} takes no writes: see its log`]
       : [];
-    return [...this.budget.healthReasons, ...disk, ...skewS === 0 ? [] : [skew]];
+    return [
+      ...this.budget.healthReasons,
+      ...this.database?.healthReasons ?? [],
+      ...disk,
+      ...skewS === 0 ? [] : [skew],
+    ];
   }
 
   /** This member's replica of a partition, if it is in sync. */
@@ -203,6 +218,7 @@ export class DataPlane implements LeaderHost {
   async settledLeader(partition: number, epoch: number): Promise<PartitionLeader | undefined> {
     if (this.epochOf(partition) !== epoch) return undefined;
     if (!this.hasData(partition)) await this.proposals.markStored(partition, epoch);
+    if (this.database !== undefined) await this.database.loaded(partition);
     const leader = this.#leaders.get(partition);
     if (leader?.token !== epoch) return undefined;
     await leader.settled(); // also when it is ready: earlier work in this epoch may have left changes
@@ -211,6 +227,7 @@ export class DataPlane implements LeaderHost {
 
   /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
   route(partition: number, body: Operation, callback: Callback<Result>): void {
+    if (this.database?.awaitsPolicy(body)) return callback.resolve(REFUSED.busy);
     const leader = this.assignments.leaderOf(partition);
     if (
       this.#leaders.has(partition) || leader === undefined ||
@@ -228,6 +245,7 @@ export class DataPlane implements LeaderHost {
     const previous = this.assignments.state;
     this.assignments.update(state);
     this.#raiseLevel(levelOf(state));
+    this.database?.update(state);
     for (let partition = 0; partition < state.partitions.length; partition++) {
       const record = state.partitions[partition]!;
       const hasChanged = record !== previous.partitions[partition] ||
@@ -258,6 +276,12 @@ export class DataPlane implements LeaderHost {
     return reports;
   }
 
+  loaded(partition: number): void {
+    this.#follower.reconcile(partition);
+    this.#updateLeader(partition, true);
+    this.dataChanged();
+  }
+
   scheduleTick(): void {
     if (this.#cancelTick === undefined) {
       this.#cancelTick = this.context.clock.setTimer(TICK_MS, this.#tick);
@@ -275,6 +299,7 @@ export class DataPlane implements LeaderHost {
 
   close(): void {
     this.#isClosed = true;
+    this.database?.close();
     this.batches.flush();
     for (const leader of this.#leaders.values()) leader.step({ type: "close" });
     this.#cancelHeartbeat?.();
@@ -303,6 +328,10 @@ export class DataPlane implements LeaderHost {
     if (leader !== undefined) {
       const isCall = operation.type === "call" || operation.type === "query";
       if (isCall && leader.core.executor.procedure === undefined) this.onLeader(partition, true);
+      // A handoff has begun its last flush, which this write would miss.
+      if (operation.leaderOnly && this.database && !this.context.leaderships.of(partition)) {
+        operation = { ...operation, leaderOnly: false };
+      }
       return leader.execute(operation, reply);
     }
     const epoch = this.epochOf(partition);
@@ -334,6 +363,9 @@ export class DataPlane implements LeaderHost {
     const mayLead = epoch !== undefined &&
       epoch === this.assignments.state.partitions[partition]!.leader?.token &&
       local?.isInSync === true && local.replica.epoch <= epoch;
+    if (mayLead && this.assignments.state.persistence !== undefined) {
+      this.database!.writer.attach(partition, epoch, local.replica);
+    }
     if (
       mayLead && current?.token === epoch && current.replica === local.replica &&
       !current.core.isClosed
@@ -389,6 +421,7 @@ export class DataPlane implements LeaderHost {
     this.#sweeper.start();
     this.#measure();
     this.budget.heartbeat();
+    this.database?.heartbeat();
     if (this.#wasHealthy !== (this.#wasHealthy = this.healthReasons.length === 0)) {
       this.#checkHealth();
     }

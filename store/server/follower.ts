@@ -88,6 +88,7 @@ export class Follower {
     const id = replicaId(own);
     const local = replicas.get(partition);
     if (local?.id === id && local.replica.isComplete) return;
+    if (record.loading) return;
     if (local?.replica.isComplete === true && own.added <= chosen) {
       replicas.apply(["rename", partition, id]);
     } // A replica that was assigned before the first write is complete while it is empty.

@@ -27,7 +27,7 @@ export interface LocalReplica {
 const RETAINED_BYTES = 64 * 1024 * 1024;
 /** With persistence more are useful, as long as they are smaller than a snapshot. */
 const RETAINED_BYTES_WITH_DISK = 512 * 1024 * 1024;
-/** While no replica lags, only those that a replica may not know to be committed when it restarts from its disk. */
+/** While no replica lags, only those that a replica may not know to be committed when it restarts from its disk, or that a database may lose in a failover. */
 const RETAINED_CHANGES = 2_048;
 const CHUNK_BYTES = 64 * 1024;
 
@@ -108,7 +108,8 @@ export class Replicas implements JournalContent {
 
   /** Trims a log to its share. Changes after `neededAfter` stay while logs take less than half the budget. */
   trimLog({ replica, hasLaggingPeer }: LocalReplica, neededAfter: number = Infinity): void {
-    if (!hasLaggingPeer && this.journal === undefined) return replica.log.trim(0, 0, Infinity);
+    const isVolatile = this.journal === undefined && replica.database === undefined;
+    if (!hasLaggingPeer && isVolatile) return replica.log.trim(0, 0, Infinity);
     const { usage, maxBytes, all: { size } } = this;
     const wantedBytes = hasLaggingPeer && this.journal !== undefined
       ? Math.max(RETAINED_BYTES, Math.min(RETAINED_BYTES_WITH_DISK, usage.entryBytes))

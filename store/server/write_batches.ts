@@ -5,6 +5,8 @@ import type { PartitionLeader } from "./partition_leader.ts";
 
 /** Leaves a late timer some of the 20 ms that are promised. */
 const BATCH_MS = 16;
+/** With a database a handoff waits longer, since no replica may outlive the shutdown. */
+const DATABASE_FLUSH_LEASES = 4;
 
 /** Replicates the leader-only writes of all partitions together, and before a handoff. */
 export class WriteBatches {
@@ -33,7 +35,8 @@ export class WriteBatches {
     leaderships.add(async (partition, { signal }) => {
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
       const leader = this.#leaders.get(partition);
-      if (leader !== undefined) await within(clock, local.leaseMs / 4, leader.settled());
+      const leases = leader?.replica.database ? DATABASE_FLUSH_LEASES : 1 / 4;
+      if (leader !== undefined) await within(clock, leases * local.leaseMs, leader.settled());
     });
   }
 

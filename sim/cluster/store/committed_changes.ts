@@ -81,6 +81,7 @@ export class CommittedChanges implements Workload {
     const replicas = this.#replicas.get(process);
     if (this.#world.disks !== undefined && replicas?.journal === undefined) return; // it is still replaying its log
     const local = replicas?.get(partition);
+    if (this.#state.partitions[partition]!.loading && !local?.replica.isComplete) return;
     return local !== undefined && local.storedSince === this.#state.partitions[partition]!.stored &&
         this.#inSync[partition]!.includes(local.id)
       ? local.replica

@@ -1,0 +1,72 @@
+/**
+ * The controller's decisions for a cluster that persists its data in a database.
+ *
+ * @module
+ */
+import type { PartitionChange } from "./commands.ts";
+import { levelOf } from "./levels.ts";
+import { canHostReplicas } from "./planning.ts";
+import type { MemberId, State } from "./state.ts";
+
+/** Whether persistence can be switched on: all members have the option, including those that are down. */
+export function isPersistenceDue(state: State): boolean {
+  return state.persistence === undefined && levelOf(state) >= 3 && state.members.length > 0 &&
+    state.members.every(({ persists }) => persists);
+}
+
+/** Whether a partition is being loaded from the database. */
+export function awaitsLoads({ persistence, partitions }: State): boolean {
+  return persistence !== undefined && partitions.some(({ loading }) => loading);
+}
+
+/** The number of replicas on each member that can take more. */
+export function replicaCounts({ members, partitions }: State): Map<MemberId, number> {
+  const counts = new Map(members.filter(canHostReplicas).map(({ id }) => [id, 0]));
+  for (const { synced, behind } of partitions) {
+    for (const { member } of [...synced, ...behind]) {
+      if (counts.has(member)) counts.set(member, counts.get(member)! + 1);
+    }
+  }
+  return counts;
+}
+
+/**
+ * Assigns each persisted partition without a live in-sync replica to the member with the fewest
+ * replicas. A partition in doubt waits for its recovery, since the database may have lost writes.
+ */
+export function dueLoads(state: State): readonly PartitionChange[] {
+  if (state.persistence === undefined) return [];
+  const live = new Set(state.members.flatMap(({ id, session }) => session ? id : []));
+  // The database lacks the data of hooks and `provide`, whose holders may return until they are evicted.
+  const hasOwnData = state.members.some(({ copies }) => copies);
+  let counts: Map<MemberId, number> | undefined;
+  return state.partitions.flatMap((record, partition) => {
+    const { persisted, doubt, loading, synced, behind, number: on } = record;
+    if (persisted === undefined || doubt || (hasOwnData && synced.length > 0)) return [];
+    const holders = loading && synced.length === 0 ? behind : synced;
+    if (holders.some(({ member }) => live.has(member))) return [];
+    counts ??= replicaCounts(state);
+    if (counts.size === 0) return [];
+    const [load, count] = [...counts].reduce((a, b) => b[1] < a[1] ? b : a);
+    counts.set(load, count + 1);
+    return { partition, on, load };
+  });
+}
+
+/**
+ * A member that is down, if no member that is down has a replica with data, as after a
+ * load. Waiting for their return would only delay replication to their successors.
+ */
+export function replacedMember(
+  { persistence, anew, members, partitions }: State,
+): MemberId | undefined {
+  if (persistence === undefined || anew) return undefined;
+  const down = members.flatMap(({ id, session, isNew, weight, quarantine }) =>
+    session || isNew || weight === 0 || quarantine ? [] : id
+  );
+  const isAwaited = down.length === 0 ||
+    partitions.some(({ data, doubt, synced, behind }) =>
+      doubt || (data && [...synced, ...behind].some(({ member }) => down.includes(member)))
+    );
+  return isAwaited ? undefined : down[0];
+}

@@ -1,0 +1,204 @@
+/**
+ * The SQL of persisted partitions, under the rules of `statements.ts`. Its only session state is
+ * a prepared statement, which is prepared again on any connection that lacks it.
+ *
+ * Heads and rows share one table, so no dump, restore or truncation can separate them. A head's
+ * `id` is `CLUSTER/PARTITION`, of a fixed length. A row's adds `/COPY/`, then `e` for an entry or `r`
+ * for a request, and its key. With one key column, every access is a lookup or a range of the index.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import type { Fence, FencedCopy, PartitionWrite, StoredRow } from "../core/partition_storage.ts";
+import { fromAscii, toAscii } from "./ascii.ts";
+import { text } from "./statements.ts";
+
+export const DATA_FORMAT = 1;
+export const PAGE_ROWS = 4_096;
+export const PAGE_BYTES: number = 1024 * 1024;
+export const PURGE_ROWS = 8_192;
+/** A longer key is stored in the column `key`, and its hash in `id`. */
+const MAX_INLINE_KEY_LENGTH = 256;
+const CLUSTER_LENGTH = 10, PARTITION_LENGTH = 4;
+/** Statistics are far off while the table fills, and a scan would then read all of it for each commit. */
+const USE_INDEX = "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off;";
+
+/** Creates the table if it is missing. The free space lets updates stay in their page, without index changes. */
+export function createDataTable(table: string): string {
+  return `SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'));
+    CREATE TABLE IF NOT EXISTS ${table} (id text COLLATE "C" PRIMARY KEY, key text, value text,
+      position bigint, expires_ms bigint, epoch bigint, revision bigint) WITH (fillfactor = 70)`;
+}
+
+/** Returns the table's `format`, if it has been written to, and whether the role `may_write`. */
+export function inspectDataTable(table: string): string {
+  const mayWrite = ["INSERT", "UPDATE", "DELETE"]
+    .map((privilege) => `has_table_privilege(${text(table)}, '${privilege}')`).join(" AND ");
+  return `SELECT (SELECT value FROM ${table} WHERE id = 'format') AS format, (${mayWrite})::text AS may_write`;
+}
+
+/** Statements on the partitions of one cluster. */
+export class DataStatements {
+  /** Prepares the statement of {@link write}, unless the session has it. Planning costs more than a small write. */
+  readonly prepareWrite: string;
+  readonly #writeName: string;
+  readonly #table: string;
+  readonly #label: string;
+  readonly #cluster: string;
+
+  constructor(table: string, clusterName: string, lineage: string) {
+    this.#table = table;
+    const statement = writeStatement(table);
+    const name = this.#writeName = `ck_${
+      createHash("sha256").update(statement).digest("hex").slice(0, 24)
+    }`;
+    this.prepareWrite =
+      `DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_prepared_statements WHERE name = '${name}')
+      THEN EXECUTE ${text(`PREPARE ${name} ${statement}`)}; END IF; END $$;`;
+    this.#label = toAscii(`${clusterName} ${lineage}`);
+    this.#cluster = hash(this.#label).slice(0, CLUSTER_LENGTH);
+  }
+
+  /** Returns the heads as {@link heads} does, with their `value`. Sorting avoids deadlocks. */
+  fence(fences: readonly Fence[]): string {
+    const rows = fences.toSorted((a, b) => a.partition - b.partition).map((one) =>
+      `('${this.#head(one.partition)}', $$${this.#label}$$, ${one.epoch}, ${one.revision})`
+    );
+    return `INSERT INTO ${this.#table} (id, value) VALUES ('format', '${DATA_FORMAT}') ON CONFLICT DO NOTHING;
+      INSERT INTO ${this.#table} AS head (id, key, epoch, revision) VALUES ${rows}
+      ON CONFLICT (id) DO UPDATE SET epoch = excluded.epoch, revision = excluded.revision
+      WHERE (head.epoch, head.revision) < (excluded.epoch, excluded.revision);
+      ${this.heads(fences.map(({ partition }) => partition), ", value")}`;
+  }
+
+  /** Returns `id`, `epoch` and `revision`. */
+  heads(partitions: readonly number[], columns: string = ""): string {
+    return `${USE_INDEX} SELECT id, epoch::text, revision::text${columns} FROM ${this.#table}
+      WHERE id = ANY('{${partitions.map((one) => this.#head(one))}}')`;
+  }
+
+  /** Returns the `id` of each head that had its fence. An update that waited for a row lock compares again. */
+  write(writes: readonly PartitionWrite[], revision: number): string {
+    const heads = writes.map(({ partition }) => this.#head(partition));
+    const fences = writes.map((one, at) => `${heads[at]}:${one.epoch}:${one.revision}`);
+    let ids = "", keys = "", values = "", positions = "", expiries = "", deleted = "";
+    for (const write of writes) {
+      const prefix = this.#copy(write);
+      for (const row of write.rows) {
+        const key = toAscii(row.key);
+        const isLong = key.length > MAX_INLINE_KEY_LENGTH;
+        const id = `${prefix}${row.isRequest ? "r" : "e"}${isLong ? `~#${hash(key)}` : key}\n`;
+        if (row.text === null) {
+          deleted += id;
+          continue;
+        }
+        ids += id;
+        keys += isLong ? `${key}\n` : "\n";
+        values += row.text === undefined ? "\n" : `${toAscii(row.text)}\n`;
+        positions += row.text === undefined ? "NULL," : `${row.position},`;
+        expiries += row.expiresAtMs === Infinity ? "NULL," : `${Math.ceil(row.expiresAtMs)},`;
+      }
+    }
+    const headers = writes.map(({ header }) => `${toAscii(header)}\n`).join("");
+    const texts = [headers, ids, keys, values, deleted].map((lines) => `$$${lines.slice(0, -1)}$$`);
+    return `${USE_INDEX} SET LOCAL plan_cache_mode = force_generic_plan;
+      EXECUTE ${this.#writeName}(${revision}, '{${heads}}', '{${fences}}', ${texts}, '{${
+      positions.slice(0, -1)
+    }}', '{${expiries.slice(0, -1)}}')`;
+  }
+
+  /** Returns one row if the fence holds: its `page` for {@link parsePage}, and the `bytes` of its values. */
+  read(from: FencedCopy, cursor: string): string {
+    const prefix = this.#copy(from);
+    return `${USE_INDEX} SELECT max(total)::text AS bytes, substr(max(id), ${
+      prefix.length + 1
+    }) AS last,
+        string_agg(concat(substr(id, ${
+      prefix.length + 1
+    }), chr(10), key, chr(10), value, chr(10), position, chr(10), expires_ms), chr(10)) AS page
+      FROM (SELECT *, sum(size) OVER (ORDER BY id ROWS UNBOUNDED PRECEDING) AS total FROM (
+        SELECT *, coalesce(octet_length(value), 0) + coalesce(octet_length(key), 0) AS size FROM ${this.#table}
+        WHERE id > ${text(prefix + cursor)} AND id < '${
+      after(prefix)
+    }' ORDER BY id LIMIT ${PAGE_ROWS}
+      ) AS limited) AS summed WHERE total - size < ${PAGE_BYTES} HAVING ${this.#holds(from)}`;
+  }
+
+  /** Returns the `count` of deleted rows. */
+  purge(keep: FencedCopy, timeMs: number): string {
+    const [all, kept] = [`${this.#head(keep.partition)}/`, this.#copy(keep)];
+    const range = (from: string, to: string): string =>
+      `SELECT id FROM ${this.#table} WHERE id >= '${from}' AND id < '${to}'`;
+    const isExpired = `expires_ms <= ${Math.floor(timeMs)}`;
+    // The last condition is checked again for a request that a new leader has just rewritten.
+    return `${USE_INDEX} WITH removed AS (DELETE FROM ${this.#table} WHERE id = ANY(ARRAY(
+        ${range(all, kept)} UNION ALL ${range(after(kept), after(all))}
+        UNION ALL ${range(`${kept}r`, `${kept}s`)} AND ${isExpired} LIMIT ${PURGE_ROWS}
+      )) AND ${
+      this.#holds(keep)
+    } AND (left(id, ${kept.length}) <> '${kept}' OR ${isExpired}) RETURNING 1)
+      SELECT count(*)::text FROM removed`;
+  }
+
+  #holds({ partition, epoch, revision }: Fence): string {
+    return `EXISTS (SELECT FROM ${this.#table}
+      WHERE id = '${this.#head(partition)}' AND epoch = ${epoch} AND revision = ${revision})`;
+  }
+
+  #head(partition: number): string {
+    return `${this.#cluster}/${String(partition).padStart(PARTITION_LENGTH, "0")}`;
+  }
+
+  #copy({ partition, copy }: FencedCopy): string {
+    return `${this.#head(partition)}/${copy}/`;
+  }
+}
+
+/** The partition of a head. */
+export function partitionOf(id: string): number {
+  return Number(id.slice(-PARTITION_LENGTH));
+}
+
+/** Each row of a page has five lines. */
+export function parsePage(page: string): StoredRow[] {
+  const fields = page.split("\n");
+  const rows: StoredRow[] = [];
+  for (let at = 0; at + 4 < fields.length; at += 5) {
+    const id = fields[at]!;
+    rows.push({
+      isRequest: id[0] === "r",
+      key: fromAscii(fields[at + 1] || id.slice(1)),
+      text: fields[at + 2] ? fromAscii(fields[at + 2]!) : null,
+      position: Number(fields[at + 3]),
+      expiresAtMs: Number(fields[at + 4] || Infinity),
+    });
+  }
+  return rows;
+}
+
+/** The parameters and body of the prepared write. In a parameter of lines, an empty line is NULL. */
+function writeStatement(table: string): string {
+  const lines = (parameter: number): string => `string_to_array($${parameter}, chr(10), '')`;
+  const isWon = `left(id, ${CLUSTER_LENGTH + 1 + PARTITION_LENGTH}) = ANY(ARRAY(TABLE won))`;
+  return `(bigint, text[], text[], text, text, text, text, text, bigint[], bigint[]) AS
+    WITH won AS (UPDATE ${table} SET revision = $1, value = (SELECT ${
+    lines(4)
+  })[array_position($2, id)]
+      WHERE id = ANY($2) AND concat_ws(':', id, epoch, revision) = ANY($3) RETURNING id),
+    put AS (INSERT INTO ${table} AS stored (id, key, value, position, expires_ms)
+      SELECT * FROM unnest(${[5, 6, 7].map(lines)}, $9, $10) AS given (id) WHERE ${isWon}
+      ON CONFLICT (id) DO UPDATE SET value = coalesce(excluded.value, stored.value),
+        position = coalesce(excluded.position, stored.position), expires_ms = excluded.expires_ms),
+    removed AS (DELETE FROM ${table}
+      WHERE id = ANY(ARRAY(SELECT id FROM unnest(${lines(8)}) AS id WHERE ${isWon})))
+    TABLE won`;
+}
+
+/** The end of the range of a prefix that ends with a slash. */
+function after(prefix: string): string {
+  return `${prefix.slice(0, -1)}0`;
+}
+
+function hash(ascii: string): string {
+  return createHash("sha256").update(ascii).digest("base64url");
+}

@@ -1,0 +1,132 @@
+/**
+ * The storage of persisted partitions in a PostgreSQL table.
+ *
+ * @module
+ */
+import type {
+  Fence,
+  FencedCopy,
+  Head,
+  PartitionStorage,
+  PartitionWrite,
+  StoredPage,
+} from "../core/partition_storage.ts";
+import { KeyValueError } from "../external/key_value.ts";
+import { fromAscii } from "./ascii.ts";
+import {
+  createDataTable,
+  DATA_FORMAT,
+  DataStatements,
+  inspectDataTable,
+  PAGE_BYTES,
+  PAGE_ROWS,
+  parsePage,
+  partitionOf,
+  PURGE_ROWS,
+} from "./data_statements.ts";
+import { isUnprepared, postgresError } from "./failures.ts";
+import type { Fields } from "./location.ts";
+import type { DataOperation, PostgresKeyValue } from "./postgres_key_value.ts";
+
+/** This many writes after a failure check for the prepared statement, as a pooler has several sessions. */
+const PREPARING_WRITES = 64;
+
+/** One member's client. A missing table has no heads, and the next fence creates it. */
+export class PostgresStorage implements PartitionStorage {
+  readonly transactionBytes: number = 1024 * 1024;
+  readonly #database: PostgresKeyValue;
+  readonly #clusterName: string;
+  #preparingWrites = PREPARING_WRITES;
+  #statements: { readonly lineage: string; readonly sql: DataStatements } | undefined;
+
+  constructor(database: PostgresKeyValue, clusterName: string) {
+    this.#database = database;
+    this.#clusterName = clusterName;
+  }
+
+  get connections(): number {
+    return this.#database.dataConnections;
+  }
+
+  async open(): Promise<void> {
+    const database = this.#database;
+    const [found] = await database.queryData("data_open", inspectDataTable) ?? [];
+    if (found === undefined) return void await database.queryData("data_open", createDataTable);
+    if (Number(found.format ?? DATA_FORMAT) !== DATA_FORMAT) {
+      throw new KeyValueError(
+        "refused",
+        `PostgreSQL has a table ${database.dataTable} of a later format: upgrade @ck/cluster`,
+      );
+    }
+    if (found.may_write !== "true") throw postgresError({ code: "42501" }, database.dataTable);
+  }
+
+  async fence(lineage: string, fences: readonly Fence[]): Promise<readonly Head[]> {
+    await this.open();
+    const rows = await this.#query("data_fence", lineage, (sql) => sql.fence(fences));
+    if (rows.length < fences.length) {
+      throw new KeyValueError(
+        "away",
+        `PostgreSQL has just lost rows of ${this.#database.dataTable}`,
+      );
+    }
+    return rows.map((row) => ({
+      ...fenceOf(row),
+      header: row.value ? fromAscii(row.value) : null,
+    }));
+  }
+
+  async verify(lineage: string, partitions: readonly number[]): Promise<readonly Fence[]> {
+    return (await this.#query("data_verify", lineage, (sql) => sql.heads(partitions))).map(fenceOf);
+  }
+
+  async write(
+    lineage: string,
+    writes: readonly PartitionWrite[],
+    revision: number,
+  ): Promise<readonly number[]> {
+    const prepares = this.#preparingWrites-- > 0;
+    try {
+      const rows = await this.#query(
+        "data_write",
+        lineage,
+        (sql) => (prepares ? sql.prepareWrite : "") + sql.write(writes, revision),
+      );
+      return rows.map(({ id }) => partitionOf(id!));
+    } catch (error) {
+      this.#preparingWrites = PREPARING_WRITES;
+      if (prepares || !isUnprepared((error as Error).cause)) throw error;
+      return await this.write(lineage, writes, revision);
+    }
+  }
+
+  async read(lineage: string, from: FencedCopy, cursor: string): Promise<StoredPage | undefined> {
+    const [found] = await this.#query("data_read", lineage, (sql) => sql.read(from, cursor));
+    if (found === undefined) return undefined;
+    const rows = parsePage(found.page ?? "");
+    const isLast = rows.length < PAGE_ROWS && Number(found.bytes) < PAGE_BYTES;
+    return { rows, cursor: isLast ? undefined : found.last! };
+  }
+
+  async purge(lineage: string, keep: FencedCopy, timeMs: number): Promise<boolean> {
+    const [found] = await this.#query("data_purge", lineage, (sql) => sql.purge(keep, timeMs));
+    return Number(found?.count) === PURGE_ROWS;
+  }
+
+  async #query(
+    op: DataOperation,
+    lineage: string,
+    text: (sql: DataStatements) => string,
+  ): Promise<readonly Fields[]> {
+    return await this.#database.queryData(op, (table) => {
+      if (this.#statements?.lineage !== lineage) {
+        this.#statements = { lineage, sql: new DataStatements(table, this.#clusterName, lineage) };
+      }
+      return text(this.#statements.sql);
+    }) ?? [];
+  }
+}
+
+function fenceOf({ id, epoch, revision }: Fields): Fence {
+  return { partition: partitionOf(id!), epoch: Number(epoch), revision: Number(revision) };
+}

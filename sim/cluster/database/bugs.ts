@@ -1,0 +1,118 @@
+import { bug, type ClusterBug } from "../../planted/cluster.ts";
+
+const CORE = "store/core/database/database_replica.ts";
+const LOAD = "store/core/database/load.ts";
+const WRITER = "store/database/writer.ts";
+
+/** Each breaks one rule of persistence in a database. */
+export const databaseBugs: readonly ClusterBug[] = [
+  // Commit
+  bug("commit-before-database", "A write commits while its transaction is in flight.", [
+    CORE,
+    "return Math.min(replicatedIndex, this.#storedIndex);",
+    "return Math.min(replicatedIndex, this.#inFlight?.header.position ?? this.#storedIndex);",
+  ]),
+  bug(
+    "close-without-flush",
+    "A shutdown does not wait for writes that only the leader confirmed.",
+    ["store/server/write_batches.ts", "DATABASE_FLUSH_LEASES = 4", "DATABASE_FLUSH_LEASES = 0"],
+  ),
+  // After replication
+  bug("database-before-replicas", "The database gets changes that an in-sync replica lacks.", [
+    WRITER,
+    "leader.core.replicator.replicatedIndex",
+    "one.replica.log.lastIndex",
+  ]),
+  // Group commit
+  bug("unbounded-transaction", "A transaction takes all changes of a partition.", [
+    CORE,
+    "if (batch.bytes >= maxBytes) break;",
+    "",
+  ]),
+  // Fencing
+  bug("commit-before-fence", "A new leader commits before it has raised the epoch.", [
+    CORE,
+    "if (!this.isRequired) return replicatedIndex;",
+    "if (!this.isRequired || this.#inherited) return replicatedIndex;",
+  ]),
+  bug("unknown-outcome-committed", "A transaction that failed or was fenced counts as committed.", [
+    WRITER,
+    "if (applied.includes(one.partition)) {",
+    "if (applied) {",
+  ]),
+  // No live replica
+  bug("positions-reused", "A load continues at the stored position.", [
+    LOAD,
+    "Math.max(this.#header.position + MAX_POSITION_LAG, Math.min(byClock, 2 ** 52))",
+    "this.#header.position",
+  ]),
+  bug("first-page-only", "A load ends after one page.", [
+    "store/database/loader.ts",
+    "cursor = page.cursor;",
+    "cursor = undefined;",
+  ]),
+  bug("old-replica-continues", "A replica from before a load is kept.", [
+    "coordination/core/reduce_persistence.ts",
+    "stored: draft.number,",
+    "",
+  ]),
+  // Deduplication records
+  bug("ids-not-loaded", "A load forgets the calls with an id.", [
+    LOAD,
+    "deduplication.restore(key, record);",
+    "continue;",
+  ]),
+  bug("retries-not-loaded", "A load forgets the requests that running members may retry.", [
+    LOAD,
+    "of clients) replica",
+    "of [] as never[]) replica",
+  ]),
+  // The database goes back in time
+  bug("idle-not-verified", "Only a write notices that the database went back in time.", [
+    WRITER,
+    "await this.#verify();",
+    "",
+  ]),
+  bug("rewind-not-repaired", "A leader continues from a head that lacks committed writes.", [
+    CORE,
+    ": 0) < persistedIndex;",
+    ": 0) < 0;",
+  ]),
+  bug("old-copy-kept", "The rows of a replaced copy are never deleted.", [
+    CORE,
+    "hasGarbage: this.#header !== NO_HEADER",
+    "hasGarbage: false",
+  ]),
+  // Switching on, and policies
+  bug("copy-without-entries", "A full copy omits what was committed before it.", [
+    "store/core/database/staged_copy.ts",
+    "batch.addChunk(chunk);",
+    "",
+  ]),
+  bug("safe-before-copy", "A partition counts as persisted before its copy is complete.", [
+    "store/database/database.ts",
+    "return isRequired && leader",
+    "return leader",
+  ]),
+  bug("optionless-member-admitted", "A member without the option joins.", [
+    "coordination/core/levels.ts",
+    "|| member.persists",
+    "|| true",
+  ]),
+  bug("policy-without-copy", "A change of a store's policy neither writes nor deletes its rows.", [
+    CORE,
+    "entries.tables.has(namespace)",
+    "false",
+  ]),
+  bug("write-before-policy", "A handle writes before its policy is committed.", [
+    "store/database/database.ts",
+    "this.pendingPolicies.size > 0",
+    "false",
+  ]),
+  // Bounds
+  bug("stall-not-reported", "Health does not name a database that holds writes back.", [
+    "store/database/health.ts",
+    "if (sinceMs > overdueMs) continue;",
+    "continue;",
+  ]),
+];

@@ -1,0 +1,90 @@
+import { NO_STATE, type State } from "../../../coordination/core/state.ts";
+import { replicaId } from "../../../store/server/assignments.ts";
+import { type Process, runtimeOf } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+import type { DatabaseModel } from "./model.ts";
+import type { Contents } from "./tables.ts";
+
+/** Several times what fits into a transaction of the model. */
+const MAX_ROWS = 64;
+
+/** Checks the database against the members' replicas, whenever it or the cluster's state has changed. */
+export class DatabaseInvariants implements Workload {
+  state: State = NO_STATE;
+  readonly #world: ClusterWorld;
+  readonly #model: DatabaseModel;
+  /** For each partition: the highest position that was seen, and the highest before its last load. */
+  readonly #positions = new Map<number, { highest: number; beforeLoad: number }>();
+  #checked: Contents | undefined;
+
+  constructor(world: ClusterWorld, model: DatabaseModel) {
+    this.#world = world;
+    this.#model = model;
+  }
+
+  committed(state: State): void {
+    if (state.version <= this.state.version) return;
+    state.partitions.forEach(({ stored, persisted }, partition) => {
+      const before = this.state.partitions[partition];
+      if (stored === before?.stored) return;
+      if (persisted === undefined || persisted === stored) {
+        return void this.#positions.delete(partition);
+      }
+      this.#world.count("loads");
+      const positions = this.#positions.get(partition);
+      if (this.#model.unrepaired.has(partition)) {
+        this.#model.lossyLoads.add(`${partition} ${stored}`);
+        this.#positions.delete(partition); // only the clock keeps them apart, and it may have been set back
+      } else if (positions !== undefined) positions.beforeLoad = positions.highest;
+    });
+    this.state = state;
+    this.#checked = undefined;
+    const { name } = state.members.find(({ persists }) => !persists) ?? {};
+    if (state.persistence && name) {
+      this.#world.fail(`${name} is a member without the option persist`);
+    }
+  }
+
+  /** Checks the size of a transaction. */
+  sent(rows: number): void {
+    this.#world.count("transactions");
+    if (rows > MAX_ROWS) this.#world.fail(`a transaction has ${rows} rows`);
+  }
+
+  look(): string | undefined {
+    if (this.#checked === this.#model.tables.contents) return undefined;
+    this.#checked = this.#model.tables.contents;
+    for (const [partition, { persisted, doubt }] of this.state.partitions.entries()) {
+      if (persisted === undefined || doubt) continue;
+      const { origin, position } = this.#model.tables.headerOf(partition);
+      for (const process of this.#world.living.values()) {
+        const violation = this.#check(process, partition, origin === persisted ? position : 0);
+        if (violation !== undefined) {
+          return `partition ${partition} on ${process.name}: ${violation}`;
+        }
+      }
+    }
+    return undefined;
+  }
+
+  #check(process: Process, partition: number, storedIndex: number): string | undefined {
+    const { synced, stored } = this.state.partitions[partition]!;
+    const data = process.strategy && runtimeOf(process)?.data;
+    const local = data?.replicas.get(partition);
+    if (!local?.replica.isComplete || local.storedSince !== stored) return undefined;
+    if (!synced.some((one) => replicaId(one) === local.id)) return undefined;
+    const { log } = local.replica;
+    if (log.lastIndex < storedIndex) return "the database is ahead of an in-sync replica";
+    const leader = data!.leaderOf(partition);
+    const isRequired = data!.assignments.state.partitions[partition]!.persisted !== undefined;
+    if (
+      isRequired && leader?.core.isReady && leader.token > (this.#model.epochs.get(partition) ?? 0)
+    ) {
+      return "a leader has committed before it fenced the database";
+    }
+    const { highest = 0, beforeLoad = 0 } = this.#positions.get(partition) ?? {};
+    this.#positions.set(partition, { highest: Math.max(highest, log.lastIndex), beforeLoad });
+    return log.commitIndex < beforeLoad ? "positions are issued again after a load" : undefined;
+  }
+}

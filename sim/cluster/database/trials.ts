@@ -1,0 +1,171 @@
+import type { Cluster } from "../../../cluster/mod.ts";
+import { keyIn, PARTITIONS, type Process, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { DatabaseFaults } from "./faults.ts";
+
+const { leaseMs } = TIMES;
+const KEYS = Array.from({ length: PARTITIONS }, (_, partition) => keyIn(partition));
+
+/** Puts a healthy cluster through one trial under load, and then replaces all its members. Nothing is exempt. */
+export class DatabaseTrials implements Workload {
+  /** Selects the trial. It is drawn first, so that a planted bug does not change it. */
+  readonly draw: number;
+  readonly #faults: DatabaseFaults;
+  /** What the successors must read. */
+  readonly #expected: [store: string, key: string, value: unknown][] = [];
+
+  constructor(faults: DatabaseFaults) {
+    this.#faults = faults;
+    this.draw = faults.world.random();
+  }
+
+  async finish(): Promise<string | undefined> {
+    const { world, model } = this.#faults;
+    await this.#settled();
+    const trials = [
+      this.#rewind,
+      this.#failOver,
+      this.#readOnly,
+      this.#policies,
+      this.#burst,
+      this.#refusal,
+      this.#close,
+    ];
+    const count = async () =>
+      (await this.#cluster.store("counts").increment("n", 1, { id: "once" })).value;
+    await count();
+    await trials[Math.floor(this.draw * trials.length)]!.call(this);
+    world.say("replaces all members");
+    for (const process of this.#living) world.kill(process);
+    world.startAll();
+    await this.#settled();
+    for (const [store, key, value] of this.#expected) {
+      const found = await this.#cluster.store(store).get(key);
+      if (found !== value) return `${store} has ${found} for ${key} after a load, not ${value}`;
+    }
+    if (await count() !== 1) return "a call with an id ran again after a load";
+    for (const [partition, { rows }] of model.tables.contents) {
+      const { copy } = model.tables.headerOf(partition);
+      if (rows.keys().some((id) => !id.startsWith(`${copy}/`))) {
+        return "the rows of an old copy stay";
+      }
+    }
+    return undefined;
+  }
+
+  get #living(): readonly Process[] {
+    return [...this.#faults.world.living.values()];
+  }
+
+  get #cluster(): Cluster {
+    return this.#living[0]!.cluster;
+  }
+
+  /** Leaders notice within a lease that the database has lost writes, and health shows it soon after. */
+  async #settled(): Promise<void> {
+    await this.#faults.wait(2 * leaseMs);
+    while (this.#faults.world.unsettled() !== undefined) await this.#faults.wait(250);
+  }
+
+  async #write(store: string, keys: readonly string[] = KEYS, options: object = {}): Promise<void> {
+    await Promise.all(keys.map((key) => this.#cluster.store(store).set(key, key, options)));
+    for (const key of keys) this.#expected.push([store, key, key]);
+  }
+
+  /** Only the data goes back in time, and a leader may die before it notices. */
+  async #rewind(): Promise<void> {
+    const { world, model } = this.#faults;
+    const backup = world.chance(0.3) ? new Map() : model.tables.contents;
+    await this.#write("rewound");
+    world.say("trial-rewind");
+    model.restore(backup);
+    if (
+      world.chance(0.5) && this.#cluster.partitions.every(({ replicas }) => replicas.length > 1)
+    ) {
+      world.kill(this.#living.at(-1)!);
+      world.startAll();
+    }
+    await this.#settled();
+  }
+
+  /** A standby that lags takes over, so the cluster's state goes back too. */
+  async #failOver(): Promise<void> {
+    const { world, model, keys } = this.#faults;
+    const [backup, revision] = [model.tables.contents, keys.revision];
+    await this.#write("failed over");
+    await this.#cluster.setting("changed").set(true);
+    world.say("trial-failover");
+    model.untilMs.away = keys.untilMs.away = world.time.nowMs + 1.1 * leaseMs;
+    model.restore(backup);
+    keys.restore(revision);
+    await this.#faults.wait(2 * leaseMs);
+    await this.#settled();
+  }
+
+  async #readOnly(): Promise<void> {
+    const { world, model } = this.#faults;
+    world.say("trial-read-only");
+    model.untilMs.readOnly = world.time.nowMs + 3 * leaseMs;
+    const writing = this.#write("held back");
+    await this.#faults.wait(2.5 * leaseMs);
+    if (this.#expected.length > 0) {
+      world.fail("writes were acknowledged while the database was read-only");
+    }
+    if (!/is read-only/.test(this.#cluster.health.reasons.join())) {
+      world.fail("health does not name the read-only database");
+    }
+    await writing;
+  }
+
+  async #policies(): Promise<void> {
+    const { world, sentKeys, model } = this.#faults;
+    const cluster = this.#cluster;
+    world.say("trial-policies");
+    const fill = (name: string, options: object) =>
+      Promise.all(KEYS.map((key) => cluster.store(name, options).set(key, key)));
+    await Promise.all([
+      fill("cache", { evict: "lru" }),
+      fill("on", { persist: false }),
+      fill("off", {}),
+      this.#write("old"),
+    ]);
+    if (sentKeys.values().some((key) => /^(cache|on)\0/.test(key))) {
+      world.fail("an unpersisted write cost a row");
+    }
+    await Promise.all([fill("off", { persist: false }), fill("old", { evict: "lru" })]);
+    await this.#settled();
+    const rows = model.tables.contents.values().flatMap(({ rows }) => rows.values());
+    if (rows.some(({ key }) => key.startsWith("off\0"))) world.fail("persist: false keeps rows");
+    cluster.store("on", { persist: true });
+    await this.#write("on", KEYS.map((_, partition) => keyIn(partition, "later")));
+    for (const key of KEYS) {
+      this.#expected.push(["on", key, key], ["off", key, undefined], ["cache", key, undefined]);
+    }
+  }
+
+  async #burst(): Promise<void> {
+    this.#faults.world.say("trial-burst");
+    await this.#write("burst", Array.from({ length: 80 }, (_, at) => keyIn(0, `${at}-`)));
+  }
+
+  async #refusal(): Promise<void> {
+    const faults = this.#faults;
+    faults.world.say("trial-refusal");
+    faults.world.kill(this.#living.at(-1)!);
+    faults.persists = false;
+    faults.world.startAll();
+    await faults.wait(3 * leaseMs);
+    faults.persists = true;
+  }
+
+  /** All members close right after writes that only the leader has confirmed. */
+  async #close(): Promise<void> {
+    const { world, model } = this.#faults;
+    world.say("trial-close");
+    await this.#write("before");
+    model.untilMs.readOnly = world.time.nowMs + 1.5 * leaseMs;
+    await this.#write("flushed", KEYS, { confirm: "leader" });
+    for (const process of this.#living) world.end(process, "close");
+    while (world.living.size > 0) await this.#faults.wait(250);
+  }
+}
