@@ -1,13 +1,19 @@
 // The copies keep their shared state themselves. `deno task demo:app` starts three.
-import { Cluster } from "@ck/cluster";
+import { Cluster, postgres } from "@ck/cluster";
 import { sessionStore } from "@ck/cluster/adapters/express-session";
 import { keyvStore } from "@ck/cluster/adapters/keyv";
 import { rateLimitStore } from "@ck/cluster/adapters/rate-limit";
 import { createAdapter } from "@ck/cluster/adapters/socket.io";
 import { queue } from "@ck/cluster/messaging";
+import process from "node:process";
 import { serve } from "./app.ts";
 
-const cluster = await Cluster.join();
+// With a database, sessions and tasks also survive the loss of all copies.
+const connectionString = process.env.DATABASE_URL;
+const pool = connectionString && new (await import("pg")).default.Pool({ connectionString });
+const cluster = await Cluster.join(
+  pool ? { clusterName: "without-redis", coordination: postgres({ pool, persist: true }) } : {},
+);
 
 await serve({
   sessions: sessionStore(cluster),

@@ -1,8 +1,10 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task postgres:failures [--only WORD]`: three members write to a store while a real PostgreSQL
- * is restarted, paused, blocked, restored and emptied; then one of two members is killed. Needs
- * PostgreSQL and PgBouncer, and about a minute. Exit codes: 0 fine, 1 something failed, 2 usage.
+ * `deno task postgres:failures [--only WORD] [--kills N]`: three members write to a store while a real PostgreSQL
+ * is restarted, paused, blocked, restored and emptied; then one of two members is killed. The
+ * trials named `persist` deploy and kill processes that keep their data in it. `--kills N` runs only
+ * the one that kills all members, N times. Needs PostgreSQL and PgBouncer, and about two minutes.
+ * Exit codes: 0 fine, 1 something failed, 2 usage.
  */
 import { assert, assertEquals } from "@std/assert";
 import process from "node:process";
@@ -18,8 +20,9 @@ import {
   startPostgres,
   type TestPostgres,
 } from "../../coordination/postgres/_harness.ts";
-import { help, understood, usage } from "../usage.ts";
-import { Program, thisRuntime } from "../../tests/support/program.ts";
+import { help, understood, usage, whole } from "../usage.ts";
+import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
+import { KILLS, runTrials, TRIALS } from "./persistence/trials.ts";
 
 interface Trial {
   readonly server: TestPostgres;
@@ -138,6 +141,7 @@ async function killOneOfTwo(server: TestPostgres, killsController: boolean): Pro
 
 /** One cluster meets all failures, without a restart. Member `b` connects through PgBouncer. */
 async function meet(names: readonly string[]): Promise<number> {
+  if (names.length === 0) return 0;
   await using server = await startPostgres();
   const pool = await server.pool();
   await pool.query("SELECT 1"); // like an application's, this pool has no listener for errors
@@ -156,14 +160,21 @@ async function meet(names: readonly string[]): Promise<number> {
 
 help(import.meta.url);
 const ACTION = "try failures of PostgreSQL";
-const { only = "" } =
-  understood(ACTION, () => parseArgs({ options: { only: { type: "string" } } })).values;
-const names = Object.keys(FAILURES).filter((name) => name.includes(only));
+const { kills, only = kills === undefined ? "" : KILLS } = understood(
+  ACTION,
+  () => parseArgs({ options: { only: { type: "string" }, kills: { type: "string" } } }),
+).values;
+const killCount = whole(ACTION, "kills", kills ?? "2", 1);
+const known = Object.keys({ ...FAILURES, ...TRIALS });
+const names = known.filter((name) => name.includes(only));
 const { skip } = needsPostgres();
 if (skip || names.length === 0) {
-  usage(`Cannot ${ACTION} as it ${skip || `has only these: ${Object.keys(FAILURES).join("; ")}`}`);
+  usage(`Cannot ${ACTION} as it ${skip || `has only these: ${known.join("; ")}`}`);
 }
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1)); // ends PostgreSQL
-const passed = await Promise.race([meet(names), lasting(600_000, 0)]);
+endProgramsAtExit();
+const run = async () =>
+  await runTrials(names.filter((name) => name in TRIALS), killCount) +
+  await meet(names.filter((name) => name in FAILURES));
+const passed = await Promise.race([run(), lasting(600_000 + 30_000 * killCount, 0)]);
 console.log(`postgres:failures: ${passed} passed, ${names.length - passed} failed`);
 process.exit(passed === names.length ? 0 : 1);
