@@ -4,7 +4,8 @@
  * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
  * `queue`, beside BullMQ on it; `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
- * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause.
+ * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause. With `persist`, on a PostgreSQL
+ * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues` and `postgres-recovery`.
  *
  * @module
  */
@@ -24,6 +25,12 @@ import { besideBullmq } from "./data/queue.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
 import { contention, lru, partitions, scale } from "./data/workloads.ts";
+import {
+  postgresQueues,
+  postgresReads,
+  postgresRecovery,
+  postgresWrites,
+} from "./data/postgres/parts.ts";
 
 const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["memory", (bench) => besideRedis(bench, false)],
@@ -42,6 +49,10 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["sync", syncExample],
   ["move", move],
   ["kill", kill],
+  ["postgres-writes", postgresWrites],
+  ["postgres-reads", postgresReads],
+  ["postgres-queues", postgresQueues],
+  ["postgres-recovery", postgresRecovery],
 ]);
 
 help(import.meta.url);

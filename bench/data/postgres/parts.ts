@@ -1,0 +1,172 @@
+/** Persistence in one PostgreSQL with fsync, beside other ways to use that database. */
+import { readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { startPostgres, type TestPostgres } from "../../../coordination/postgres/_harness.ts";
+import { type Remote, startRemote } from "../../../tests/support/remote.ts";
+import { installPeers } from "../../objects/peers/packages.ts";
+import { type Bench, type Rows, together, WARM_MS } from "../bench.ts";
+import type { functions, QueueName } from "./member.ts";
+
+type Process = Remote<typeof functions>;
+type Processes = readonly Process[] & AsyncDisposable;
+
+const LEASE_MS = 2_500;
+/** Data statements, apart from the check of the heads once a lease. */
+const STATEMENTS = 'postgres_operations_total.*op="data_(?!verify)';
+
+const sum = async (all: readonly Process[], read: (one: Process) => Promise<number> | number) =>
+  (await Promise.all(all.map(read))).reduce((a, b) => a + b);
+
+function spawn({ command }: Bench, count: number): Processes {
+  const all = Array.from(
+    { length: count },
+    () => startRemote<typeof functions>(command, new URL("./member.ts", import.meta.url)),
+  );
+  return Object.assign(all, {
+    [Symbol.asyncDispose]: async () => void await Promise.all(all.map((one) => one.end())),
+  });
+}
+
+async function join(all: Processes, { url }: TestPostgres, persist: boolean = true): Promise<void> {
+  await Promise.all(all.map((one) => one.call("join", url, persist)));
+  await Promise.all(all.map((one) => one.call("settled", all.length)));
+}
+
+async function rate(
+  all: Processes,
+  kind: "set" | "get" | "upsert",
+  callers: number,
+  ms: number,
+): Promise<number> {
+  const some = all.slice(0, callers);
+  return (await together(some.map((one) => one.call("run", kind, callers / some.length, ms))))[
+    "a second"
+  ]!;
+}
+
+/** Durable writes of three members, beside one upsert for each write from the same processes. */
+export async function postgresWrites(bench: Bench): Promise<Rows> {
+  await using server = await startPostgres({ fsync: true });
+  await using all = spawn(bench, 3);
+  await server.sql(
+    'CREATE TABLE plain (key text COLLATE "C" PRIMARY KEY, value text) WITH (fillfactor = 70)',
+  );
+  await join(all, server);
+  await rate(all, "upsert", 600, WARM_MS / 2);
+  for (const callers of [600, 24]) await rate(all, "set", callers, WARM_MS);
+  const measure = async (kind: "set" | "upsert", callers: number) => {
+    const read = async () =>
+      [
+        await sum(all, (one) => one.call("metric", STATEMENTS)),
+        server.cpuMs + await sum(all, (one) => one.cpuMs),
+      ] as const;
+    const [before, perSecond, after] = [
+      await read(),
+      await rate(all, kind, callers, bench.ms),
+      await read(),
+    ];
+    const count = perSecond * bench.ms / 1_000;
+    return {
+      perSecond,
+      grouped: count / (after[0] - before[0]),
+      cpuUs: 1_000 * (after[1] - before[1]) / count,
+    };
+  };
+  const rows: Rows = {};
+  for (const callers of [600, 24, 1]) {
+    const [ours, plain] = [await measure("set", callers), await measure("upsert", callers)];
+    rows[`callers: ${callers}`] = {
+      "`persist`, a second": ours.perSecond,
+      "upserts a second": plain.perSecond,
+      "ratio, %": 100 * ours.perSecond / plain.perSecond,
+      "writes a statement": ours.grouped,
+      "CPU a write, µs": ours.cpuUs,
+      "CPU an upsert, µs": plain.cpuUs,
+    };
+  }
+  return rows;
+}
+
+/** Reads of 24 callers with and without `persist`, in alternating slices. */
+export async function postgresReads(bench: Bench): Promise<Rows> {
+  await using server = await startPostgres({ fsync: true });
+  await using persisted = spawn(bench, 3);
+  await using plain = spawn(bench, 3);
+  await Promise.all([persisted, plain].map(async (all) => {
+    await join(all, server, all === persisted);
+    await all[0]!.call("fill", 30_000);
+    await rate(all, "get", 24, WARM_MS / 2);
+  }));
+  const statements = () => sum(persisted, (one) => one.call("metric", STATEMENTS));
+  const before = await statements();
+  let [ours, without] = [0, 0];
+  for (let slice = 0; slice < 6; slice++) {
+    ours += await rate(persisted, "get", 24, bench.ms / 6) / 6;
+    without += await rate(plain, "get", 24, bench.ms / 6) / 6;
+  }
+  return {
+    "reads a second": {
+      "`persist`": ours,
+      without,
+      "ratio, %": 100 * ours / without,
+      statements: await statements() - before,
+    },
+  };
+}
+
+/** Tasks a second in three processes, from the first `add` until all are done. */
+export async function postgresQueues(bench: Bench): Promise<Rows> {
+  installPeers();
+  const rows: Rows = {};
+  for (const name of ["`queue`", "pg-boss", "graphile-worker"] satisfies QueueName[]) {
+    await using server = await startPostgres({ fsync: true });
+    await using all = spawn(bench, 3);
+    if (name === "`queue`") await join(all, server);
+    for (const one of all) await one.call("openQueue", name, server.url);
+    await Promise.all(all.map((one) => one.call("work", 500, 0)));
+    let total = 0;
+    const run = async (count: number, callers: number, bulk: number) => {
+      const sinceMs = performance.now();
+      total += all.length * count;
+      await Promise.all(all.map((one) => one.call("add", count, callers, bulk)));
+      while (await sum(all, (one) => one.call("done")) < total) {
+        if (performance.now() - sinceMs > 120_000) throw new Error(`${name} does not finish`);
+        await setTimeout(20);
+      }
+      return 1_000 * all.length * count / (performance.now() - sinceMs);
+    };
+    await run(3 * bench.ms, 2, 500);
+    rows[name] = {
+      "500 in a call": await run(5 * bench.ms, 2, 500),
+      "one in a call": await run(bench.ms, 200, 1),
+    };
+  }
+  return rows;
+}
+
+/** All members are killed, and one new process takes over. */
+export async function postgresRecovery(bench: Bench): Promise<Rows> {
+  const rows: Rows = {};
+  for (const [members, entries] of [[1, 1_000], [3, 1_000], [1, 1_000_000]] as const) {
+    await using server = await startPostgres({ fsync: true });
+    await using old = spawn(bench, members);
+    await join(old, server);
+    await old[0]!.call("fill", entries);
+    const killedMs = performance.now();
+    await old[Symbol.asyncDispose]();
+    await using successors = spawn(bench, 1);
+    const successor = successors[0]!;
+    await successor.call("join", server.url, true);
+    const loadMs = await successor.call("serves");
+    rows[`${members} killed, ${entries.toLocaleString("en")} entries`] = {
+      "from the kill, leases": (performance.now() - killedMs) / LEASE_MS,
+      "load, ms": loadMs,
+      "entries": await successor.call("metric", "store_entries"),
+      "data, MB": await successor.call("metric", "data_bytes") / 1e6,
+      "peak RSS, MB":
+        Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${successor.pid}/status`, "utf8"))![1]) *
+        1_024 / 1e6,
+    };
+  }
+  return rows;
+}
