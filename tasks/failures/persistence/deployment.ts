@@ -85,7 +85,12 @@ export class Deployment {
     const all = [...this.#acknowledged.values()].filter((one) =>
       which === "all" || !this.#verified.has(one)
     );
-    let missing = await this.copies[0]!.call("missing", all);
+    let missing = all;
+    // On a busy machine the short lease can lapse, which fails a call. The first result counts.
+    await eventually(
+      "the data is read",
+      async () => missing = await this.copies[0]!.call("missing", all),
+    );
     assertEquals(missing.filter(([kind]) => kind !== "task" && kind !== "alarm"), []);
     await eventually("all tasks and alarms have run", async () => {
       assertEquals(missing = await this.copies[0]!.call("missing", missing), []);

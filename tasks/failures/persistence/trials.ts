@@ -94,8 +94,9 @@ export const TRIALS: Readonly<Record<string, Trial>> = {
     for (let kill = 0; kill < kills; kill++) {
       if (kill > 0) await deployment.write();
       await delay(200 * Math.random());
-      await replaceAll(deployment, 3 - kill % 3);
+      await replaceAll(deployment, [3, 1, 2, 1, 1][kill % 5]!);
       await deployment.verify("new");
+      if (kill % 10 === 9) console.log(`   ${kill + 1} kills`);
     }
     return `after ${kills} kills, ${await deployment.verify()}`;
   },
