@@ -1,6 +1,7 @@
 /**
- * `deno task bench:app [deno|bun|node] [--users N] [--seconds N] [--soak MINUTES]`: requests a second of `examples/without-redis` and of
- * its Redis version, with three copies each. It prints the median of three rounds of 8 s, with 1,000 users. Redis is one `redis-server`
+ * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--soak MINUTES]`: requests a second of `examples/without-redis` and of
+ * its Redis version, with three copies each, and with leader-confirmed and exact rate limits.
+ * It prints the median of three rounds of 8 s, with 1,000 users. Redis is one `redis-server`
  * without replicas or persistence. A round ends when all its tasks are done and all its broadcasts have arrived.
  *
  * `--soak` runs the cluster version under a steady load instead, prints each copy's heap after GC and its RSS, and fails if they grow by
@@ -31,6 +32,7 @@ const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
+      copies: { type: "string", default: "3" },
       users: { type: "string", default: "1000" },
       seconds: { type: "string", default: "8" },
       soak: { type: "string" },
@@ -42,6 +44,7 @@ if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
     `Cannot ${ACTION} as the runtime must be deno, bun or node: current value is ${positionals}`,
   );
 }
+const copyCount = integerFlag(ACTION, "copies", values.copies, 1);
 const users = integerFlag(ACTION, "users", values.users, 1);
 const forMs = integerFlag(ACTION, "seconds", values.seconds, 1) * 1_000;
 const soakMs = values.soak === undefined ? 0 : integerFlag(ACTION, "soak", values.soak, 1) * 60_000;
@@ -49,9 +52,13 @@ const runtime = await pathOf(name as RuntimeName);
 endProgramsAtExit();
 
 /** Prints one version's row, and returns its requests a second. */
-async function measure(title: string, redis?: Redis): Promise<number> {
-  const settings = { ...NO_LIMITS, ...redis && { REDIS_URL: `redis://127.0.0.1:${redis.port}` } };
-  await using copies = await startCopies(runtime, settings);
+async function measure(title: string, env: Record<string, string>, redis?: Redis): Promise<number> {
+  const settings = {
+    ...NO_LIMITS,
+    ...env,
+    ...redis && { REDIS_URL: `redis://127.0.0.1:${redis.port}` },
+  };
+  await using copies = await startCopies(runtime, settings, copyCount);
   using visitors = new Visitors(copies.ports);
   await visitors.logIn(users);
   const used = async (field: keyof Usage) => {
@@ -72,7 +79,7 @@ async function measure(title: string, redis?: Redis): Promise<number> {
 }
 
 if (soakMs > 0) {
-  await using copies = await startCopies(runtime, NO_LIMITS);
+  await using copies = await startCopies(runtime, NO_LIMITS, copyCount);
   using visitors = new Visitors(copies.ports);
   await visitors.logIn(users);
   if (!await soak(copies, visitors, soakMs)) process.exitCode = 1;
@@ -88,8 +95,13 @@ if (soakMs > 0) {
     "CPU a request, µs",
     "resident, MiB",
   );
-  const ratio = await measure("cluster") / await measure("Redis", redis);
+  const ours = [
+    await measure("cluster, leader-confirmed limits", {}),
+    await measure("cluster, exact limits", { EXACT_LIMITS: "1" }),
+  ];
+  const theirs = await measure("Redis", {}, redis);
+  const [fast, exact] = ours.map((rate) => (rate / theirs).toFixed(2));
   console.log(
-    `\nThe cluster version serves ${ratio.toFixed(2)} times the requests of the Redis version.`,
+    `\nThe cluster version serves ${fast} times the requests of the Redis version, and ${exact} with exact limits.`,
   );
 }

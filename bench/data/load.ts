@@ -15,7 +15,7 @@ export interface Done {
 type Call = (key: string, number: number, caller: number) => Promise<unknown>;
 
 export const VALUE = "x".repeat(100);
-const KEYS = Array.from({ length: 30_000 }, (_, i) => `key:${i}`);
+export const KEYS: readonly string[] = Array.from({ length: 30_000 }, (_, i) => `key:${i}`);
 
 /** Hexadecimal digits, which compress to about half. */
 export function randomText(length: number): string {

@@ -1,5 +1,5 @@
 /**
- * Three processes of `examples/without-redis`.
+ * Processes of `examples/without-redis`.
  *
  * @module
  */
@@ -16,9 +16,13 @@ export interface Copies extends AsyncDisposable {
 export async function startCopies(
   runtime: string,
   settings: Readonly<Record<string, string>>,
+  count: number = 3,
 ): Promise<Copies> {
-  const free = await freePorts(6);
-  const [ports, addrs] = [free.slice(0, 3), free.slice(3).map((port) => `127.0.0.1:${port}`)];
+  const free = await freePorts(2 * count);
+  const [ports, addrs] = [
+    free.slice(0, count),
+    free.slice(count).map((port) => `127.0.0.1:${port}`),
+  ];
   const BACKEND = "REDIS_URL" in settings ? "redis" : "cluster";
   const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };
   const programs = ports.map((port, at) =>
@@ -39,7 +43,8 @@ export async function startCopies(
     for (const addr of BACKEND === "cluster" ? addrs : []) {
       await eventually("each copy leads its share", async () => {
         const metrics = await (await fetch(`http://${addr}/metrics`)).text();
-        return metrics.match(/^clusterkit_partitions_leader.* 2[12]$/gm)?.length === 3;
+        const shares = [...metrics.matchAll(/^clusterkit_partitions_leader.* (\d+)$/gm)];
+        return shares.filter(([, led]) => Math.abs(Number(led) - 64 / count) < 1).length === count;
       });
     }
   } catch (error) {
