@@ -11,6 +11,8 @@ import { serveOperators } from "./operator/serve.ts";
 import { profileOf, type ResolvedOptions } from "./resolved_options.ts";
 import { applyProviderAssignment } from "./handoff/provider_transfer.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
+import { onProcessExit } from "./start/process_exit.ts";
+import { announceExit, serveExits } from "../coordination/exits.ts";
 import { Persistence } from "../store/server/persistence.ts";
 import { secured } from "../transport/rpc/secret.ts";
 import { systemEnvironment } from "../coordination/environment.ts";
@@ -111,5 +113,12 @@ export function createRuntime(
     );
   }
   serveOperators(cluster, runtime);
+  serveExits(runtime);
+  if (simulatedHost === undefined) {
+    runtime.calls.onStop(onProcessExit((isCertain) => {
+      if (isCertain) runtime.calls.stop();
+      announceExit(runtime);
+    }));
+  }
   return runtime;
 }

@@ -129,6 +129,10 @@ export class Controller {
         );
         return outcome === undefined ? this.#redirect() : { type: "outcome", outcome };
       }
+      case "exited":
+        this.#term.exited(this.#options.state(), request.session, this.#options.clock.now());
+        this.changed();
+        return { type: "wait" };
       case "bye":
         return await this.#depart(request);
     }

@@ -48,8 +48,20 @@ export interface DepartRequest {
   readonly returns: boolean;
 }
 
+/** Reports that a session's process has dropped its lease and exited. Needs level 3. */
+export interface ExitReport {
+  readonly type: "exited";
+  readonly cluster: string;
+  readonly session: number;
+}
+
 /** Requests to the controller. */
-export type ControllerRequest = JoinRequest | RenewRequest | CommandRequest | DepartRequest;
+export type ControllerRequest =
+  | JoinRequest
+  | RenewRequest
+  | CommandRequest
+  | DepartRequest
+  | ExitReport;
 
 /** All requests between members of `raft()`. */
 export type PeerRequest =

@@ -9,7 +9,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { pause } from "../../kit/pause.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, SessionLease } from "../core/lease.ts";
-import type { MemberId, State } from "../core/state.ts";
+import { hasSessionEnded, type MemberId, type State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftControllerClient } from "../raft/controller_client.ts";
@@ -59,6 +59,8 @@ export class MemberSession {
   readonly #calls = new Calls();
   #watchdog: LogWatchdog | undefined;
   #abandoned = false;
+  /** The session whose end this process has announced. */
+  #forfeited = 0;
   #closed = false;
   #cancelRenewal: () => void = () => {};
 
@@ -129,6 +131,26 @@ export class MemberSession {
     this.#abandoned = true;
     this.#cancelRenewal();
     this.#lease.ended();
+  }
+
+  /** Drops this session's lease permanently. A process that survives gets a new session. */
+  forfeit(): void {
+    this.#forfeited = this.number;
+    this.#lease.ended();
+    this.#options.sessionChanged();
+  }
+
+  /** Tells the controller that a session was forfeited, until it has ended or would have expired. */
+  async reportExit(session: number): Promise<void> {
+    const { clock, leaseMs } = this.#options;
+    const { cluster } = this.#identity.state;
+    const untilMs = clock.now() + leaseMs;
+    while (!this.#closed && clock.now() < untilMs) {
+      if (hasSessionEnded(this.#identity.state, session)) return;
+      // Not awaited: it may go to the process that has exited.
+      void this.#controller.request({ type: "exited", cluster, session });
+      await this.#pause(leaseMs / 50);
+    }
   }
 
   /** Asks the controller to end the abandoned session. @returns Whether it has ended. */
@@ -269,6 +291,7 @@ export class MemberSession {
     if (response.type !== "notController") this.#lastContactMs = sentAt.monotonicMs;
     else if (this.holdsLease) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
     if (response.type === "session") {
+      if (response.number === this.#forfeited) return void this.reportExit(response.number);
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
       this.refusal = undefined;

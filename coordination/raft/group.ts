@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Clock } from "../../kit/clock.ts";
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import { USES_DENO_FETCH } from "../../raft/transport/held_appends.ts";
 import type { Transport } from "../../transport/transport.ts";
@@ -46,6 +47,9 @@ const VERSION_EPOCH_MS = Date.UTC(2020, 0, 1);
 /** How long after a bootstrap older peers have to join, before the level rises without them. */
 const JOIN_GRACE_MS = 5_000;
 
+/** Voters campaign this far apart after the leader has exited, so that they do not split the vote. */
+const CAMPAIGN_STAGGER_MS = 50;
+
 const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
 
 /** A member of one cluster. */
@@ -56,6 +60,7 @@ export class RaftGroup {
   readonly #machine: ClusterStateMachine;
   readonly #moved: Moved;
   readonly #complete: () => Promise<void>;
+  #cancelCampaign: (() => void) | undefined;
 
   private constructor(
     cluster: string,
@@ -211,6 +216,21 @@ export class RaftGroup {
     if (addresses.length === 1 && voters[0] === id) this.node.campaign();
   }
 
+  /** Starts an election without its timeout, if a member that has exited was the leader. */
+  replaceLeader(exited: MemberId, clock: Clock): void {
+    const { node } = this;
+    const { id, leader, term, config } = node.status;
+    if (leader === undefined || memberOfRaftId(leader.id) !== exited) return;
+    node.forgetLeader();
+    const rank = config.voters.filter((voter) => voter !== leader.id).indexOf(id);
+    if (rank < 0) return;
+    this.#cancelCampaign?.();
+    // Even the first waits briefly, since the others vote only once they have the announcement.
+    this.#cancelCampaign = clock.setTimer((rank + 0.2) * CAMPAIGN_STAGGER_MS, () => {
+      if (node.status.term === term) node.campaign();
+    });
+  }
+
   /** Becomes the leader of a one-member group, and commits the bootstrap commands. */
   async bootstrap(): Promise<void> {
     this.node.campaign();
@@ -222,6 +242,7 @@ export class RaftGroup {
 
   /** Stops the node and keeps its stored data. */
   async close(): Promise<void> {
+    this.#cancelCampaign?.();
     this.controller.close();
     await this.node.close();
   }

@@ -260,6 +260,15 @@ export class RaftStrategy implements Strategy {
     }, signal);
   }
 
+  forfeit(): void {
+    this.#session.forfeit();
+  }
+
+  peerExited(member: MemberId, session: number): void {
+    this.#identity.group?.replaceLeader(member, this.#options.clock);
+    void this.#session.reportExit(session);
+  }
+
   propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
     return this.#session.send(command, signal);
   }

@@ -100,6 +100,12 @@ export class Connection {
     );
   }
 
+  /** Hands all messages to the stream synchronously, for a process that is exiting. */
+  flushNow(): void {
+    this.#flush();
+    if (!this.isClosed) this.#outbox.writeNow();
+  }
+
   /** For {@link Reply}. */
   respond(kind: number, id: number, { method, sent }: MethodState, value: unknown): void {
     if (id === 0 || this.isClosed) return;

@@ -71,6 +71,13 @@ export class MemberRpc {
     if (!connection.isBacklogged) connection.call(method, request);
   }
 
+  /** Like {@link notify}, but synchronously, and only over a stream that is open. */
+  notifyNow<Req>(addr: string, method: Method<Req, null>, request: Req): void {
+    const connection = this.#lanes.get(method.lane)?.get(addr);
+    connection?.call(method, request);
+    connection?.flushNow();
+  }
+
   /**
    * Calls a method of the member at an address. This member's own responders are called directly.
    *

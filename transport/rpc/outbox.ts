@@ -10,6 +10,7 @@ export class Outbox {
   readonly #conn: Promise<Conn>;
   readonly #failed: (error: unknown) => void;
   #frames: Uint8Array[] = [];
+  #connected: Conn | undefined;
   #isWriting = false;
   #unwrittenBytes = 0;
 
@@ -32,10 +33,18 @@ export class Outbox {
     if (!this.#isWriting) void this.#write();
   }
 
+  /** Writes without waiting for a microtask, which an exiting process never runs. */
+  writeNow(): void {
+    if (this.#connected === undefined || this.#frames.length === 0) return;
+    const bytes = joined(this.#frames.splice(0));
+    this.#unwrittenBytes -= bytes.length;
+    this.#connected.write(bytes).catch(this.#failed);
+  }
+
   async #write(): Promise<void> {
     this.#isWriting = true;
     try {
-      const conn = await this.#conn;
+      const conn = this.#connected = await this.#conn;
       while (this.#frames.length > 0) {
         const frames = this.#frames;
         this.#frames = [];

@@ -1,4 +1,5 @@
 import { nameOf, type State } from "../../../coordination/core/state.ts";
+import { announceExit } from "../../../coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import type { Value } from "../../../store/core/operation.ts";
@@ -29,6 +30,7 @@ export class LocalReadChecks implements Workload {
   /** By partition. That of a lost partition is replaced. */
   readonly #counters: Counter[] = [0, 1].map((id) => ({ key: keyIn(id), floor: 0 }));
   #isOver = false;
+  #isCalm = false;
 
   constructor(world: ClusterWorld, etcd: EtcdModel | undefined) {
     this.etcd = etcd;
@@ -47,7 +49,14 @@ export class LocalReadChecks implements Workload {
     while (!process.closing && !this.#isOver) {
       await this.#increment(process, random() < 0.8 ? 0 : 1).catch(() => {});
       await sleep(process, random() * 800);
+      if (random() > 0.01 || this.#isCalm || process.closing || !process.sim.awake) continue;
+      this.#world.say(`announces the exit of ${process.name}, which keeps running`);
+      announceExit(runtimeOf(process)!);
     }
+  }
+
+  calm(): void {
+    this.#isCalm = true;
   }
 
   look(): string | undefined {

@@ -1,0 +1,60 @@
+import process from "node:process";
+import timers from "node:timers";
+
+/** `isCertain` is false for an uncaught error on Deno, which a listener that was just added may still handle. */
+type ExitListener = (isCertain: boolean) => void;
+
+const ERROR_EVENTS = ["error", "unhandledrejection"];
+const REORDER_INTERVAL_MS = 250;
+
+const listeners = new Set<ExitListener>();
+let unlisten: (() => void) | undefined;
+
+/** Calls back when the process exits, or ends by an uncaught error. Returns a function that unregisters. */
+export function onProcessExit(listener: ExitListener): () => void {
+  listeners.add(listener);
+  unlisten ??= listen();
+  return () => {
+    if (!listeners.delete(listener) || listeners.size > 0) return;
+    unlisten?.();
+    unlisten = undefined;
+  };
+}
+
+function notify(isCertain: boolean): void {
+  for (const listener of [...listeners]) {
+    try {
+      listener(isCertain);
+    } catch {
+      // It must not replace the program's own error or exit code.
+    }
+  }
+}
+
+/** Deno runs `exit` listeners neither for `Deno.exit()` nor for an uncaught error. */
+function listen(): () => void {
+  const onExit = () => notify(true);
+  if (!("Deno" in globalThis)) {
+    process.on("exit", onExit);
+    return () => process.off("exit", onExit);
+  }
+  const onError = ({ defaultPrevented }: Event) => {
+    if (!defaultPrevented && process.listenerCount("uncaughtException") === 0) notify(false);
+  };
+  const remove = () => ERROR_EVENTS.forEach((type) => removeEventListener(type, onEvent));
+  // The listeners of `process` get a rejection after those of the global scope.
+  const onEvent = (event: Event) => {
+    if (event.type === "error" || process.listenerCount("unhandledRejection") === 0) onError(event);
+  };
+  // Only the last listener sees whether the program has handled an error.
+  const reorder = timers.setInterval(() => {
+    remove();
+    for (const type of ERROR_EVENTS) addEventListener(type, onEvent);
+  }, REORDER_INTERVAL_MS).unref();
+  addEventListener("unload", onExit);
+  return () => {
+    timers.clearInterval(reorder);
+    remove();
+    removeEventListener("unload", onExit);
+  };
+}
