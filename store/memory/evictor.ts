@@ -19,6 +19,9 @@ import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 /** Eviction goes a little below the limit, so that it runs in batches. */
 const TARGET_SHARE = 0.98;
 const MAX_UNREPORTED_READS = 512;
+/** Below this share of every limit, reads are reported at intervals and not after every change. */
+const NEAR_LIMIT_SHARE = 0.5;
+const REPORT_INTERVAL_MS = 250;
 
 /** Options of {@link Evictor}. */
 export interface EvictorOptions {
@@ -36,6 +39,7 @@ export class Evictor {
   readonly #evictingBytes = new Map<PartitionLeader, number>();
   /** Keys that were read from followers here, with their partitions. */
   readonly #reads = new Map<string, number>();
+  #reportedMs = -Infinity;
 
   constructor(options: EvictorOptions) {
     const { context: { rpc }, leaders } = this.#options = options;
@@ -55,7 +59,7 @@ export class Evictor {
   enforce(): void {
     const { storeLimits, replicas: { usage, maxBytes } } = this.#options.budget;
     if (usage.evictableBytes === 0) return;
-    this.#reportReads();
+    if (this.#reads.size > 0 && this.#isReportDue()) this.#reportReads();
     if (usage.dataBytes > maxBytes) {
       this.#request(ALL_DATA, Math.max(0, maxBytes - usage.pinnedBytes));
     }
@@ -66,8 +70,17 @@ export class Evictor {
     }
   }
 
+  #isReportDue(): boolean {
+    const { budget: { storeLimits, replicas: { usage, maxBytes } }, context } = this.#options;
+    for (const [namespace, limit] of storeLimits) {
+      if (usage.bytesOf(namespace) >= NEAR_LIMIT_SHARE * limit) return true;
+    }
+    return usage.dataBytes >= NEAR_LIMIT_SHARE * maxBytes ||
+      context.clock.now() - this.#reportedMs >= REPORT_INTERVAL_MS;
+  }
+
   #reportReads(): void {
-    if (this.#reads.size === 0) return;
+    this.#reportedMs = this.#options.context.clock.now();
     const { assignments, context: { rpc, local } } = this.#options;
     for (
       const [leader, reads] of Map.groupBy(this.#reads, (read) => assignments.leaderOf(read[1]))
