@@ -132,6 +132,10 @@ export interface Strategy {
   readonly operations?: ReadonlyMap<string, Durations>;
   /** The database that persists partitions, if this member has one. */
   readonly storage?: PartitionStorage | undefined;
+  /** Drops the current session's lease permanently, before its end is announced. */
+  forfeit?(): void;
+  /** Has the controller end a session that its member has forfeited. */
+  peerExited?(member: MemberId, session: number): void;
   /** Re-bootstraps the cluster without the members that are permanently lost. */
   recover(): Promise<void>;
   /** Shuts down after handoff. With `returns`, it stays a member. */

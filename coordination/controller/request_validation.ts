@@ -120,5 +120,6 @@ export const isControllerRequest: Check = byType({
   join: shape(REQUESTER),
   renew: shape({ ...REQUESTER, cluster: isString, start: isString, unreachable: members }),
   command: shape({ cluster: isString, command: isCommand }),
+  exited: shape({ cluster: isString, session: isCount }),
   bye: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),
 });

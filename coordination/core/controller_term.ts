@@ -58,6 +58,8 @@ export class ControllerTerm {
   readonly #contenders = new Map<string, number>();
   /** The processes that have closed most recently. */
   readonly #departed = new Set<string>();
+  /** Until when each process that has announced its exit gets no session, as a renewal may still be in flight. */
+  readonly #exited = new Map<string, number>();
 
   constructor(
     state: State,
@@ -94,6 +96,7 @@ export class ControllerTerm {
     const refusal = otherProtocol(state, requester);
     if (refusal !== undefined) return refusal;
     if (this.#departed.has(requester.start)) return { type: "wait" };
+    if (nowMs < (this.#exited.get(requester.start) ?? -Infinity)) return { type: "wait" };
     if (record.session === undefined) return otherSettings(state, requester);
     if (record.session.start !== requester.start) {
       return this.#nameConflict(record, requester.start, nowMs);
@@ -135,6 +138,14 @@ export class ControllerTerm {
     const start = memberWithSession(state, what.session)?.session?.start;
     if (start !== undefined) trimOldest(this.#departed.add(start), MAX_REMEMBERED);
     return this.#end(state, what, nowMs);
+  }
+
+  /** Expires the session of a process that has announced its exit. It counts as a crash. */
+  exited(state: State, session: number, nowMs: number): void {
+    const start = memberWithSession(state, session)?.session?.start;
+    if (start === undefined) return;
+    trimOldest(this.#exited.set(start, nowMs + this.#leaseMs), MAX_REMEMBERED);
+    this.#sessions.end(session, nowMs);
   }
 
   /** Stops renewing a session, and returns the command that ends it. */

@@ -144,6 +144,14 @@ export class ExternalStrategy implements Strategy {
     }, signal);
   }
 
+  forfeit(): void {
+    this.#session.forfeit();
+  }
+
+  peerExited(_member: MemberId, session: number): void {
+    void this.#session.reportExit(session);
+  }
+
   propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
     return this.#session.send(command, signal);
   }

@@ -14,13 +14,15 @@ const pool = connectionString && new (await import("pg")).default.Pool({ connect
 const cluster = await Cluster.join(
   pool ? { clusterName: "without-redis", coordination: postgres({ pool, persist: true }) } : {},
 );
+// As on a Redis with asynchronous replicas, a crash may forget the last few requests.
+const confirm = process.env.EXACT_LIMITS ? "all" : "leader";
 
 await serve({
   sessions: sessionStore(cluster),
-  cache: keyvStore(cluster, { name: "cache", evict: "lru", from: "nearest" }),
+  cache: keyvStore(cluster, { name: "cache", evict: "lru" }),
   results: keyvStore(cluster),
   socketAdapter: createAdapter(cluster),
-  limits: (name) => rateLimitStore(cluster, { name }),
+  limits: (name) => rateLimitStore(cluster, { name, confirm }),
   tasks<T>(name: string, handle: (data: T) => Promise<void>) {
     const tasks = queue<T>(cluster, name);
     tasks.work(({ data }) => handle(data), { concurrency: 10 });
