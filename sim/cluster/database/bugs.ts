@@ -7,10 +7,10 @@ const WRITER = "store/database/writer.ts";
 /** Each breaks one rule of persistence in a database. */
 export const databaseBugs: readonly ClusterBug[] = [
   // Commit
-  bug("commit-before-database", "A write commits while its transaction is in flight.", [
+  bug("commit-before-database", "A write commits without waiting for its transaction.", [
     CORE,
     "return Math.min(replicatedIndex, this.#storedIndex);",
-    "return Math.min(replicatedIndex, this.#inFlight?.header.position ?? this.#storedIndex);",
+    "return this.#inherited ? 0 : replicatedIndex;",
   ]),
   bug(
     "close-without-flush",
@@ -50,11 +50,6 @@ export const databaseBugs: readonly ClusterBug[] = [
     "store/database/loader.ts",
     "cursor = page.cursor;",
     "cursor = undefined;",
-  ]),
-  bug("old-replica-continues", "A replica from before a load is kept.", [
-    "coordination/core/reduce_persistence.ts",
-    "stored: draft.number,",
-    "",
   ]),
   // Deduplication records
   bug("ids-not-loaded", "A load forgets the calls with an id.", [

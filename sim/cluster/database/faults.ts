@@ -67,6 +67,7 @@ export class DatabaseFaults implements Workload {
     await this.wait(1_000 + 3_000 * world.random());
     world.say("switches persistence on");
     this.persists = true;
+    if (world.chance(0.3)) this.model.untilMs.readOnly = world.time.nowMs + 8 * TIMES.leaseMs;
     for (const slot of world.slots) {
       const process = world.living.get(slot.addr);
       if (process === undefined || process.strategy?.storage !== undefined) continue;

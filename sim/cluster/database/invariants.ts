@@ -8,8 +8,9 @@ import type { Contents } from "./tables.ts";
 
 /** Several times what fits into a transaction of the model. */
 const MAX_ROWS = 64;
+const CHECK_INTERVAL_MS = 100;
 
-/** Checks the database against the members' replicas, whenever it or the cluster's state has changed. */
+/** Checks the database against the members' replicas, periodically and whenever it or the cluster's state has changed. */
 export class DatabaseInvariants implements Workload {
   state: State = NO_STATE;
   readonly #world: ClusterWorld;
@@ -17,6 +18,7 @@ export class DatabaseInvariants implements Workload {
   /** For each partition: the highest position that was seen, and the highest before its last load. */
   readonly #positions = new Map<number, { highest: number; beforeLoad: number }>();
   #checked: Contents | undefined;
+  #dueMs = 0;
 
   constructor(world: ClusterWorld, model: DatabaseModel) {
     this.#world = world;
@@ -53,7 +55,9 @@ export class DatabaseInvariants implements Workload {
   }
 
   look(): string | undefined {
-    if (this.#checked === this.#model.tables.contents) return undefined;
+    const { nowMs } = this.#world.time;
+    if (this.#checked === this.#model.tables.contents && nowMs < this.#dueMs) return undefined;
+    this.#dueMs = nowMs + CHECK_INTERVAL_MS;
     this.#checked = this.#model.tables.contents;
     for (const [partition, { persisted, doubt }] of this.state.partitions.entries()) {
       if (persisted === undefined || doubt) continue;
@@ -76,6 +80,14 @@ export class DatabaseInvariants implements Workload {
     if (!synced.some((one) => replicaId(one) === local.id)) return undefined;
     const { log } = local.replica;
     if (log.lastIndex < storedIndex) return "the database is ahead of an in-sync replica";
+    const texts = local.replica.entries.tables.get("texts\0");
+    for (
+      let slot = 0;
+      texts && slot < texts.size && !this.#model.unrepaired.has(partition);
+      slot++
+    ) {
+      if (texts.positionAt(slot) > storedIndex) return "the database lacks a committed write";
+    }
     const leader = data!.leaderOf(partition);
     const isRequired = data!.assignments.state.partitions[partition]!.persisted !== undefined;
     if (

@@ -107,6 +107,13 @@ export class DatabaseTrials implements Workload {
     world.say("trial-read-only");
     model.untilMs.readOnly = world.time.nowMs + 3 * leaseMs;
     const writing = this.#write("held back");
+    // A new leader cannot fence now, so it must not commit.
+    const successor = this.#cluster.replicas("n").at(-1)!.name;
+    world.call(
+      this.#living[0]!,
+      "a handoff",
+      (cluster) => cluster.transferLeadership("n", successor),
+    );
     await this.#faults.wait(2.5 * leaseMs);
     if (this.#expected.length > 0) {
       world.fail("writes were acknowledged while the database was read-only");
@@ -146,6 +153,24 @@ export class DatabaseTrials implements Workload {
   async #burst(): Promise<void> {
     this.#faults.world.say("trial-burst");
     await this.#write("burst", Array.from({ length: 80 }, (_, at) => keyIn(0, `${at}-`)));
+    await this.#retry();
+  }
+
+  /** A response is lost with all replicas, so the caller retries after the load. */
+  async #retry(): Promise<void> {
+    const { world } = this.#faults;
+    const caller = this.#living.find(({ cluster }) => !cluster.isReplica("n"));
+    if (caller === undefined) return;
+    world.say("trial-retry");
+    const holders = this.#living.filter(({ cluster }) => cluster.isReplica("n"));
+    await caller.cluster.store("retried").set("n", 0);
+    for (const { addr } of holders) world.cut(addr, caller.addr);
+    const counting = caller.cluster.store("retried").increment("n");
+    await this.#faults.wait(leaseMs / 4);
+    for (const process of holders) world.kill(process);
+    world.heal();
+    await counting;
+    this.#expected.push(["retried", "n", 1]);
   }
 
   async #refusal(): Promise<void> {
