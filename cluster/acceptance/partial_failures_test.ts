@@ -149,8 +149,10 @@ describe("two members", () => {
     await write(machines, survivor, 1_000);
     await machines.advance(1_000);
     machines.kill(nameOf(victim));
-    const reads = Promise.all(KEYS.map((key) => store.get(key)));
-    assertEquals(await finish(machines, 2 * LEASE_MS, reads), KEYS);
+    const read = (options) => Promise.all(KEYS.map((key) => store.get(key, options)));
+    assertEquals(await finish(machines, 200, read()), KEYS);
+    assertEquals(await finish(machines, 2 * LEASE_MS, read({ from: "leader" })), KEYS);
+    assertEquals(await finish(machines, 200, read()), KEYS);
     assertEquals([cluster.health.status, cluster.health.ready], ["critical", true]);
     const cause = `minReplicas is 2. Restart or remove "${nameOf(victim)}"`;
     assertSays(survivor, new RegExp(cause));
