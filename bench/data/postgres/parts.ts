@@ -121,9 +121,12 @@ export async function postgresQueues(bench: Bench): Promise<Rows> {
   for (const name of ["`queue`", "pg-boss", "graphile-worker"] satisfies QueueName[]) {
     await using server = await startPostgres({ fsync: true });
     await using all = spawn(bench, 3);
-    if (name === "`queue`") await join(all, server);
+    if (name === "`queue`") {
+      await join(all, server);
+      await all[0]!.call("fill", 1_000); // a partition's first write waits for the controller
+    }
     for (const one of all) await one.call("openQueue", name, server.url);
-    await Promise.all(all.map((one) => one.call("work", 500, 0)));
+    await Promise.all(all.map((one) => one.call("work", 2_000, 0)));
     let total = 0;
     const run = async (count: number, callers: number, bulk: number) => {
       const sinceMs = performance.now();

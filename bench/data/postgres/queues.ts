@@ -22,7 +22,7 @@ export async function pgBoss(connectionString: string): Promise<Subject> {
       const working = (async () => {
         while (!isClosed) {
           const jobs: { id: string; data: Data }[] = await boss.fetch("load", {
-            batchSize: 4 * concurrency,
+            batchSize: concurrency,
           });
           for (const { data } of jobs) handler(data);
           await (jobs.length === 0
@@ -47,7 +47,7 @@ export async function graphileWorker(connectionString: string): Promise<Subject>
         : utils.addJobs(all.map((payload) => ({ identifier: "load", payload }))),
     work(handler, concurrency) {
       const localQueue = {
-        size: 4 * concurrency,
+        size: concurrency,
         refetchDelay: { durationMs: 20, threshold: 100 },
       };
       const running = run({
