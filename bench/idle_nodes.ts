@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N]`: the memory and traffic of each of
- * many idle nodes, one process each, mounted in default servers. It needs Linux, and
+ * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N]`: the memory and traffic of an idle
+ * node in a large cluster, mounted in a default server. Three nodes are measured, each in its own
+ * process; the others share one, so that a small machine is not overloaded. It needs Linux, and
  * builds `dist/` first. Wire bytes are those of the loopback interface, so nothing else may use that.
  *
  * @module
@@ -16,7 +17,8 @@ import { endProgramsAtExit, eventually, Program } from "../tests/support/program
 const RUNTIMES: readonly string[] = ["deno", "bun", "node"];
 /** Time for the gossip and the extra state exchanges of the joins to end. */
 const SETTLE_MS = 45_000;
-const BARE_SERVERS = 3;
+/** The number of measured nodes, and of bare servers. */
+const SAMPLES = 3;
 
 interface Server {
   readonly port: number;
@@ -51,12 +53,21 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
     await (await fetch(`http://127.0.0.1:${server.port}/`)).text();
     return server;
   };
-  const bare = await Promise.all(Array.from({ length: BARE_SERVERS }, () => start()));
+  const bare = await Promise.all(Array.from({ length: SAMPLES }, () => start()));
   const nodes: Server[] = [];
-  while (nodes.length < count) {
+  while (nodes.length < Math.min(count, SAMPLES)) {
     const seeds = nodes.slice(0, 1).map(({ port }) => `127.0.0.1:${port}`);
     nodes.push(await start(`${rootFolder}dist/mod.js`, ...seeds));
   }
+  const args = [`${rootFolder}dist/`, `${count - nodes.length}`, `127.0.0.1:${nodes[0]!.port}`];
+  const peers = new Program([command, ...flags, `${rootFolder}bench/footprint/peers.mjs`, ...args]);
+  await programs.use(peers).waitFor(
+    "all join",
+    () => peers.out.includes("all have joined"),
+    60_000 + 3_000 * count,
+  );
+  // Each request has a measured node at one end, or rarely at both.
+  const wireShare = (count - 1) / (2 * count - nodes.length - 1) || 0;
   const stats = () => Promise.all(nodes.map(statsOf));
   await delay(SETTLE_MS);
   const [before, wireBefore] = [await stats(), wireBytes()];
@@ -69,8 +80,8 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
     Math.min(...[...before, ...after].map(({ peers }) => peers)),
     bareMb,
     median(nodes.map(residentMb)) - bareMb,
-    ...[growth("bytesSent"), growth("connectionBytesSent"), wireAfter - wireBefore]
-      .map((bytes) => bytes / count / seconds),
+    ...[growth("bytesSent"), growth("connectionBytesSent"), (wireAfter - wireBefore) * wireShare]
+      .map((bytes) => bytes / nodes.length / seconds),
   ];
 }
 
