@@ -57,9 +57,9 @@ describe("a default read on a follower", () => {
     await leader.drain(follower.self.name);
     const sinceMs = clock.now();
     await leader.store("s").set("k", 2);
-    assert(clock.now() - sinceMs < 100);
+    assert(clock.now() - sinceMs < 50);
     assertEquals(await follower.store("s").get("k"), 2);
-    await world.advance(100);
+    await world.advance(200);
     assertEquals(runtimeOf(leader).state.revocations, undefined);
   });
 });

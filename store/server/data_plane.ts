@@ -301,6 +301,7 @@ export class DataPlane implements LeaderHost {
     this.#isClosed = true;
     this.database?.close();
     this.batches.flush();
+    this.revocations.close();
     for (const leader of this.#leaders.values()) leader.step({ type: "close" });
     this.#cancelHeartbeat?.();
     this.#cancelTick?.();

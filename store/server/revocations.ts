@@ -3,6 +3,8 @@ import { memberOf, NO_STATE, type State } from "../../coordination/core/state.ts
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { REVOKED } from "../wire/methods.ts";
 
+const COMMIT_DELAY_MS = 100;
+
 /**
  * Both ends of the revocation of a read lease. A member confirms through the control plane, which
  * reaches every leader, and directly, which spares the current ones the wait for that commit.
@@ -14,6 +16,8 @@ export class Revocations {
   readonly #confirmed = new Map<number, number>();
   #pending: ReadonlySet<number> = new Set();
   #state: State = NO_STATE;
+  #uncommitted: Revoked | undefined;
+  #cancelCommit: (() => void) | undefined;
 
   /** @param changed Called when a partition's last revocation has ended. */
   constructor(context: MemberContext, changed: (partition: number) => void) {
@@ -41,6 +45,11 @@ export class Revocations {
     this.#release();
   }
 
+  close(): void {
+    this.#cancelCommit?.();
+    this.#cancelCommit = undefined;
+  }
+
   #confirmOwn(): void {
     const { rpc, local: { session, member } } = this.#context;
     const state = this.#state;
@@ -50,13 +59,20 @@ export class Revocations {
     if (!own?.length) return;
     const revoked: Revoked = { type: "revoked", session, through: own.at(-1)!.number };
     this.#confirmed.set(session, revoked.through);
-    this.#context.propose(revoked).catch(() => {}); // the controller ends it after a lease
-    const leaders = own.flatMap(({ partitions }) =>
-      partitions.flatMap((partition) => state.partitions[partition]!.leader?.member ?? [])
-    );
-    for (const id of new Set(leaders)) {
+    const records = own.flatMap(({ partitions }) => partitions.map((id) => state.partitions[id]!));
+    // Any in-sync replica may lead next.
+    for (const id of new Set(records.flatMap(({ synced }) => synced.map((one) => one.member)))) {
       if (id !== member) rpc.notify(memberOf(state, id)!.addr, REVOKED, revoked);
     }
+    this.#uncommitted = revoked;
+    // A demoted member may not reach its leader. The removals of a rebalance share a commit.
+    if (records.some(({ behind }) => behind.some((one) => one.member === member))) this.#commit();
+    else this.#cancelCommit ??= this.#context.clock.setTimer(COMMIT_DELAY_MS, () => this.#commit());
+  }
+
+  #commit(): void {
+    this.close();
+    this.#context.propose(this.#uncommitted!).catch(() => {}); // the controller ends it after a lease
   }
 
   #record({ session, through }: Revoked): void {
