@@ -1,4 +1,4 @@
-/** A network of silent machines, and lives made up for tests of what watches them. */
+/** Fake processes and a minimal network, for tests of watchers and network faults. */
 import { sharder } from "../shard/sharder.ts";
 import { ring } from "../shard/ring.ts";
 import type { Peer } from "../shard/peer.ts";
@@ -7,10 +7,10 @@ import type { Facts, Life, Packet } from "./observation.ts";
 import { Simulation } from "./simulation.ts";
 import type { Weather } from "./network/conditions.ts";
 
-/** A life without a process. */
+/** Mutable process state that no real process backs. */
 export type FakeLife = { -readonly [Key in keyof Life]: Life[Key] };
 
-/** Makes up a life. */
+/** Creates the state of a running process that knows no peers. */
 export function fakeLife(fields: Partial<Life> & { readonly name: string }): FakeLife {
   const { slot = 0, name } = fields;
   const peers: readonly Peer[] = Object.freeze([
@@ -45,7 +45,7 @@ export function fakeLife(fields: Partial<Life> & { readonly name: string }): Fak
   };
 }
 
-/** Makes up the truth. */
+/** Creates the simulation state that watchers read. */
 export function fakeFacts(
   lives: readonly Life[],
   fields: { readonly now?: number; readonly excusedAt?: number } = {},
@@ -59,7 +59,7 @@ export function fakeFacts(
   };
 }
 
-/** Two machines, 0 at `a` and 1 at `b`, of which the second notes what it is sent. */
+/** Connects slot 0 at address `a` to slot 1 at `b`, and records the packets that `b` receives. */
 export function link(seed: number, weather?: Weather): {
   readonly simulation: Simulation;
   readonly network: Network;

@@ -7,7 +7,7 @@ import { Network, type NetworkOptions } from "./network/network.ts";
 import type { Ending, Facts, Life, Watcher } from "./observation.ts";
 import { Simulation } from "./simulation.ts";
 
-/** Wall clock at the beginning of every world: 14 November 2023. */
+/** The initial wall clock time of every run: 14 November 2023. */
 const EPOCH_MS = 1_700_000_000_000;
 
 /** Options of {@link clusterOf}. */
@@ -41,13 +41,17 @@ export interface Slot {
   clockRate: number;
   /** Discovery returns the slots in the same group. Group 0 discovers all slots. */
   discoveryGroup: number;
-  /** Whether the discovery lists addresses of processes that are gone. */
+  /** Whether discovery also returns the addresses of stopped processes. */
   staleDiscovery: boolean;
 }
 
 /** Options for starting a process. */
 export interface StartOptions {
-  /** `same`: the slot's last one. `new`: never used. Else this one. @default {"same"} */
+  /**
+   * An address, `same` for the slot's previous one, or `new` for an unused one.
+   *
+   * @default {"same"}
+   */
   readonly address?: string;
 }
 
@@ -107,7 +111,7 @@ export class Cluster implements Facts {
     return this.#livesOf.get(name) ?? [];
   }
 
-  /** The processes that run, leaving ones included. */
+  /** Yields the running processes, including those that are leaving. */
   *alive(): Iterable<MemberProcess> {
     for (const { process } of this.slots) if (process !== undefined) yield process;
   }
@@ -224,7 +228,7 @@ export class Cluster implements Facts {
   converged(): boolean {
     if (!this.#dirty) return this.#disagreeing === undefined;
     this.#dirty = false;
-    // The one that disagreed last is the likeliest to disagree still.
+    // The process that disagreed last time probably still does.
     const last = this.#disagreeing;
     if (last?.phase === "running" && !this.#agrees(last)) return false;
     this.#disagreeing = undefined;

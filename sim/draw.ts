@@ -5,12 +5,12 @@
  */
 import type { Prng } from "../kit/pure/prng.ts";
 
-/** An integer in `[least, most]`. */
+/** Returns a uniform integer in `[min, max]`. */
 export function between(random: Prng, least: number, most: number): number {
   return least + Math.floor(random() * (most - least + 1));
 }
 
-/** `true` with a probability. */
+/** Returns `true` with the given probability. */
 export function chance(random: Prng, probability: number): boolean {
   return random() < probability;
 }
@@ -30,7 +30,7 @@ export function some<T>(random: Prng, items: readonly T[], count: number): T[] {
   return taken;
 }
 
-/** Samples a heavy tail: the value keeps doubling with the given probability, up to `most`. */
+/** Samples a heavy tail: the value keeps doubling with the given probability, up to `max`. */
 export function heavyTailed(
   random: Prng,
   options: { readonly least: number; readonly most: number; readonly probability: number },

@@ -5,7 +5,7 @@ import type { Skies } from "./network/conditions.ts";
 
 /** Limits for generating a fault. */
 export interface Scope {
-  /** Machines of the main cluster. */
+  /** Node count of the main cluster. */
   readonly nodes: number;
   /** Maximum duration of a fault. */
   readonly longestMs: number;
@@ -26,14 +26,13 @@ export interface Drawn {
 export interface WeatherSite {
   /** The network and the current time in microseconds. */
   readonly cluster: { readonly network: { readonly skies: Skies }; readonly now: number };
-  /** Machines of the main cluster: slots 0 and up. */
+  /** Node count of the main cluster, whose slots start at 0. */
   readonly nodes: number;
 }
 
 /** The target of a fault that also affects processes. */
 export interface Site extends WeatherSite {
   readonly cluster: Cluster;
-  /** Machines of the main cluster: slots 0 and up. */
   readonly nodes: number;
   /** Randomness for choices that the plan does not record. */
   readonly random: Prng;

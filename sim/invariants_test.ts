@@ -99,7 +99,7 @@ describe("invariants on broken traces", () => {
     }
     const twin = fakeLife({ name: "b", slot: 2 });
     made(noBlamelessDeath, fakeFacts([a, b, twin])).viewed(a, lost);
-    // Old news may wait in one who sleeps: not in one who fell asleep only later.
+    // A paused node can retain a stale update, but not if its pause began later.
     for (const [fellAsleepAt, explains] of [[1e12 - 59e6, true], [1e12 - 30e6, false]] as const) {
       const now = { ...fakeFacts([a, fakeLife({ name: "b", slot: 1, startedAt: 1e12 - 60e6 })]) };
       const watcher = made(noBlamelessDeath, now);
@@ -109,7 +109,7 @@ describe("invariants on broken traces", () => {
       if (explains) watcher.viewed(a, lost);
       else breaks("no-blameless-death", () => watcher.viewed(a, lost));
     }
-    // Who was cut off a while ago may still be held for dead by somebody, and told of.
+    // Peers may still gossip that a recently partitioned node is dead.
     made(noBlamelessDeath, fakeFacts([a, b], { excusedAt: 1e12 - 60e6 })).viewed(a, lost);
   });
 
@@ -127,7 +127,7 @@ describe("invariants on broken traces", () => {
     breaks("incarnations-grow", () => watcher.written(pushPull(a, { incarnation: 9 })));
   });
 
-  it("views-grow: a record goes back in its generation or its incarnation", () => {
+  it("views-grow: detects a decreasing generation or incarnation", () => {
     for (const back of [{ incarnation: 1 }, { meta: generationTag(0), incarnation: 9 }]) {
       const watcher = made(viewsGrow, fakeFacts([a, b]));
       watcher.written(pushPull(a, { incarnation: 2 }));
@@ -172,7 +172,7 @@ describe("invariants on broken traces", () => {
     breaks("no-return", () => watcher.sent(packet(viewer, alive("b", 1, 1))));
   });
 
-  it("no-return: a record that returned is judged by its own incarnations, even if it was never gossiped", () => {
+  it("no-return: resets the incarnation of a recreated record, even if it was never gossiped", () => {
     const returned = (atMs) => {
       const viewer = fakeLife({ name: "a" });
       const dead = (incarnation) => ({ type: "dead", node: "b", incarnation, from: "c" });
@@ -204,7 +204,7 @@ describe("invariants on broken traces", () => {
     sleepy.sent(packet(a, dead));
   });
 
-  it("labels-apart: a node of another cluster is listed", () => {
+  it("labels-apart: detects a node from another cluster", () => {
     const watcher = made(labelsApart, fakeFacts([a, b]));
     watcher.started(a);
     watcher.started(fakeLife({ name: "b", clusterName: "other" }));
@@ -221,7 +221,7 @@ describe("invariants on broken traces", () => {
     breaks("observer-latest", () => watcher.viewed(stale, { before: [], peers }));
   });
 
-  it("view-well-formed: not frozen, not sorted, doubled, or without the node itself", () => {
+  it("view-well-formed: detects mutable or unsorted views, duplicates and a missing local node", () => {
     const watcher = made(viewWellFormed, fakeFacts([a]));
     const self = peer("a", { self: true });
     watcher.viewed(a, { before: [], peers: list(self, peer("b")) });
@@ -267,7 +267,7 @@ describe("invariants on broken traces", () => {
     breaks("view-well-formed", () => after(list(b, self, c, d), { state: "participant" }));
   });
 
-  it("sharders-agree: a sharder does not follow its view", () => {
+  it("sharders-agree: detects a sharder that differs from its view", () => {
     const peers = list(
       peer("a", { self: true, state: "participant" }),
       peer("b", { state: "participant" }),
@@ -280,7 +280,7 @@ describe("invariants on broken traces", () => {
     });
   });
 
-  it("bounded: more records or broadcasts than names, or too many bytes", () => {
+  it("bounded: detects excess records, broadcasts and bytes", () => {
     for (const stats of [{ dead: 5 }, { queuedBroadcasts: 9 }]) {
       const watcher = made(bounded, fakeFacts([a]));
       watcher.started(a);

@@ -9,17 +9,16 @@ import type { Sharder } from "../shard/sharder.ts";
 
 /** The actual state of one process, from its start to its exit. */
 export interface Life {
-  /** Which machine it runs on, 0 and up. Faults of the network belong to slots. */
+  /** Index of the process's machine. Network faults apply to slots. */
   readonly slot: number;
-  /** Unique in the world, in order of start. */
+  /** Unique within the run, assigned in start order. */
   readonly id: number;
   /** The node's name. */
   readonly name: string;
-  /** Where it listens. */
+  /** The listening address. */
   readonly address: Address;
-  /** Its cluster. */
   readonly clusterName: string;
-  /** The generation that it started with. It may raise it. */
+  /** The initial generation, which the process may raise. */
   readonly generation: number;
   /** `leaving` during a graceful leave, and `ended` after the process exits. */
   readonly phase: "running" | "leaving" | "ended";
@@ -27,13 +26,13 @@ export interface Life {
   readonly paused: boolean;
   /** The reading of its monotonic clock. */
   readonly localMs: number;
-  /** The instant of its start, microseconds. */
+  /** Start time in microseconds. */
   readonly startedAt: number;
-  /** The instant of its end; `Infinity` while it lives. */
+  /** Exit time in microseconds, or `Infinity` while running. */
   readonly endedAt: number;
   /** Its local view. */
   readonly peers: readonly Peer[];
-  /** Its own state. */
+  /** The state that it announces. */
   readonly state: PeerState;
   /** Key ownership according to its view. */
   readonly sharder: Sharder;
@@ -41,7 +40,7 @@ export interface Life {
   readonly stats: GossipStats;
   /** The last view delivered to its recording observer. */
   readonly observed: readonly Peer[] | undefined;
-  /** Operations begun that have not ended. */
+  /** Number of operations in progress. */
   readonly pendingOperations: number;
 }
 
@@ -53,7 +52,7 @@ export interface Packet {
   readonly from: Life;
   readonly to: Address;
   readonly bytes: Uint8Array;
-  /** Whether the network changed or repeated it. */
+  /** Whether the network corrupted or duplicated the packet. */
   readonly tampered: boolean;
 }
 
@@ -74,7 +73,7 @@ export interface ViewChange {
 
 /** Receives simulation events. An exception from any hook ends the run. */
 export interface Watcher {
-  /** A process began. */
+  /** A process started. */
   started?(life: Life): void;
   /** A process ended. */
   ended?(life: Life, how: Ending): void;
@@ -94,11 +93,11 @@ export interface Watcher {
   written?(message: Message): void;
   /** An exchange ended for its initiator. */
   exchanged?(life: Life, outcome: "response" | "failed"): void;
-  /** An effect that is none of the above. */
+  /** A core emitted an effect that no other hook covers. */
   effect?(life: Life, effect: GossipEffect): void;
   /** A packet was dropped because a paused process's inbox was full. */
   overflowed?(life: Life): void;
-  /** A step ended, its effects performed. */
+  /** A step and all its effects completed. */
   stepped?(life: Life): void;
 }
 
@@ -108,7 +107,7 @@ export interface Facts {
   readonly now: number;
   /** All processes so far, in start order. */
   readonly lives: readonly Life[];
-  /** Those of one name, in any cluster, in order of start. */
+  /** Returns the processes with a name, in any cluster, in start order. */
   livesOf(name: string): readonly Life[];
   /**
    * Returns the last time, in microseconds, that a slot was affected by a network fault or its own

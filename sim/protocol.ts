@@ -17,7 +17,7 @@ export type Settings = { readonly [name: string]: string | number | boolean };
 
 /** Time bounds derived from a run's settings. */
 export interface Bounds {
-  /** From the end of all faults until every view is right, milliseconds. */
+  /** Maximum time from the end of the faults to convergence. */
   recoveryMs(
     world: { readonly names: number; readonly rejoinIntervalMs: number },
   ): number;
@@ -34,7 +34,7 @@ export interface Scene {
   readonly cluster: Cluster;
   /** The settings generated for this run. */
   readonly settings: Settings;
-  /** Where situations are counted. */
+  /** The run's coverage counters. */
   readonly situations: SituationCounter;
 }
 
@@ -65,7 +65,7 @@ export interface ChartSettings {
 
 /** The inputs for generating plans and evaluating campaigns. */
 export interface Drawable {
-  /** As on the command line and in plans. */
+  /** The name used on the command line and in plans. */
   readonly name: string;
   /** The available faults. Append new ones, because seeds select them by position. */
   readonly faults: readonly Pick<Fault, "name" | "weight" | "draw">[];
@@ -77,9 +77,9 @@ export interface Drawable {
 
 /** A protocol that runs plans in its own simulated environment. */
 export interface WorldProtocol extends Drawable {
-  /** Draws how many machines there are. */
+  /** Chooses the node count. */
   nodes(random: Prng): number;
-  /** No fault begins earlier, virtual milliseconds. */
+  /** Earliest start of a fault, in virtual milliseconds. */
   readonly startMs: number;
   /** Runs a plan to completion, deterministically. */
   play(plan: Plan): Outcome;
@@ -92,7 +92,7 @@ export type AnyProtocol = Protocol | WorldProtocol;
 export interface Protocol extends Drawable {
   /** The faults that apply to this protocol. */
   readonly faults: readonly Fault[];
-  /** Draws how many machines there are. @default {3 to 1,000, most often few} */
+  /** Chooses the node count. @default {3 to 1,000, usually small} */
   nodes?(random: Prng): number;
   /** The protocol with these settings. */
   strategy(settings: Settings): GossipStrategy;
@@ -106,6 +106,6 @@ export interface Protocol extends Drawable {
   bounds(settings: Settings): Bounds;
   /** The measurements for `--report`. */
   readonly charts: ChartSettings;
-  /** Counters of its own situations, then invariants, which throw a `ViolationError`. */
+  /** Creates the protocol's coverage counters, followed by its invariants. */
   watch(scene: Scene): readonly ProtocolWatcher[];
 }

@@ -7,7 +7,7 @@ import { gained, lost } from "./view_change.ts";
 const peer = (name: string): Peer => ({ name, addr: "a", self: false, state: "viewer" });
 
 describe("lost() and gained()", () => {
-  it("are the differences of the sets of names, whatever the order and whichever objects", () => {
+  it("compare peers by name, regardless of order and object identity", () => {
     const shared = ["a", "b", "c", "d", "e", "f"].map(peer);
     const list = fc.uniqueArray(fc.tuple(fc.nat({ max: 5 }), fc.boolean()), {
       selector: ([i]) => i,

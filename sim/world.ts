@@ -208,7 +208,7 @@ export class World {
     return (simulation.now - begin) / 1000;
   }
 
-  /** Advances time by up to `ms`. Returns whether `done` stopped it. @returns Whether it did. */
+  /** Advances time by up to `ms`. Returns whether `done` stopped it. */
   #pass(ms: number, done?: () => boolean): boolean {
     if (this.#isPassing) {
       throw new RangeError("Cannot advance time from an observer: time is already advancing");

@@ -79,11 +79,11 @@ describe("world()", () => {
     w.nodes[0]!.observe((peers) => void (peers.length < 4 && lost.push("lost")));
     w.pause(3, 25_000);
     w.advance(25_000);
-    assert(lost.length > 0, "a sleep of 25 s is longer than a suspicion of the preset `fast`");
+    assert(lost.length > 0, "a 25 s pause exceeds the suspicion timeout of the `fast` preset");
     w.expectConverged();
   });
 
-  it("observers survive a restart of the process, wrapped ones as well", () => {
+  it("keeps observers, including wrapped ones, across restarts", () => {
     const w = world({ seed: 7, nodes: 3 });
     const told: number[] = [];
     w.nodes[0]!.observe(participantObserver((peers) => void told.push(peers.length)));

@@ -1,4 +1,4 @@
-/** Prints the trace hashes of some seeds, to be compared between runtimes: run it as a program. */
+/** A program that prints the trace hashes of fixed seeds, for comparison between runtimes. */
 import process from "node:process";
 import { play, playAny } from "./play.ts";
 import { raft } from "../protocols/raft.ts";
@@ -6,7 +6,6 @@ import { scuttlebutt } from "../protocols/scuttlebutt.ts";
 import { swim } from "../protocols/swim.ts";
 import { draw } from "./swarm.ts";
 
-/** Trace hashes of some runs. */
 export function traces(): string {
   const runs = [
     ...[1, 2, 3, 5, 8, 13].map((seed) => [swim, seed] as const),
@@ -22,5 +21,5 @@ export function traces(): string {
   }).join(" ");
 }
 
-// Node 22 does not know `import.meta.main`.
+// Node 22 lacks `import.meta.main`.
 if (process.argv[1]?.endsWith("_harness_trace.ts")) console.log(traces());

@@ -7,7 +7,7 @@ import { draw, type SwarmOptions } from "./swarm.ts";
 /** A campaign with at least this many seeds must reach every situation. */
 export const SITUATION_SEEDS = 300;
 
-/** Above so many machines a run takes seconds to minutes. */
+/** Above this node count, a run takes seconds to minutes. */
 const LARGE = 100;
 
 /** Exit codes, the most severe failure first. */
@@ -25,7 +25,7 @@ export const EXIT = Object.freeze({
 export interface CampaignOptions {
   /** The runs, in order: see {@link drawn}. */
   readonly plans: Iterable<Plan>;
-  /** The protocol, as it ships or with a bug in it. */
+  /** The protocol, with or without a planted bug. */
   readonly protocol: AnyProtocol;
   /** Maximum runs for shrinking a failure. @default {150}, or 15 for large clusters */
   readonly maxShrinkRuns?: number;
@@ -56,17 +56,17 @@ export interface Failure {
 
 /** The result of a campaign. */
 export interface CampaignResult {
-  /** Runs. */
+  /** Number of runs. */
   readonly seeds: number;
   /** The first seed. */
   readonly firstSeed: number | undefined;
-  /** Events of all runs. */
+  /** Total number of events. */
   readonly events: number;
-  /** Virtual milliseconds of all runs. */
+  /** Total virtual time. */
   readonly virtualMs: number;
   /** The longest recovery, milliseconds. */
   readonly worstRecoveryMs: number;
-  /** In how many runs each situation occurred, how often in all, and the first seed. */
+  /** For each situation: the runs that reached it, its total occurrences and the first seed. */
   readonly situations: ReadonlyMap<
     string,
     { readonly runs: number; readonly hits: number; readonly firstSeed: number }
@@ -78,7 +78,7 @@ export interface CampaignResult {
   readonly exitCode: number;
 }
 
-/** Plans of successive seeds. */
+/** Generates the plans of consecutive seeds. */
 export function* drawn(
   protocol: AnyProtocol,
   seeds: Omit<SwarmOptions, "seed"> & { readonly from: number; readonly count: number },

@@ -14,7 +14,7 @@ import { draw } from "./swarm.ts";
 import regression from "../testdata/regression_swim.json" with { type: "json" };
 
 describe("draw()", () => {
-  it("draws the same plan from the same seed, and every fault from some", () => {
+  it("generates plans deterministically and covers every fault", () => {
     assertEquals(draw(swim, { seed: 5 }), draw(swim, { seed: 5 }));
     const drawnFaults = new Set<string>();
     for (let seed = 0; seed < 300; seed++) {
@@ -41,7 +41,7 @@ describe("play()", () => {
 });
 
 describe("campaign()", () => {
-  it("30 seeds hold every invariant", { timeout: 300_000 }, () => {
+  it("holds every invariant for 30 seeds", { timeout: 300_000 }, () => {
     const lines: string[] = [];
     const result = campaign({
       protocol: swim,
@@ -73,7 +73,7 @@ describe("joined()", () => {
     assertEquals(joined(swim, halves), whole);
   });
 
-  it("the worst failure gives the exit code, and situations are missed from 300 seeds on", () => {
+  it("exits with the most severe failure, and requires coverage from 300 seeds", () => {
     const fine = campaign({ protocol: swim, plans: [] });
     const failed = (kind: Failure["kind"]) => ({
       ...fine,
@@ -91,7 +91,7 @@ describe("patched()", () => {
 
   it("replaces a unique match", () => assertEquals(patched("1abc2", patch), "1x2"));
 
-  it("fails where the text is missing or ambiguous", () => {
+  it("rejects a missing or ambiguous match", () => {
     assertThrows(() => patched("1ab2", patch), RangeError, "f.ts");
     assertThrows(() => patched("abcabc", patch), RangeError);
   });
@@ -113,7 +113,7 @@ describe("planted bugs", needs("read", "write"), () => {
     assert(swimBugs.length >= 15);
   });
 
-  // `deno task sim:ci` looks for all of them.
+  // `deno task sim:ci` covers all planted bugs.
   for (const bug of swimBugs.filter(({ name }) => QUICK.includes(name))) {
     it(`${bug.name} is caught, shrunk and replayed`, { timeout: 300_000 }, async () => {
       const buggy = await plant(swim, bug);

@@ -10,9 +10,9 @@ export interface ChurnOptions {
   readonly strategy: GossipStrategy;
   /** Concurrent nodes, at least 4. Half of them run throughout and accumulate state. */
   readonly nodes: number;
-  /** Distinct names in all. */
+  /** Total number of distinct node names. */
   readonly names: number;
-  /** Between two replacements, virtual milliseconds; every other node leaves, the rest crash. */
+  /** Virtual time between replacements, which alternate between a leave and a crash. */
   readonly everyMs: number;
 }
 
@@ -24,7 +24,7 @@ export interface ChurnResult {
   readonly bytes: readonly [number, number];
   /** Maximum queued broadcasts on one node. */
   readonly broadcasts: readonly [number, number];
-  /** Events in all. */
+  /** Total number of events. */
   readonly events: number;
 }
 

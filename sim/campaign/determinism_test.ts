@@ -10,7 +10,7 @@ import { traces } from "./_harness_trace.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const program = fileURLToPath(new URL("./_harness_trace.ts", import.meta.url));
 
-/** Where a runtime may be: on the path, or where the tasks install it. */
+/** Looks for a runtime on `PATH` and where the tasks install it. */
 function* candidates(command: string): Iterable<string> {
   yield command;
   const installed = `${root}.runtimes/node_modules/`;
@@ -45,7 +45,7 @@ describe("the trace of a seed", needs("read", "run", "env"), () => {
   it("is identical across available runtimes and repeated runs", { timeout: 900_000 }, () => {
     const own = traces();
     const seen: string[] = [];
-    // Without `node_modules` (a fresh clone, before any task of the others) Bun and Node cannot run the program at all.
+    // Bun and Node need `node_modules`, which a fresh clone lacks.
     const others = existsSync(`${root}node_modules`) ? ["node", "bun"] as const : [];
     for (const name of [...others, "deno"] as const) {
       for (const command of [...candidates(name)]) {
@@ -59,6 +59,6 @@ describe("the trace of a seed", needs("read", "run", "env"), () => {
         break;
       }
     }
-    assert(seen.length > 0, "no runtime was found, not even the own one");
+    assert(seen.length > 0, "no runtime was found, not even the current one");
   });
 });

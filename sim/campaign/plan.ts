@@ -9,9 +9,9 @@ import type { Settings } from "../protocol.ts";
 export interface Action {
   /** Position in the original plan, which shrinking preserves. */
   readonly id: number;
-  /** Which fault, by its name in `faults/`. */
+  /** The fault's name. */
   readonly fault: string;
-  /** When it begins, virtual milliseconds. */
+  /** Start time in virtual milliseconds. */
   readonly atMs: number;
   /** Duration, or 0 for an instantaneous fault. */
   readonly forMs: number;
@@ -25,13 +25,13 @@ export type Details = { readonly [name: string]: number | readonly number[] };
 export interface Plan {
   /** Seeds all randomness within the run. */
   readonly seed: number;
-  /** Which protocol. */
+  /** The protocol's name. */
   readonly protocol: string;
   /** The node count, if it was specified explicitly. */
   readonly asked?: number;
   /** The cap on the node count, if the generated count exceeded it. */
   readonly mostNodes?: number;
-  /** Machines of the main cluster. */
+  /** Node count of the main cluster. */
   readonly nodes: number;
   /** Settings of the protocol. */
   readonly settings: Settings;
@@ -41,11 +41,11 @@ export interface Plan {
   readonly rejoinIntervalMs: number;
   /** Maximum packets queued for a paused process. Further packets are dropped. */
   readonly maxWaitingPackets: number;
-  /** Whether two halves start with seeds of their own half only, and find the other by discovery later. */
+  /** Whether the cluster starts as two halves that discover each other later. */
   readonly splitStart: boolean;
   /** The faults, ordered by start time. */
   readonly actions: readonly Action[];
-  /** When the last fault is over and the cluster has to recover. */
+  /** The time at which all faults end and recovery begins. */
   readonly quietAtMs: number;
 }
 

@@ -9,7 +9,7 @@ import { ViolationError, type ViolationKind } from "../violation.ts";
 
 /** Options of {@link play}. */
 export interface PlayOptions {
-  /** Called with the world before anything happens, to watch it. */
+  /** Called before the first event, to attach watchers. */
   readonly prepare?: (cluster: Cluster) => void;
   /** Checks invariants and counts situations. Measurements turn it off. @default {true} */
   readonly checked?: boolean;
@@ -23,9 +23,9 @@ export interface Outcome {
     readonly kind: ViolationKind;
     readonly detail: string;
   } | undefined;
-  /** Events until the end. */
+  /** Number of events processed. */
   readonly step: number;
-  /** Virtual instant of the end, milliseconds. */
+  /** Virtual time at the end of the run. */
   readonly atMs: number;
   /** Time from the end of the faults to convergence, or `undefined` if the run did not converge. */
   readonly recoveredMs: number | undefined;
@@ -112,7 +112,7 @@ function runFaults(
     const running = cluster.running(index);
     if (running?.phase === "running") return;
     running?.crash();
-    // Another process may have taken its place.
+    // Another process may have taken the address.
     const { address = "same" } = start;
     const place = address === "same" ? cluster.slots[index]!.address : address;
     const taken = address !== "new" && cluster.network.at(place) !== undefined;
@@ -131,7 +131,7 @@ function runFaults(
   for (const action of plan.actions) {
     const fault = protocol.faults.find(({ name }) => name === action.fault);
     if (fault === undefined) {
-      throw new RangeError(`Cannot play a plan as there is no fault ${action.fault}`);
+      throw new RangeError(`Cannot run the plan as the fault ${action.fault} is unknown`);
     }
     later(action.atMs, () => {
       let end = fault.begin(site, action);
@@ -173,7 +173,7 @@ function recover(
     if (!cluster.converged() && !simulation.run(end, () => cluster.converged())) {
       throw new ViolationError(
         "converges",
-        `not within ${Math.ceil(boundMs)} ms of quiet: ${cluster.disagreement()}`,
+        `not within ${Math.ceil(boundMs)} ms after the faults: ${cluster.disagreement()}`,
         "liveness",
       );
     }
@@ -201,7 +201,7 @@ function recover(
     if (!quiet && life.stats.queuedBroadcasts > 0 && life.peers.length > 1) {
       throw new ViolationError(
         "queues-drain",
-        `${life.name} still spreads ${life.stats.queuedBroadcasts} broadcasts`,
+        `${life.name} still has ${life.stats.queuedBroadcasts} queued broadcasts`,
         "liveness",
       );
     }

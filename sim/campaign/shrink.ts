@@ -3,11 +3,11 @@ import type { Outcome } from "./play.ts";
 
 /** A reduction of a plan. Together with the seed, it reproduces a shrunk run. */
 export interface Reduction {
-  /** Ids of the actions that are kept; `undefined`: all. */
+  /** IDs of the actions to keep, or `undefined` to keep all. */
   readonly only?: readonly number[];
-  /** Machines that are kept: slots in actions wrap around. */
+  /** The reduced node count. Slots in actions wrap around. */
   readonly nodes?: number;
-  /** When the faults are over, milliseconds. */
+  /** The time at which all faults end. */
   readonly quietAtMs?: number;
 }
 
@@ -33,17 +33,17 @@ export interface ShrinkOptions {
 export interface Shrunk {
   /** The smallest failing plan found, as a reduction of the first one. */
   readonly reduction: Reduction;
-  /** That plan. */
+  /** The reduced plan. */
   readonly plan: Plan;
   /** The failing outcome of that plan. */
   readonly outcome: Outcome;
-  /** Runs it took. */
+  /** Number of runs used. */
   readonly runs: number;
 }
 
 /**
- * Looks for a smaller plan that violates the same invariant: fewer faults (delta debugging, Zeller and Hildebrandt 2002), fewer
- * nodes, an earlier end, and again until nothing helps.
+ * Searches for a smaller plan that violates the same invariant. It removes faults (delta debugging,
+ * Zeller and Hildebrandt 2002), removes nodes and shortens the run, until no step makes progress.
  */
 export function shrink(plan: Plan, outcome: Outcome, options: ShrinkOptions): Shrunk {
   const invariant = outcome.violation?.invariant;
@@ -80,7 +80,7 @@ function lastAction(actions: readonly Action[]): number {
   return actions.reduce((last, { atMs }) => Math.max(last, atMs), 5000);
 }
 
-// ddmin: complements of ever smaller pieces.
+// ddmin: tries the complements of progressively smaller chunks.
 function dropActions(
   all: readonly number[],
   fails: (kept: readonly number[]) => boolean,

@@ -50,7 +50,7 @@ describe("shrink()", () => {
 });
 
 describe("reduced()", () => {
-  it("keeps the ids, and the command names them", () => {
+  it("preserves action IDs and lists them in the replay command", () => {
     const reduction = { only: [3, 14], nodes: 4, quietAtMs: 10_000 };
     assertEquals(reduced(plan, reduction).actions.map(({ id }) => id), [3]);
     assertEquals(

@@ -32,12 +32,11 @@ export class SituationCounter implements Watcher {
   readonly #lostAsleep = new Map<string, number>();
   readonly #dying = new WeakSet<Life>();
 
-  /** Watches a cluster. */
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Counts one. */
+  /** Counts one occurrence. */
   hit(situation: string): void {
     this.hits.set(situation, (this.hits.get(situation) ?? 0) + 1);
   }
@@ -52,7 +51,7 @@ export class SituationCounter implements Watcher {
     return this.#lastOf.get(name);
   }
 
-  /** A process is to die in mid-step. */
+  /** Records that a process is scheduled to crash in the middle of a step. */
   dying(life: Life): void {
     this.#dying.add(life);
   }

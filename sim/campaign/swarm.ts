@@ -7,17 +7,17 @@ import type { AnyProtocol, Drawable } from "../protocol.ts";
 /** Options of {@link draw}. */
 export interface SwarmOptions {
   readonly seed: number;
-  /** Machines; drawn when not given. */
+  /** The node count, which is random by default. */
   readonly nodes?: number;
   /** Caps the generated node count. Run time is quadratic in it. @default {1000} */
   readonly mostNodes?: number;
 }
 
-/** Share of the worlds that have {@link HUGE} machines and more. */
+/** Fraction of runs with at least {@link HUGE} nodes. */
 const HUGE_SHARE = 0.035;
 /** One in this many consecutive seeds has nearly the maximum node count. */
 const MOST_EVERY = 250;
-/** Above so many machines a run is short. */
+/** Runs with more nodes than this are shortened. */
 const HUGE = 100;
 const HUGE_RUN_MS = 40_000;
 

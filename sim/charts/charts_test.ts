@@ -6,7 +6,7 @@ import { escaped, type LineChart, short, svgOf, ticks } from "./line_chart.ts";
 import { pageOf } from "./page.ts";
 import { chartsOf } from "./report.ts";
 
-/** Tags of a page that do not close, or close what is not open. */
+/** Returns the unbalanced tags of a page. */
 function unbalanced(html: string): readonly string[] {
   const open: string[] = [];
   const wrong: string[] = [];
@@ -31,7 +31,7 @@ const chart: LineChart = {
 };
 
 describe("svgOf()", () => {
-  it("draws every line within the picture, on linear and logarithmic axes", () => {
+  it("keeps lines within the chart on linear and logarithmic axes", () => {
     for (const logX of [false, true]) {
       const svg = svgOf({ ...chart, logX });
       assertEquals(unbalanced(svg), []);
@@ -40,9 +40,9 @@ describe("svgOf()", () => {
       );
       assertEquals(lines.map((points) => points.length), [3, 2]);
       for (const [x, y] of lines.flat()) assert(x! >= 64 && x! <= 520 && y! >= 0 && y! <= 330);
-      // A larger value stands higher.
+      // Larger values are drawn higher.
       assert(lines[0]![0]![1]! > lines[0]![1]![1]! && lines[0]![1]![1]! > lines[0]![2]![1]!);
-      // Labels of lines that end at one place do not cover each other.
+      // Labels do not overlap when lines end at the same point.
       const labels = [...svg.matchAll(/<text x="545" y="([\d.]+)"/g)].map(([, y]) => Number(y));
       assert(Math.abs(labels[0]! - labels[1]!) >= 14.9, `${labels}`);
     }
@@ -65,7 +65,7 @@ describe("svgOf()", () => {
 });
 
 describe("pageOf()", () => {
-  it("is one file, light, without scripts and without anything from elsewhere", () => {
+  it("renders a self-contained light page without scripts", () => {
     const page = pageOf({ title: "t", about: "a", charts: [chart] });
     assertEquals(unbalanced(page), []);
     assert(!/<script|src=|href=|url\(|@import|https?:/.test(page));
@@ -74,7 +74,7 @@ describe("pageOf()", () => {
 });
 
 describe("chartsOf()", () => {
-  it("names lines so that they fit beside the picture", () => {
+  it("uses line names that fit in the legend", () => {
     for (const protocol of protocols.values()) {
       if (!("charts" in protocol)) continue;
       for (const { line } of protocol.charts.sensitivity.points) {
@@ -83,7 +83,7 @@ describe("chartsOf()", () => {
     }
   });
 
-  it("measures all that the page shows, the same each time", { timeout: 300_000 }, () => {
+  it("measures every chart deterministically", { timeout: 300_000 }, () => {
     const scale = { sizes: [3, 6], losses: [0, 0.3], nodes: 4, seeds: 1, forMs: 4000 };
     const charts = chartsOf(swim, scale);
     assertEquals(charts.length, 6);
@@ -97,10 +97,10 @@ describe("chartsOf()", () => {
     assertEquals(unbalanced(pageOf({ title: "t", about: "a", charts })), []);
     const [spread, , noticed, alone] = charts;
     assertEquals(spread!.lines.map(({ points }) => points.at(-1)!.y), [100]);
-    // Who waits longer is later.
+    // A longer suspicion timeout delays detection.
     const [first, ...others] = noticed!.lines[0]!.points;
     assert(others.at(-1)!.y > first!.y, JSON.stringify(noticed!.lines[0]));
-    // Nobody confirms what one suspects who is cut off: it waits for the maximum, where there is one.
+    // An isolated node gets no confirmations, so it waits for the maximum suspicion timeout.
     const [least, , most] = alone!.lines.map(({ points }) => points.at(-2)!.y);
     assert(most! > 1.5 * least!, `${least} ${most}`);
   });

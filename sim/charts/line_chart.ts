@@ -7,26 +7,26 @@ export interface Line {
 
 export interface LineChart {
   readonly title: string;
-  /** One sentence on how to read it. */
+  /** A short explanation of the chart. */
   readonly caption: string;
   readonly xLabel: string;
   readonly yLabel: string;
   readonly lines: readonly Line[];
-  /** Equal factors, not equal steps, lie equally far apart. @default {false} */
+  /** Whether the x axis is logarithmic. @default {false} */
   readonly logX?: boolean;
-  /** Where the axis ends. @default {the largest value} */
+  /** Upper end of the y axis. @default {the largest value} */
   readonly maxY?: number;
 }
 
 const [WIDTH, HEIGHT] = [640, 380];
 const [LEFT, RIGHT, TOP, BOTTOM] = [64, 120, 16, 52];
-/** Told apart also by those who do not see red and green alike (Okabe and Ito 2008). */
+/** A colour-blind-safe palette (Okabe and Ito 2008). */
 const COLOURS = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#444444"];
 const LABEL_HEIGHT = 15;
-/** Lines that lie on each other show through the gaps of those drawn later. */
+/** Dash patterns keep overlapping lines visible. */
 const DASHES = ["none", "9 6", "3 7"];
 
-/** Draws a chart as SVG, to stand in an HTML page. */
+/** Renders a chart as inline SVG. */
 export function svgOf(chart: LineChart): string {
   const all = chart.lines.flatMap(({ points }) => points);
   const xs = all.map(({ x }) => x);
@@ -92,7 +92,7 @@ export function svgOf(chart: LineChart): string {
   return `${parts.join("\n")}\n</svg>`;
 }
 
-/** Round values from 0 up to the first at or above the largest. */
+/** Returns round tick values from 0 up to the first that covers `max`. */
 export function ticks(most: number): readonly number[] {
   if (!(most > 0)) return [0, 1];
   let step = 10 ** Math.floor(Math.log10(most));
@@ -121,7 +121,7 @@ function labelHeights(wanted: readonly number[]): readonly number[] {
   return heights;
 }
 
-/** A number for people: thousands as `k`, no more digits than tell. */
+/** Formats a number with three significant digits, using the suffix `k` from 10,000. */
 export function short(value: number): string {
   if (Math.abs(value) >= 10_000) return `${Number((value / 1000).toPrecision(3))}k`;
   return String(Number(value.toPrecision(3)));
@@ -131,7 +131,7 @@ function at(pixel: number): string {
   return pixel.toFixed(1);
 }
 
-/** Text that cannot become markup. */
+/** Escapes a string for HTML. */
 export function escaped(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;")
     .replaceAll('"', "&quot;");

@@ -8,18 +8,18 @@ import type { GossipStrategy } from "../../gossip/strategy.ts";
 import { ring } from "../../shard/ring.ts";
 import { type Cluster, clusterOf } from "../cluster.ts";
 
-/** Where something is measured. */
+/** The parameters of a measurement. */
 export interface Setting {
   readonly strategy: GossipStrategy;
   readonly nodes: number;
   readonly seed: number;
-  /** Share of packets lost while it is measured. @default {0} */
+  /** Fraction of packets dropped during the measurement. @default {0} */
   readonly loss?: number;
 }
 
 const CLUSTER_NAME = "sim";
 
-/** A cluster whose nodes have found each other and have nothing left to tell. */
+/** Returns a converged cluster with empty broadcast queues. */
 function formed({ strategy, nodes, seed }: Setting): Cluster {
   const cluster = clusterOf({
     seed,
@@ -41,7 +41,9 @@ function formed({ strategy, nodes, seed }: Setting): Cluster {
     return cluster.converged();
   };
   for (let tries = 0; !quiet(); tries++) {
-    if (tries === 600) throw new Error(`${nodes} nodes do not settle: ${cluster.disagreement()}`);
+    if (tries === 600) {
+      throw new Error(`${nodes} nodes did not converge: ${cluster.disagreement()}`);
+    }
     simulation.run(simulation.now + 1_000_000);
   }
   return cluster;
@@ -52,8 +54,8 @@ function loseSome(cluster: Cluster, loss: number | undefined): void {
 }
 
 /**
- * Some nodes, one after the other, declare another state: when does each of the others know? For each of those some: milliseconds
- * after, in order; who does not hear of it in two minutes is missing.
+ * Measures the dissemination of `times` consecutive state changes. For each, returns the ascending
+ * milliseconds until each peer received it, omitting peers that took over two minutes.
  */
 export function spreadMs(
   setting: Setting,
@@ -83,7 +85,7 @@ export function spreadMs(
   return all;
 }
 
-/** One node dies without a word: when has each of the others lost it? Milliseconds after, in order. */
+/** Crashes a node and returns the ascending milliseconds until each peer removed it. */
 export function detectionMs(setting: Setting): readonly number[] {
   const cluster = formed(setting);
   const { simulation } = cluster;
@@ -103,7 +105,10 @@ export function detectionMs(setting: Setting): readonly number[] {
   return [...lost.values()].sort((a, b) => a - b);
 }
 
-/** One node is cut off from all others: when has it lost all of them? Milliseconds after; `Infinity`: not in ten minutes. */
+/**
+ * Isolates a node and returns the milliseconds until it has removed all peers, or `Infinity` after
+ * ten minutes.
+ */
 export function solitudeMs(setting: Setting): number {
   const cluster = formed(setting);
   const { simulation } = cluster;
@@ -134,13 +139,13 @@ export function falseDeathsAnHour(setting: Setting & { readonly forMs: number })
 
 /** Bytes per second sent by a node in an idle cluster. */
 export interface Traffic {
-  /** In packets: probes, their answers, and news. */
+  /** Probes, acknowledgements and gossip. */
   readonly packets: number;
-  /** In streams: whole states. */
+  /** Full state exchanges. */
   readonly streams: number;
 }
 
-/** Counts what is sent for a while. Headers of the transport are not included. */
+/** Measures the traffic over `forMs`, excluding transport headers. */
 export function traffic(setting: Setting & { readonly forMs: number }): Traffic {
   const cluster = formed(setting);
   const { simulation } = cluster;

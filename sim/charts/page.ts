@@ -22,7 +22,7 @@ td, th { padding: 2px 10px 2px 0; text-align: right; } th:first-child, td:first-
 @media (max-width: 620px) { body { padding: 16px; } svg { font-size: 15px; } table { display: block; overflow-x: auto; } }
 `;
 
-/** A whole HTML page: light, without scripts, and without anything from elsewhere. */
+/** Renders a self-contained HTML page with a light theme and no scripts. */
 export function pageOf(page: Page): string {
   return `<!doctype html>
 <html lang="en">
@@ -52,7 +52,7 @@ ${chart.lines.some(({ points }) => points.length > 12) ? "" : tableOf(chart)}
 </section>`;
 }
 
-// The same figures for those who cannot see the lines.
+// The chart's data as a table, for accessibility.
 function tableOf({ xLabel, lines }: LineChart): string {
   const xs = [...new Set(lines.flatMap(({ points }) => points.map(({ x }) => x)))]
     .sort((a, b) => a - b);

@@ -6,9 +6,9 @@ import { detectionMs, falseDeathsAnHour, solitudeMs, spreadMs, traffic } from ".
 export interface ChartScale {
   /** Cluster sizes, ascending. */
   readonly sizes: readonly number[];
-  /** Shares of packets lost. */
+  /** Packet loss rates, from 0 to 1. */
   readonly losses: readonly number[];
-  /** Size of the cluster where that is not what varies. */
+  /** Cluster size for the charts that vary another parameter. */
   readonly nodes: number;
   /** Runs with different seeds that are averaged. */
   readonly seeds: number;
@@ -25,12 +25,14 @@ export const FULL_SCALE: ChartScale = Object.freeze({
   forMs: 120_000,
 });
 
-/** Share of packets lost where mistakes are counted. */
+/** Packet loss rate for the false positive chart. */
 const LOSS = 0.3;
-/** Nodes at most where one is cut off: it probes all others in turn. */
+/**
+ * Maximum cluster size for the isolation chart, since the isolated node probes each peer in turn.
+ */
 const FEW = 6;
 
-/** Measures and draws all charts of a protocol; `say` hears of each. */
+/** Measures all charts of a protocol, and logs the title of each as it completes. */
 export function chartsOf(
   protocol: Protocol,
   scale: ChartScale,
@@ -50,11 +52,11 @@ export function chartsOf(
     curve(spreadMs({ strategy, nodes, seed: 1, loss }, 2 * seeds), nodes - 1);
   const spread = {
     xLabel: "milliseconds after the change",
-    yLabel: "nodes that know, %",
+    yLabel: "nodes updated, %",
     maxY: 100,
   };
   add({
-    title: "One change of state spreads, by the number of nodes",
+    title: "Dissemination of a state change, by cluster size",
     caption: `No loss. Median of ${2 * seeds} changes. ${words(base)}.`,
     ...spread,
     lines: sizes.filter((size) => size > 5).map((size) => ({
@@ -66,13 +68,13 @@ export function chartsOf(
     name: `${Math.round(loss * 100)} % lost`,
     points: spreadOf(nodes, loss),
   }));
-  // One who is missed by all gossip hears of it in a push/pull, long after the rest.
+  // A node that gossip misses is updated much later, by a push/pull.
   const longest = 4 * (lossy[0]?.points.at(-1)?.x ?? Infinity);
   add({
-    title: "One change of state spreads, by loss",
+    title: "Dissemination of a state change, by packet loss",
     caption:
       `${nodes} nodes. Median of ${2 * seeds} changes. ${words(base)}. Lines that end early: ` +
-      "the rest heard of it later than the picture shows.",
+      "the remaining nodes were updated after the time shown.",
     ...spread,
     lines: lossy.map(({ name, points }) => ({
       name,
@@ -90,11 +92,11 @@ export function chartsOf(
       })),
     }));
   add({
-    title: "Time until all have noticed a death",
+    title: "Time until all nodes detect a crash",
     caption: `${nodes} nodes, one crashes, no loss. Mean of ${seeds} runs. ${words(base)}.` +
       (sensitivity.coincide === undefined ? "" : ` ${sensitivity.coincide}.`),
     xLabel: sensitivity.xLabel,
-    yLabel: "seconds until the last one knows",
+    yLabel: "seconds until the last detection",
     lines: byLine((settings) =>
       mean(seedsFrom1.map((seed) => {
         const lost = detectionMs({ strategy: protocol.strategy(settings), nodes, seed });
@@ -104,11 +106,11 @@ export function chartsOf(
   });
   const few = Math.min(nodes, FEW);
   add({
-    title: "Time until one who is cut off has noticed",
-    caption: `${few} nodes, one hears nobody any more, and nobody is there to confirm what it ` +
-      `suspects. Mean of ${seeds} runs. ${words(base)}.`,
+    title: "Time until a node detects its isolation",
+    caption: `${few} nodes, one of which is isolated, so that no peer confirms its ` +
+      `suspicions. Mean of ${seeds} runs. ${words(base)}.`,
     xLabel: sensitivity.xLabel,
-    yLabel: "seconds until it sees itself alone",
+    yLabel: "seconds until all peers are removed",
     lines: byLine((settings) =>
       mean(seedsFrom1.map((seed) => {
         const lonelyMs = solitudeMs({ strategy: protocol.strategy(settings), nodes: few, seed });
@@ -117,11 +119,11 @@ export function chartsOf(
     ),
   });
   add({
-    title: "Living ones taken for dead",
+    title: "False positives",
     caption: `${nodes} nodes, ${LOSS * 100} % of all packets lost for ${forMs / 60_000} minutes. ` +
       `Mean of ${seeds} runs. ${words(base)}.`,
     xLabel: sensitivity.xLabel,
-    yLabel: "false deaths that a node sees, an hour",
+    yLabel: "false removals per node per hour",
     lines: byLine((settings) =>
       mean(seedsFrom1.map((seed) =>
         falseDeathsAnHour({
@@ -140,11 +142,11 @@ export function chartsOf(
     ...traffic({ strategy, nodes: size, seed: 1, forMs }),
   }));
   add({
-    title: "What a node sends, at peace",
-    caption: `Nothing happens for ${forMs / 60_000} minutes. Bytes of the protocol, without ` +
-      `those of the transport. ${words(base)}.`,
+    title: "Traffic per node in an idle cluster",
+    caption: `Measured over ${forMs / 60_000} minutes. Protocol bytes, excluding ` +
+      `transport headers. ${words(base)}.`,
     xLabel: "nodes",
-    yLabel: "bytes a second",
+    yLabel: "bytes per second",
     logX: true,
     lines: [
       {
@@ -152,13 +154,13 @@ export function chartsOf(
         points: sent.map(({ size, packets, streams }) => ({ x: size, y: packets + streams })),
       },
       { name: "packets", points: sent.map(({ size, packets }) => ({ x: size, y: packets })) },
-      { name: "whole states", points: sent.map(({ size, streams }) => ({ x: size, y: streams })) },
+      { name: "full state", points: sent.map(({ size, streams }) => ({ x: size, y: streams })) },
     ],
   });
   return charts;
 }
 
-// The k-th node's instant, the median over the runs; a run in which it never heard counts as endless.
+// Plots the median time to reach the k-th node. A run that never reached it counts as infinite.
 function curve(runs: readonly (readonly number[])[], nodes: number): Line["points"] {
   const points = [{ x: 0, y: 0 }];
   for (let k = 0; k < nodes; k++) {

@@ -1,15 +1,15 @@
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { DiskStep } from "../../raft/wal/core/step.ts";
 
-/** An error as the system would give it. */
+/** A simulated file system error. */
 export class DiskFault extends Error {
   override readonly name = "DiskFault";
-  /** The code of POSIX. */
+  /** The POSIX error code. */
   readonly code: string;
 
   /**
-   * @param code The code of POSIX: `EIO`, `ENOSPC`, `ENOENT`, …
-   * @param detail What was tried.
+   * @param code The POSIX error code, such as `EIO`, `ENOSPC` or `ENOENT`.
+   * @param detail The failed operation or the missing file.
    */
   constructor(code: string, detail: string) {
     super(`${code}: ${detail}`);
@@ -19,34 +19,37 @@ export class DiskFault extends Error {
 
 /** The effect of a crash on one unsynced sector. */
 export interface SectorFate {
-  /** Which of its contents reached the disk: 0 the synced one, then one for each write. */
+  /** The version that reached the disk: 0 for the synced one, or n for the nth later write. */
   readonly version: number;
-  /** Bytes of it that did; the rest is of the version before. @default {all} */
+  /** Bytes that reached the disk. The rest is from the previous version. @default {all} */
   readonly tornAt?: number;
-  /** Whether what was written there reads as noise. */
+  /** Whether the written bytes read back as random data. */
   readonly garbage?: boolean;
 }
 
 /** Decides which unsynced changes survive a crash. */
 export interface CrashPolicy {
-  /** The fate of a sector that has `versions` contents since the last sync. Sectors come in the order of names, then of offsets. */
+  /**
+   * Decides the outcome for a sector written `versions` times since the last sync. Called in order
+   * of file name, then offset.
+   */
   readonly sector: (file: string, offset: number, versions: number) => SectorFate;
-  /** Which of the changes of names since the last sync of the directory survive: those for which it is true. */
+  /** Whether the unsynced directory change at `position`, out of `count`, survives. */
   readonly name: (position: number, count: number) => boolean;
 }
 
-/** Everything survives: a process died, the machine did not. */
+/** A process crash, which preserves all unsynced changes. */
 export const keepAll: CrashPolicy = {
   sector: (_file, _offset, versions) => ({ version: versions }),
   name: () => true,
 };
 
-/** Nothing survives that was not synced. */
+/** A power failure that loses all unsynced changes. */
 export const loseAll: CrashPolicy = { sector: () => ({ version: 0 }), name: () => false };
 
 /**
- * A crash of the machine, drawn: each unsynced sector is old, new, in between, torn or garbage; of the names, a prefix of the changes
- * survives, as in a journal.
+ * A random power failure. Each unsynced sector ends up old, new, at an intermediate version, torn
+ * or garbled. A prefix of the directory changes survives, as on a journaling file system.
  */
 export function drawnCrash(random: Prng): CrashPolicy {
   const style = random();
@@ -64,12 +67,12 @@ export function drawnCrash(random: Prng): CrashPolicy {
   };
 }
 
-/** Bytes that the disk writes as one: anything larger may be torn. */
+/** The size of the units whose outcomes in a crash are independent. */
 export const SECTOR_BYTES = 512;
 
-/** Whole sectors, as one write left them. */
+/** The contents of the affected sectors after one write. */
 interface Written {
-  /** Where the first of them begins. */
+  /** Byte offset of the first sector. */
   readonly offset: number;
   readonly content: Uint8Array;
 }
@@ -87,15 +90,18 @@ type NameChange =
   | { readonly type: "unlink"; readonly name: string };
 
 /**
- * One directory on a disk that can lose what was not synced.
+ * A simulated directory that can lose unsynced changes.
  *
- * Writes are seen at once and durable after `sync`; names are durable after `syncDirectory`. A failed `sync` leaves the file as if clean, with
- * some of the data lost, as Linux does: a later one succeeds without them.
+ * Writes are visible immediately and durable after `sync`. Directory entries are durable after
+ * `syncDirectory`. As on Linux, a failed `sync` loses some data but marks the file clean, so a
+ * later one succeeds without that data.
  */
 export class SimDisk {
-  /** Asked before each step: a code makes it fail with nothing done — a `sync` with some of it done. */
+  /**
+   * Called before each step. Returning an error code fails the step without effect, except that a
+   * failed `sync` is partly applied.
+   */
   fault: (step: DiskStep) => string | undefined = () => undefined;
-  /** Bytes that fit. */
   capacityBytes: number;
   /** The error code of a write to a full disk: `ENOSPC`, or `EDQUOT` for a quota. */
   fullCode = "ENOSPC";
@@ -105,37 +111,37 @@ export class SimDisk {
   readonly #random: Prng;
 
   /**
-   * @param random Decides what a failed sync loses, and garbage.
-   * @param options.capacityBytes Bytes that fit. @default {Infinity}
+   * @param random Chooses the sectors that a failed sync loses, and generates garbage.
+   * @param options.capacityBytes The size of the disk. @default {Infinity}
    */
   constructor(random: Prng, options: { readonly capacityBytes?: number } = {}) {
     this.#random = random;
     this.capacityBytes = options.capacityBytes ?? Infinity;
   }
 
-  /** Names, sorted. */
+  /** The file names, sorted. */
   get names(): readonly string[] {
     return [...this.#live.keys()].sort();
   }
 
-  /** All files as a process sees them, copied. */
+  /** Returns a copy of all files, including unsynced writes. */
   files(): ReadonlyMap<string, Uint8Array> {
     return new Map(this.names.map((name) => [name, this.#live.get(name)!.live.slice()]));
   }
 
-  /** A file as a process sees it. Not to be changed. */
+  /** Returns a file's contents, including unsynced writes. Do not mutate the result. */
   read(name: string): Uint8Array | undefined {
     return this.#live.get(name)?.live;
   }
 
-  /** Puts a file there, durable: what a test, or rot, does. */
+  /** Durably replaces a file, to set up a test or inject corruption. */
   plant(name: string, bytes: Uint8Array): void {
     const inode = { live: bytes.slice(), durable: bytes.slice(), unsynced: [] };
     this.#live.set(name, inode);
     this.#durable.set(name, inode);
   }
 
-  /** Takes a file away, durably. */
+  /** Durably deletes a file. */
   lose(name: string): void {
     this.#live.delete(name);
     this.#durable.delete(name);
@@ -144,8 +150,8 @@ export class SimDisk {
   /**
    * Performs a step.
    *
-   * @param upToBytes Writes only so many bytes: the machine stops in the middle.
-   * @throws {DiskFault} It failed.
+   * @param upToBytes Truncates the write to this length, to simulate a crash during it.
+   * @throws {DiskFault} When the step fails.
    */
   perform(step: DiskStep, upToBytes = Infinity): void {
     const code = this.fault(step);
@@ -185,7 +191,7 @@ export class SimDisk {
     }
   }
 
-  /** The machine stops, and starts again with what is left. */
+  /** Simulates a crash. The policy decides which unsynced changes survive. */
   crash(policy: CrashPolicy): void {
     const changes = this.#changes;
     this.#changes = [];
@@ -207,7 +213,7 @@ export class SimDisk {
     this.#live = new Map(this.#durable);
   }
 
-  /** The same disk again, unsynced writes included, to be crashed in another way. */
+  /** Clones the disk with its unsynced writes, to try another crash outcome. */
   fork(): SimDisk {
     const copy = new SimDisk(this.#random, { capacityBytes: this.capacityBytes });
     copy.fullCode = this.fullCode;
@@ -244,7 +250,7 @@ export class SimDisk {
     if (over > 0) throw new DiskFault(this.fullCode, "write");
   }
 
-  /** Bytes that do not fit, were one file so much larger. */
+  /** Returns the bytes by which growing a file would exceed the capacity. */
   #excess(growth: number): number {
     if (this.capacityBytes === Infinity) return 0;
     let used = Math.max(0, growth);
@@ -252,7 +258,7 @@ export class SimDisk {
     return Math.max(0, used - this.capacityBytes);
   }
 
-  /** Writes what is dirty, and only that: what an earlier failed sync has lost stays lost. */
+  /** Flushes only dirty sectors, so data lost by an earlier failed sync stays lost. */
   #sync(inode: Inode): void {
     for (const { offset, content } of inode.unsynced) {
       inode.durable = written(inode.durable, offset, content);
@@ -264,14 +270,14 @@ export class SimDisk {
     this.#settle(inode, (_offset, versions) => ({ version: this.#random() < 0.5 ? versions : 0 }));
   }
 
-  /** Overwrites what was written; bytes that the sync before has promised stay. */
+  /** Randomizes the modified bytes and preserves the synced ones. */
   #spoil(content: Uint8Array, offset: number, durable: Uint8Array): void {
     for (let i = 0; i < content.length; i++) {
       if (content[i] !== (durable[offset + i] ?? 0)) content[i] = this.#random() * 256;
     }
   }
 
-  /** Writes what a fate lets through, and takes the rest for written. */
+  /** Persists the surviving version of each dirty sector and marks the file clean. */
   #settle(inode: Inode, fate: (offset: number, versions: number) => SectorFate): void {
     for (const [offset, versions] of sectorsOf(inode.unsynced)) {
       const { version, tornAt = SECTOR_BYTES, garbage = false } = fate(offset, versions.length);
@@ -288,7 +294,7 @@ export class SimDisk {
   }
 }
 
-/** A file's bytes with some put there: the same array, or a longer one. */
+/** Writes bytes at an offset, in place unless the file has to grow. */
 function written(file: Uint8Array, offset: number, bytes: Uint8Array): Uint8Array {
   let all = file;
   if (offset + bytes.length > file.length) {
@@ -299,7 +305,7 @@ function written(file: Uint8Array, offset: number, bytes: Uint8Array): Uint8Arra
   return all;
 }
 
-/** The contents that each sector has had, oldest first, by its offset; sectors in order. */
+/** Returns the versions of each sector, oldest first, sorted by offset. */
 function sectorsOf(writes: readonly Written[]): readonly (readonly [number, Uint8Array[]])[] {
   const sectors = new Map<number, Uint8Array[]>();
   for (const { offset, content } of writes) {

@@ -14,7 +14,7 @@ function diskWithFile(): SimDisk {
 }
 
 describe("SimDisk", () => {
-  it("loses what was not synced", () => {
+  it("loses unsynced writes", () => {
     const disk = diskWithFile();
     disk.perform({ type: "write", file: "a", offset: 0, bytes: bytes(10, 1) });
     disk.perform({ type: "sync", file: "a" });

@@ -9,27 +9,26 @@ import type { SimDisk } from "./disk.ts";
 type Lane = DiskJob["lane"];
 
 /**
- * The shipped log over a simulated disk, a step at a time and without a promise: the world decides when each step happens, and may stop the
- * machine between any two.
+ * Runs the production write-ahead log synchronously on a simulated disk. The caller schedules each
+ * disk step and can crash the machine between any two.
  *
- * A crash is: drop this object, `disk.crash(…)`, make a new one.
+ * To simulate a crash, discard this object, call `disk.crash()` and create a new one.
  */
 export class LogOnDisk {
   /** The state recovered at startup. */
   readonly recovery: WalRecovery;
-  /** The log. */
   readonly core: WalCore;
   readonly #disk: SimDisk;
   readonly #jobs = new Map<Lane, { readonly job: DiskJob; next: number }>();
 
   /**
-   * Recovers, and performs the repair at once.
+   * Recovers the log and repairs it immediately.
    *
-   * @param disk Its only directory is the log's.
+   * @param disk The log's directory.
    * @param options The log's settings.
    * @param found Whether a log is expected, and which snapshots there are.
-   * @throws {WalCorruptError} The log must not be used.
-   * @throws {DiskFault} The repair failed.
+   * @throws {WalCorruptError} When the log is corrupt.
+   * @throws {DiskFault} When the repair fails.
    */
   constructor(disk: SimDisk, options: WalOptions, found: Omit<WalFiles, "files" | "spareBytes">) {
     this.#disk = disk;
@@ -40,7 +39,7 @@ export class LogOnDisk {
     this.core = new WalCore(this.recovery.state, options);
   }
 
-  /** Takes an input. @returns Effects that are not the disk's. */
+  /** Steps the core, queues its disk jobs and returns its other effects. */
   step(input: WalInput): readonly Exclude<WalEffect, { readonly type: "job" }>[] {
     const others: Exclude<WalEffect, { readonly type: "job" }>[] = [];
     for (const effect of this.core.step(input)) {
@@ -61,7 +60,7 @@ export class LogOnDisk {
     return running?.job.steps[running.next];
   }
 
-  /** Performs a lane's next step; the last one of a job, or one that fails, is told to the log. @returns What the log then says. */
+  /** Performs a lane's next step. If that completes or fails the job, returns the core's effects. */
   perform(lane: Lane): readonly Exclude<WalEffect, { readonly type: "job" }>[] {
     const running = this.#jobs.get(lane);
     if (running === undefined) return [];

@@ -27,7 +27,7 @@ import { terminating } from "./terminating.ts";
 import { twin } from "./twin.ts";
 import { wallClock } from "./wall_clock.ts";
 
-/** All faults. A new one goes to the end: plans are drawn by position. */
+/** All gossip faults. Append new ones, because seeds select them by position. */
 export const faults: readonly Fault[] = Object.freeze([
   loss,
   duplication,

@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** A node's monotonic clock jumps forward, as after a suspended machine: all its timers are due at once. */
+/** Jumps a node's monotonic clock forward, as after a suspend, so that its timers fire together. */
 export const clockJump: Fault = {
   name: "clockJump",
   draw: (random, { nodes }) => ({

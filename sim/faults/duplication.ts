@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** A share of all packets arrives twice. */
+/** Duplicates a fraction of all packets. */
 export const duplication: Fault<WeatherSite> = {
   name: "duplication",
   draw: (random, { longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between, heavyTailed } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** Most packets are quick, a few take seconds. */
+/** Adds heavy-tailed latency, which delays a few packets by seconds. */
 export const heavyTail: Fault<WeatherSite> = {
   name: "heavyTail",
   draw: (random, { longestMs }) => ({

@@ -1,10 +1,10 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** The initial size of a large cluster. More nodes would only slow the run. */
+/** Maximum number of joining nodes. More would only slow the run. */
 const MOST = 60;
 
-/** Many new nodes start at one instant. */
+/** Starts many new nodes simultaneously. */
 export const joinStorm: Fault = {
   name: "joinStorm",
   draw: (random, { nodes }) => ({

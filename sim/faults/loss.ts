@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
 
-/** A share of all packets is lost. */
+/** Drops a fraction of all packets. */
 export const loss: Fault<WeatherSite> = {
   name: "loss",
   draw: (random, { longestMs }) => ({

@@ -1,7 +1,7 @@
 import { between, some } from "../draw.ts";
 import { type Fault, listOf, numberOf } from "../fault.ts";
 
-/** Many or all nodes die at one instant and come back together. */
+/** Crashes and restarts many or all nodes simultaneously. */
 export const massRestart: Fault = {
   name: "massRestart",
   draw: (random, { nodes }) => ({

@@ -1,7 +1,7 @@
 import { between, oneOf } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** One process stalls for 2 to 30 s, now and then: its timers are late, its inbox fills. */
+/** Repeatedly pauses a process for 2 to 30 s, so that its timers fire late and its inbox fills. */
 export const pause: Fault = {
   name: "pause",
   weight: 3,

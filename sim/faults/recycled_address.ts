@@ -1,7 +1,7 @@
 import { between, oneOf } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
-/** A node dies, and one of another name starts at its address: a new name at a known address. */
+/** Crashes a node and starts one with a different name at its address. */
 export const recycledAddress: Fault = {
   name: "recycledAddress",
   draw: (random, { nodes, longestMs }) => ({

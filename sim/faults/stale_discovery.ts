@@ -1,7 +1,7 @@
 import { between } from "../draw.ts";
 import type { Fault } from "../fault.ts";
 
-/** For a while the discovery lists addresses of processes that are gone. */
+/** Makes discovery temporarily return the addresses of stopped processes. */
 export const staleDiscovery: Fault = {
   name: "staleDiscovery",
   draw: (random, { longestMs }) => ({ forMs: between(random, 1000, longestMs), details: {} }),

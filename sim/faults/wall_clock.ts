@@ -3,7 +3,7 @@ import { type Fault, numberOf } from "../fault.ts";
 
 const YEAR_MS = 365 * 86_400_000;
 
-/** A node's wall clock is up to ten years off; it restarts with it, so that its generation is far ahead or far behind. */
+/** Restarts a node with its wall clock, and thus its generation, off by up to ten years. */
 export const wallClock: Fault = {
   name: "wallClock",
   draw: (random, { nodes }) => ({

@@ -17,7 +17,7 @@ export function labelsApart(): Watcher {
         if (own?.has(name)) continue;
         throw new ViolationError(
           "labels-apart",
-          `${viewer.name} of ${viewer.clusterName} lists ${name}, which is not of it`,
+          `${viewer.name} of ${viewer.clusterName} lists ${name} from another cluster`,
         );
       }
     },

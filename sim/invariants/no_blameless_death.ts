@@ -55,7 +55,7 @@ export function noBlamelessDeath({ facts, bounds }: InvariantContext): Watcher {
         if (explained(life!, before.length)) continue;
         throw new ViolationError(
           "no-blameless-death",
-          `${viewer.name} lost ${name}, which nothing can explain since ${
+          `${viewer.name} removed ${name}, which has been healthy since ${
             Math.floor(Math.max(life!.startedAt, facts.excusedAt(life!.slot)) / 1000)
           } ms`,
         );

@@ -8,9 +8,9 @@ export function observerLatest(): Watcher {
       if (life.observed === peers && life.peers === peers) return;
       throw new ViolationError(
         "observer-latest",
-        `an observer of ${life.name} was told of ${
+        `an observer of ${life.name} last received ${
           life.observed?.length ?? 0
-        } peers last, there are ${peers.length}`,
+        } peers, but the view has ${peers.length}`,
       );
     },
   };

@@ -44,7 +44,7 @@ export function checkSharder(life: Life, wanted: readonly string[] = ownersAnew(
     if (wanted[i] === owners[i]) continue;
     throw new ViolationError(
       "sharders-agree",
-      `${life.name} gives "${KEYS[i >> 1]}" to ${owners[i]}, a sharder of the same view to ${
+      `${life.name} assigns "${KEYS[i >> 1]}" to ${owners[i]}, but a new sharder chooses ${
         wanted[i]
       }`,
     );

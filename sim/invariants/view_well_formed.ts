@@ -30,7 +30,7 @@ export function viewWellFormed(): Watcher {
       const end = Math.min(peers.length, peers.length - shared + 1);
       for (let i = Math.max(1, start); i < end; i++) {
         if (compareNames(peers[i - 1]!.name, peers[i]!.name) < 0) continue;
-        fail(`${peers[i]!.name} stands after ${peers[i - 1]!.name}`);
+        fail(`${peers[i]!.name} is listed after ${peers[i - 1]!.name}`);
       }
       const self = selfOf(change, { known, start, shared }) ?? fail("it does not list itself once");
       if (self.name !== life.name || self.addr !== life.address || self.state !== life.state) {

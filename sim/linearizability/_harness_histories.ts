@@ -13,7 +13,7 @@ import {
 } from "./operation.ts";
 import { Recorder, type Recording } from "./recorder.ts";
 
-/** Whether some order explains the operations of one key: all orders are tried, nothing is remembered. */
+/** Checks one key by trying every order, without memoization. */
 export function naive(operations: readonly Operation[], initial: Value = null): boolean {
   if (operations.every(({ returned }) => returned === Infinity)) return true;
   return operations.some((next) => {
@@ -34,7 +34,7 @@ export interface AtomicOptions {
   readonly operations: number;
   readonly keys?: number;
   readonly kinds: readonly OperationKind[];
-  /** Share of operations without outcome. */
+  /** Fraction of operations with an unknown outcome. */
   readonly unknown?: number;
   /** Number of distinct values written. Further operations repeat them. @default all differ */
   readonly values?: number;
@@ -52,8 +52,9 @@ interface Running {
 }
 
 /**
- * A history of clients of atomic registers, each operation taking effect at a random moment between its invocation and its return, and
- * one without outcome at a later one or never; and the order in which they did.
+ * Generates a history of atomic registers, and its commit order. Each operation takes effect at a
+ * random time between invocation and response. One with an unknown outcome takes effect later or
+ * never.
  */
 export function atomicHistory(
   random: Prng,
@@ -78,7 +79,7 @@ export function atomicHistory(
     versions.set(one.key, history);
     one.effected = true;
     if (one.kind === "staleRead") {
-      // A replica that is somewhere between what it showed this client before and the end of the log.
+      // Read at a position between this client's previous read and the end of the log.
       const from = seen.get(one.client) ?? 0;
       const at = from + below(applied.length + 1 - from);
       seen.set(one.client, at);
@@ -146,7 +147,7 @@ export function atomicHistory(
       if (random() < unknown) {
         one.recording.unknown(time);
         running.delete(client);
-        // Stale reads of a new process owe nothing to those of the old one.
+        // A new process's stale reads are independent of its predecessor's.
         seen.delete(client);
         if (!isRead(one.kind)) lost.push(one);
       } else effect(one);
@@ -158,7 +159,9 @@ export function atomicHistory(
   return { events: recorder.events, truth: { applied, readAt } };
 }
 
-/** A history of one key in which answers are drawn at random from a few values: about half of the small ones are linearizable. */
+/**
+ * Generates a one-key history with random results. About half of the short ones are linearizable.
+ */
 export function arbitraryHistory(
   random: Prng,
   options: { readonly operations: number; readonly kinds: readonly OperationKind[] },
@@ -194,7 +197,7 @@ export function arbitraryHistory(
   return recorder.events;
 }
 
-/** Replaces the answer of the read that returns at an event. */
+/** Replaces the value of the read response at position `at`. */
 export function withAnswer(
   events: readonly HistoryEvent[],
   at: number,

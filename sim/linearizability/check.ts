@@ -13,44 +13,47 @@ export interface CheckOptions {
   /** The initial value of every register. @default null */
   readonly initial?: Value;
   /**
-   * Steps of the search for one key: times that an operation is tried or looked at. When they run out the answer is `unknown`. A step
-   * takes about 0.1 µs, and keeps at most some 30 bytes. @default 10,000,000
+   * Maximum search steps per key before the result is `unknown`. A step examines one operation,
+   * takes about 0.1 µs and retains up to about 30 bytes.
+   *
+   * @default 10,000,000
    */
   readonly maxSteps?: number;
 }
 
-/** A key whose answers no order explains. */
+/** A key whose history has no valid order. */
 export interface Violation {
   /** The register. */
   readonly key: string;
   /**
-   * `linearizability`: no order in real time explains the operations other than stale reads. `monotonic-prefix`: some does, but none
-   * in which every process's stale reads go forward.
+   * The violated guarantee. `linearizability`: the operations other than stale reads have no
+   * linearization. `monotonic-prefix`: they have one, but none in which each process's stale reads
+   * are monotonic.
    */
   readonly promise: "linearizability" | "monotonic-prefix";
-  /** The operation whose return cannot be explained, while all that returned before can: its kind names the feature. */
+  /** The first operation whose response makes the history invalid. */
   readonly offending: Operation;
-  /** Few operations that no order explains, `offending` among them, in order of invocation. */
+  /** A small counterexample that includes `offending`, in invocation order. */
   readonly operations: readonly Operation[];
-  /** Whether they cannot be explained whatever the register held before the first of them. */
+  /** Whether the counterexample holds for every initial value of the register. */
   readonly anyInitial: boolean;
 }
 
-/** The answer of {@link checkLinearizable}. */
+/** The result of {@link checkLinearizable}. */
 export interface Verdict {
-  /** `violation` if any key has one, else `unknown` if the steps ran out for any key. */
+  /** `violation` if any key has one, otherwise `unknown` if any key reached the step limit. */
   readonly verdict: "linearizable" | "violation" | "unknown";
-  /** One a key that is not linearizable. */
+  /** One entry per non-linearizable key. */
   readonly violations: readonly Violation[];
-  /** Keys whose steps ran out. */
+  /** The keys that reached the step limit. */
   readonly exhausted: readonly string[];
-  /** Registers checked. */
+  /** Number of keys checked. */
   readonly keys: number;
-  /** Operations a kind, failed ones not counted. */
+  /** Number of operations of each kind, excluding failed ones. */
   readonly operations: ReadonlyMap<OperationKind, number>;
-  /** Operations without outcome. */
+  /** Number of operations with an unknown outcome. */
   readonly unknown: number;
-  /** Steps of all searches, those that shrink a violation not counted. */
+  /** Total search steps, excluding those spent on shrinking counterexamples. */
   readonly steps: number;
 }
 
@@ -59,12 +62,13 @@ const MAX_EXPLAIN_STEPS = 300_000;
 const MAX_EXPLAIN_TOTAL_STEPS = 5_000_000;
 
 /**
- * Checks a history against registers. Each key alone: a history is linearizable exactly if it is for every object (Herlihy and Wing 1990,
- * theorem 1), and short histories are much easier than long ones.
+ * Checks a history of register operations, one key at a time. A history is linearizable if and only
+ * if each object's history is (Herlihy and Wing 1990, theorem 1), and short histories are much
+ * cheaper to check.
  *
- * @param operations What `operationsOf` made of a history.
+ * @param operations The result of `operationsOf`.
  *
- * @example A read that goes back
+ * @example A read that misses a completed write
  * ```ts
  * import { checkLinearizable, operationsOf } from "./mod.ts";
  * import { assertEquals } from "@std/assert";
@@ -124,7 +128,7 @@ export function checkLinearizable(
   };
 }
 
-/** A violation for a human: the feature at fault, the window, and its operations, one a line. */
+/** Formats a violation: the offending kind, the time window and one line per operation. */
 export function describeViolation(violation: Violation): string {
   const { key, promise, offending, operations, anyInitial } = violation;
   const from = Math.min(...operations.map(({ invokedAt }) => invokedAt));
@@ -136,7 +140,7 @@ export function describeViolation(violation: Violation): string {
     : "stale reads are not a monotonic prefix";
   return [
     `key ${key}: ${broken}: no order explains these ${operations.length} operations from time ${from} to ${offending.returnedAt}${
-      anyInitial ? ", whatever the register held before" : " from the beginning"
+      anyInitial ? ", for any initial value" : " from the beginning"
     }`,
     ...operations.map((operation) =>
       `${operation.id === offending.id ? "  > " : "    "}${describeOperation(operation)}`

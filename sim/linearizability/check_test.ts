@@ -35,10 +35,11 @@ function verdictOf(rows: readonly Row[], initial: Value = null) {
 
 const [yes, no] = ["linearizable", "violation"] as const;
 
-// Herlihy and Wing 1990, figure 2, speaks of queues: the same shapes with registers. The others are named after what they show.
+// Adapts the queue histories of Herlihy and Wing 1990, figure 2, to registers, and adds further
+// cases.
 const known: readonly (readonly [string, typeof yes | typeof no, readonly Row[]])[] = [
-  ["nothing happened", yes, []],
-  ["read while a write is under way: old, then new", yes, [
+  ["empty history", yes, []],
+  ["reads during a write see the old value, then the new", yes, [
     [0, "write", 1, undefined, 0, 10],
     [1, "read", null, null, 1, 2],
     [1, "read", null, 1, 3, 4],
@@ -68,7 +69,7 @@ const known: readonly (readonly [string, typeof yes | typeof no, readonly Row[]]
     [2, "read", null, 1, 11, 12],
     [3, "read", null, 2, 13, 14],
   ]],
-  ["the same while the writes are under way", yes, [
+  ["readers see different values while the writes are in progress", yes, [
     [0, "write", 1, undefined, 0, 20],
     [1, "write", 2, undefined, 0.5, 20.5],
     [2, "read", null, 1, 11, 12],
@@ -79,16 +80,16 @@ const known: readonly (readonly [string, typeof yes | typeof no, readonly Row[]]
     [1, "cas", [1, 2], true, 2, 5],
     [2, "cas", [1, 3], true, 3, 6],
   ]],
-  ["one of two cas is refused", yes, [
+  ["one of two cas operations fails", yes, [
     [0, "write", 1, undefined, 0, 1],
     [1, "cas", [1, 2], true, 2, 5],
     [2, "cas", [1, 3], false, 3, 6],
   ]],
-  ["cas refused though nothing else had changed the value", no, [
+  ["cas fails although the value matches", no, [
     [0, "write", 1, undefined, 0, 1],
     [1, "cas", [1, 2], false, 2, 5],
   ]],
-  ["read of a value before anybody wrote it", no, [
+  ["read of a value before its write", no, [
     [1, "read", null, 1, 0, 1],
     [0, "write", 1, undefined, 2, 3],
   ]],
@@ -105,7 +106,7 @@ const known: readonly (readonly [string, typeof yes | typeof no, readonly Row[]]
     [1, "read", null, 2, 5, 6],
     [1, "read", null, 1, 7, 8],
   ]],
-  ["unknown write that nobody sees", yes, [
+  ["unknown write is never observed", yes, [
     [0, "write", 1, undefined, 0],
     [1, "read", null, null, 100, 101],
   ]],
@@ -114,7 +115,7 @@ const known: readonly (readonly [string, typeof yes | typeof no, readonly Row[]]
     [1, "cas", [1, 2], true, 1, 2],
     [2, "read", null, 2, 3, 4],
   ]],
-  ["appends that a read sees in another order than real time", no, [
+  ["appends observed out of real-time order", no, [
     [0, "append", "a", undefined, 0, 1],
     [1, "append", "b", undefined, 2, 3],
     [2, "read", null, "ba", 4, 5],
@@ -123,7 +124,7 @@ const known: readonly (readonly [string, typeof yes | typeof no, readonly Row[]]
     [0, "append", "a", undefined, 0, 1],
     [2, "read", null, "aa", 4, 5],
   ]],
-  ["append that says what it made", no, [
+  ["append returns an impossible value", no, [
     [0, "append", "a", "a", 0, 10],
     [1, "append", "b", "b", 1, 11],
   ]],
@@ -163,7 +164,7 @@ describe("checkLinearizable()", () => {
     assertEquals(verdictOf([[0, "write", 1, undefined, 0, 1], [0, "read", null, "1", 2, 3]]), no);
   });
 
-  it("judges each key alone and names the one at fault", () => {
+  it("checks keys independently and reports the violating one", () => {
     const good = history([[0, "write", 1, undefined, 0, 1], [1, "leaderRead", null, 1, 2, 3]], "a");
     const bad = history(
       [[2, "write", 1, undefined, 0, 1], [3, "leaseRead", null, null, 2, 3]],
@@ -202,7 +203,7 @@ describe("checkLinearizable()", () => {
     assertStringIncludes(describeViolation(violation!), "stale reads are not a monotonic prefix");
   });
 
-  it("finds a stale read in a long history, and shows little else", () => {
+  it("shrinks a long history with a stale read to a small counterexample", () => {
     let caught = 0;
     for (let seed = 1; seed <= 12; seed++) {
       const { events } = atomicHistory(new Streams(seed).named("long"), {
@@ -211,7 +212,7 @@ describe("checkLinearizable()", () => {
         kinds: ["leaderRead", "followerRead", "write", "cas"],
         unknown: 0.01,
       });
-      // A read in the last part answers what an early one answered: that value was overwritten long ago.
+      // Make a late read return an early value that has long been overwritten.
       const reads = events.flatMap(({ type, f }, at) =>
         type === "ok" && f.endsWith("ead") ? [at] : []
       );
@@ -238,7 +239,7 @@ describe("mutated histories", () => {
   const mutations: Readonly<
     Record<string, (events: readonly HistoryEvent[], pick: number) => readonly HistoryEvent[]>
   > = {
-    "two reads swap answers"(events, pick) {
+    "two reads swap results"(events, pick) {
       const reads = returnsOf(events);
       if (reads.length < 2) return events;
       const [one, other] = [reads[pick % reads.length]!, reads[(pick + 1) % reads.length]!];
@@ -255,7 +256,7 @@ describe("mutated histories", () => {
       const invoked = events.findLastIndex((event, i) => i < at && event.process === process);
       return events.filter((_, i) => i !== at && i !== invoked);
     },
-    "a read answers what an earlier one did"(events, pick) {
+    "a read repeats an earlier result"(events, pick) {
       const reads = returnsOf(events);
       if (reads.length < 2) return events;
       const late = 1 + pick % (reads.length - 1);
@@ -275,7 +276,7 @@ describe("mutated histories", () => {
     },
   };
   for (const [name, mutate] of Object.entries(mutations)) {
-    it(`${name}: caught exactly when no order explains it`, () => {
+    it(`${name}: agrees with the exhaustive search`, () => {
       let caught = 0;
       fc.assert(
         fc.property(fc.nat(), fc.nat(100), (seed, pick) => {
@@ -286,7 +287,7 @@ describe("mutated histories", () => {
         }),
         { numRuns: 300 },
       );
-      assert(caught > 20, `${caught} of 300 were wrong at all`);
+      assert(caught > 20, `only ${caught} of 300 were violations`);
     });
   }
 });
@@ -312,7 +313,7 @@ describe("explain()", () => {
     assert(shrunk > 50 && windows > 5, `${shrunk} shrunk, ${windows} windows`);
   });
 
-  it("needs two reads to show that an appended text went back", () => {
+  it("needs two reads to show that an append was undone", () => {
     const rows: Row[] = Array.from(
       { length: 40 },
       (_, i) => [0, "append", `${i},`, undefined, 4 * i, 4 * i + 1],

@@ -2,9 +2,9 @@ import { describeOperation, isRead, type Operation, step, type Value } from "./o
 
 /** A command that took effect on a state machine. */
 export interface AppliedCommand {
-  /** Id of the operation that it carries out. */
+  /** ID of the corresponding operation in the history. */
   readonly operation: number;
-  /** The session and its sequence number, by which the state machine knows a command that comes twice. */
+  /** The client session. The state machine deduplicates commands by session and sequence number. */
   readonly client: string | number;
   /** Number of the command within its session. */
   readonly sequence: number;
@@ -14,7 +14,7 @@ export interface AppliedCommand {
 export interface GroundTruth {
   /** The commands that took effect, in the order of the log. */
   readonly applied: readonly AppliedCommand[];
-  /** By the id of a read: how many of the applied commands its state machine had applied when it read. */
+  /** For each read's ID, the number of commands applied when it was served. */
   readonly readAt: ReadonlyMap<number, number>;
 }
 
@@ -22,10 +22,10 @@ export interface GroundTruth {
 export interface OrderViolation {
   /**
    * - `real-time`: an operation that began after another's return comes before it in the log.
-   * - `result`: replaying the log gives another answer.
-   * - `exactly-once`: a command took effect twice, or one that was answered never did.
-   * - `phantom`: a command took effect that nobody invoked, or that is known to have failed.
-   * - `monotonic-prefix`: a process's stale reads went back, or ahead of time.
+   * - `result`: replaying the log gives a different result.
+   * - `exactly-once`: a command took effect twice, or an acknowledged one never did.
+   * - `phantom`: a command took effect that was never invoked, or is known to have failed.
+   * - `monotonic-prefix`: a process's stale reads went backwards, or observed a future write.
    */
   readonly rule: "real-time" | "result" | "exactly-once" | "phantom" | "monotonic-prefix";
   /** The operation at fault, if there is one. */
@@ -40,7 +40,7 @@ export interface OrderViolation {
  *
  * @param operations All operations that did not fail, of all keys.
  * @returns The first contradiction, or `undefined`.
- * @throws {RangeError} When an answered read is missing in `readAt`.
+ * @throws {RangeError} When a completed read is missing from `readAt`.
  */
 export function checkCommitOrder(
   operations: readonly Operation[],
@@ -87,7 +87,11 @@ function placeCommands(
   for (const operation of operations) {
     if (isRead(operation.kind) || operation.returned === Infinity) continue;
     if (!positions.has(operation.id)) {
-      return { rule: "exactly-once", operation, detail: "it was answered, but never took effect" };
+      return {
+        rule: "exactly-once",
+        operation,
+        detail: "it was acknowledged, but never took effect",
+      };
     }
   }
   return undefined;
@@ -103,7 +107,7 @@ function readsByPosition(
       const position = readAt.get(id);
       if (position === undefined) {
         throw new RangeError(
-          `Cannot check the commit order as 'readAt' must have every answered read: operation ${id} is missing`,
+          `Cannot check the commit order as 'readAt' must have every completed read: operation ${id} is missing`,
         );
       }
       return position;
@@ -123,7 +127,7 @@ function replay(
     const result = step(held, operation);
     if (result === undefined) {
       const detail = `after ${position} commands ${operation.key} holds ${JSON.stringify(held)}, ` +
-        `but it answered ${JSON.stringify(operation.result ?? null)}`;
+        `but it returned ${JSON.stringify(operation.result ?? null)}`;
       return { rule: "result", operation, detail };
     }
     if (!isRead(operation.kind)) registers.set(operation.key, result.next);
@@ -183,7 +187,7 @@ function checkRealTime(
     } else if (returns) {
       if (position > floor.position) floor = { position, operation };
     } else if (isRead(operation.kind) ? position < floor.position : position <= floor.position) {
-      const detail = `it lies at ${position}, but ${
+      const detail = `it is at position ${position}, but ${
         describeOperation(floor.operation!)
       } at ${floor.position} had returned`;
       return { rule: "real-time", operation, detail };

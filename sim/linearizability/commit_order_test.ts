@@ -20,7 +20,7 @@ function recorded(seed: number) {
   return { operations: operationsOf(events), truth };
 }
 
-/** Two writes one after the other, then reads: of the leader, and two stale ones of another process. */
+/** Two sequential writes, then a leader read and two stale reads by another process. */
 function example() {
   const recorder = new Recorder();
   recorder.invoke("a", "write", "x", 1, 0).ok(1);
@@ -35,7 +35,7 @@ function example() {
 }
 
 describe("checkCommitOrder()", () => {
-  it("accepts what atomic registers do, and the search agrees", () => {
+  it("accepts atomic register histories, as the search does", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const { operations, truth } = recorded(seed);
@@ -58,15 +58,15 @@ describe("checkCommitOrder()", () => {
   ];
   const reads = example().truth.readAt;
   const wrong: Readonly<Record<string, readonly [rule: string, truth: GroundTruth]>> = {
-    "a read that saw too little": ["result", {
+    "a read that misses a write": ["result", {
       applied: [first, second, third],
       readAt: new Map([...reads, [4, 1]]),
     }],
-    "a log in another order than real time": ["real-time", {
+    "a log that contradicts real-time order": ["real-time", {
       applied: [third, first, second],
       readAt: new Map([[4, 3], [6, 2], [8, 3]]),
     }],
-    "an answered write that is not in the log": ["exactly-once", {
+    "an acknowledged write missing from the log": ["exactly-once", {
       applied: [first, second],
       readAt: reads,
     }],
@@ -78,7 +78,7 @@ describe("checkCommitOrder()", () => {
       applied: [first, second, { ...third, sequence: 0 }],
       readAt: reads,
     }],
-    "a command that nobody invoked": ["phantom", {
+    "a command that was never invoked": ["phantom", {
       applied: [first, second, third, { operation: 99, client: "s", sequence: 9 }],
       readAt: reads,
     }],
@@ -90,7 +90,7 @@ describe("checkCommitOrder()", () => {
       applied: [first, second, third],
       readAt: new Map([...reads, [8, 1]]),
     }],
-    "a stale read ahead of time": ["monotonic-prefix", {
+    "a stale read of a future write": ["monotonic-prefix", {
       applied: [first, second, third],
       readAt: new Map([...reads, [8, 3]]),
     }],
@@ -101,7 +101,7 @@ describe("checkCommitOrder()", () => {
     });
   }
 
-  it("monotonic-prefix: stale reads that go back across keys", () => {
+  it("monotonic-prefix: detects stale reads that go backwards across keys", () => {
     const recorder = new Recorder();
     recorder.invoke("a", "write", "x", 1, 0).ok(1);
     recorder.invoke("a", "write", "y", 1, 2).ok(3);
@@ -113,7 +113,7 @@ describe("checkCommitOrder()", () => {
     assertEquals([violation?.rule, violation?.operation?.id], ["monotonic-prefix", 6]);
   });
 
-  it("real-time: a read that does not see what another read saw before", () => {
+  it("real-time: detects a read older than a preceding read", () => {
     const recorder = new Recorder();
     const slow = recorder.invoke("a", "write", "x", 1, 0);
     recorder.invoke("b", "leaderRead", "x", null, 1).ok(2, 1);
@@ -125,7 +125,7 @@ describe("checkCommitOrder()", () => {
     assertEquals([violation?.rule, violation?.operation?.kind], ["real-time", "followerRead"]);
   });
 
-  it("a wrong order is caught whenever the search sees the difference", () => {
+  it("detects an incorrect commit order for a linearizable history", () => {
     let caught = 0;
     for (let seed = 0; seed < 60; seed++) {
       const { operations, truth } = recorded(seed);
@@ -138,7 +138,7 @@ describe("checkCommitOrder()", () => {
     assert(caught > 20, `${caught} of 60`);
   });
 
-  it("keeps a null that was written apart from the initial value", () => {
+  it("distinguishes a written null from the initial value", () => {
     const recorder = new Recorder();
     recorder.invoke("a", "write", "x", null, 0).ok(1);
     recorder.invoke("a", "read", "x", null, 2).ok(3, null);
@@ -150,7 +150,7 @@ describe("checkCommitOrder()", () => {
     assertEquals(checkCommitOrder(operations, truth, { initial: 5 }), undefined);
   });
 
-  it("refuses a read of unknown position", () => {
+  it("rejects a read without a log position", () => {
     const { operations, truth } = example();
     assertThrows(
       () => checkCommitOrder(operations, { ...truth, readAt: new Map() }),

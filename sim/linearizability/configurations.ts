@@ -1,13 +1,13 @@
 const LEAST_CAPACITY = 1024;
 
 /**
- * A set of configurations, each a fixed number of 32-bit words: an open-addressing table without an object an element, because a hard
- * history has millions.
+ * A set of search configurations, each a fixed number of 32-bit words. It uses open addressing in
+ * typed arrays, because a hard history has millions of elements.
  */
 export class Configurations {
   readonly #width: number;
   #table: Int32Array;
-  /** 0: free, else 1 + index of the configuration. */
+  /** The configuration's index plus 1, or 0 for an empty bucket. */
   #index: Int32Array;
   #size = 0;
 
@@ -22,7 +22,7 @@ export class Configurations {
     return this.#size;
   }
 
-  /** Adds one, and tells whether it was new. */
+  /** Adds a configuration and returns whether it was new. */
   add(words: Int32Array): boolean {
     const width = this.#width;
     const mask = this.#index.length - 1;

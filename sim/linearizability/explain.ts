@@ -7,37 +7,38 @@ import { finds, makes, refused } from "./settle.ts";
 export interface ExplainOptions {
   /** The register's initial value. */
   readonly initial: Value;
-  /** Steps of one search. */
+  /** Step limit of one search. */
   readonly maxSteps: number;
-  /** Steps of all searches, and one more for each operation that a search is given. */
+  /** Step limit across all searches. Each input operation of a search also counts as a step. */
   readonly maxTotalSteps: number;
 }
 
-/** Why a key is not linearizable. */
+/** A counterexample to a key's linearizability. */
 export interface Explanation {
-  /** The operation whose return no order explains, while all that returned before can be explained. */
+  /** The first operation whose response makes the history invalid. */
   readonly offending: Operation;
   /**
-   * Few operations, `offending` among them, that no order explains. Whose return comes after that of `offending`, or which was under way
-   * when the window begins, has no outcome here: it does not matter what it answered.
+   * A small non-linearizable set that includes `offending`. Operations that return after
+   * `offending`, or are in progress when the window begins, are given unknown outcomes because
+   * their results are irrelevant.
    */
   readonly operations: readonly Operation[];
-  /** Whether they cannot be explained whatever the register held before. Otherwise it held the history's initial value. */
+  /** Whether the counterexample holds for every initial value, or only for the history's. */
   readonly anyInitial: boolean;
 }
 
-/** Most values that are tried as what the register held before a window. */
+/** Maximum number of initial values to try for a window. */
 const MAX_INITIALS = 128;
 
 /**
- * Shrinks the operations of one key that are not linearizable. Every step keeps the truth: what it leaves cannot be explained, and for
- * that reason the whole cannot.
+ * Shrinks a key's non-linearizable history. Each step leaves a counterexample that implies the
+ * original violation:
  *
- * 1. The shortest prefix, by returns, that cannot be explained.
- * 2. The shortest end of that prefix that cannot be explained from any value of the register.
- * 3. Reads are left out, and changes whose value nobody in the rest sees, as long as the rest cannot be explained.
+ * 1. Find the shortest invalid prefix, in response order.
+ * 2. Find a short suffix of it that is invalid for every initial value.
+ * 3. Remove reads and unobserved writes while the remainder stays invalid.
  *
- * When the steps run out, the rest stays as large as it is.
+ * Shrinking stops at the step limit.
  */
 export function explain(operations: readonly Operation[], options: ExplainOptions): Explanation {
   let left = options.maxTotalSteps;

@@ -26,24 +26,23 @@ export interface HistoryEvent {
   /** The register. */
   readonly key: string;
   /**
-   * Of an invocation the argument, of a read's `ok` the value that it answered. Other returns may repeat the argument, or leave it
-   * out.
+   * The argument of an invocation, or the value returned by a read. Other responses may repeat or
+   * omit the argument.
    */
   readonly value?: Argument;
-  /** Of `ok`: whether a `cas` replaced (@default true), the value that an `append` made (@default unknown). */
+  /** For `ok`: whether a `cas` succeeded (true if omitted), or the value after an `append`. */
   readonly result?: Result;
-  /** When, in any unit, never falling within a history. For humans: the order of the events is what counts. */
+  /** A non-decreasing timestamp in any unit, for display. The checker uses the event order. */
   readonly time: number;
 }
 
-/** A history that cannot be one, such as a return without invocation. */
+/** Thrown for an ill-formed history, such as a response without an invocation. */
 export class HistoryError extends Error {
   /** The name of the class. */
   override readonly name: string = "HistoryError";
   /** Position of the event at fault, from 0. */
   readonly position: number;
 
-  /** A history whose event at `position` is impossible. */
   constructor(position: number, problem: string) {
     super(`Cannot use event ${position + 1} of the history: ${problem}`);
     this.position = position;
@@ -51,11 +50,11 @@ export class HistoryError extends Error {
 }
 
 /**
- * Pairs invocations with returns. Failed operations are left out, operations without outcome stay open forever.
+ * Pairs invocations with responses. Omits failed operations and leaves unknown ones open.
  *
  * @param events In real-time order. Histories of several recorders are put in order with {@link inOrder}.
- * @throws {HistoryError} When a process invokes while it has an operation under way or after an unknown one, a return has no
- * invocation or another operation's name, or time falls.
+ * @throws {HistoryError} When a process invokes during another operation or after an unknown
+ * outcome, a response has no matching invocation, or time decreases.
  */
 export function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
   const open = new Map<number, { readonly event: HistoryEvent; readonly position: number }>();
@@ -64,18 +63,18 @@ export function operationsOf(events: readonly HistoryEvent[]): readonly Operatio
   let time = -Infinity;
   for (const [position, event] of events.entries()) {
     const bad = (problem: string) => new HistoryError(position, problem);
-    if (!(event.time >= time)) throw bad(`time fell from ${time} to ${event.time}`);
+    if (!(event.time >= time)) throw bad(`time decreased from ${time} to ${event.time}`);
     time = event.time;
     const under = open.get(event.process);
     if (event.type === "invoke") {
       if (retired.has(event.process)) {
-        throw bad(`process ${event.process} goes on after an operation of unknown outcome`);
+        throw bad(`process ${event.process} continues after an operation of unknown outcome`);
       }
-      if (under !== undefined) throw bad(`process ${event.process} has an operation under way`);
+      if (under !== undefined) throw bad(`process ${event.process} has an operation in progress`);
       open.set(event.process, { event, position });
       continue;
     }
-    if (under === undefined) throw bad(`process ${event.process} has no operation under way`);
+    if (under === undefined) throw bad(`process ${event.process} has no operation in progress`);
     open.delete(event.process);
     const { f, key } = under.event;
     if (f !== event.f || key !== event.key) {
@@ -128,9 +127,9 @@ function sameArgument(one: Argument, other: Argument | undefined): boolean {
 }
 
 /**
- * Puts the events of several recorders with one clock in order: by time, and at one time invocations first, so that what happened
- * at the same time counts as concurrent. The clock must be fine enough to tell a return from the same process's next invocation;
- * {@link operationsOf} refuses the history otherwise.
+ * Sorts the events of recorders that share a clock. Invocations win ties, so simultaneous
+ * operations count as concurrent. The clock must distinguish a response from the same process's
+ * next invocation, or {@link operationsOf} rejects the history.
  */
 export function inOrder(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const later = (event: HistoryEvent) => event.type === "invoke" ? 0 : 1;

@@ -8,14 +8,13 @@ import {
   type Value,
 } from "./operation.ts";
 
-/** A line that is not an event of a history. */
+/** Thrown for a line that is not a valid history event. */
 export class HistoryFormatError extends Error {
   /** The name of the class. */
   override readonly name: string = "HistoryFormatError";
   /** Number of the line, from 1. */
   readonly line: number;
 
-  /** Line `line` cannot be read because of `problem`. */
   constructor(line: number, problem: string) {
     super(`Cannot read line ${line} of the history: ${problem}`);
     this.line = line;
@@ -31,14 +30,14 @@ const fields = ["process", "type", "f", "key", "value", "result", "time"];
  *
  * - `process`: a non-negative integer. `type`: `invoke`, `ok`, `fail` or `info`. `time`: a finite number.
  * - `f`: `read`, `leaderRead`, `followerRead`, `leaseRead`, `staleRead`, `write`, `cas` or `append`.
- * - `key`: a text. `value`: a text, a number or `null`; of `cas` a pair, expected and replacement. It must be there when `write`, `cas`
- *   and `append` are invoked and when a read is `ok`.
- * - `result`: of an `ok` `append` the value made; `false` of a `cas` that replaced nothing. That is a `fail` to whoever does not look at
- *   `result`; here its answer counts, and `ok` will do as well.
+ * - `key`: a string. `value`: a string, a number or `null`, or `[expected, replacement]` for `cas`.
+ *   It is required when invoking `write`, `cas` or `append`, and in a read's `ok`.
+ * - `result`: the value after an `append`, or `false` for a `cas` whose comparison failed. Such a
+ *   `cas` may have type `ok`, or `fail` for tools that ignore `result`. It is checked either way.
  *
- * Empty lines are passed over. Other fields are refused, so that a misspelt one is not overlooked.
+ * Empty lines are skipped. Unknown fields are rejected, to catch misspellings.
  *
- * @throws {HistoryFormatError} At the first line that is anything else.
+ * @throws {HistoryFormatError} At the first invalid line.
  */
 export function parseHistory(text: string): readonly HistoryEvent[] {
   return text.split("\n").flatMap((line, index) =>
@@ -46,7 +45,7 @@ export function parseHistory(text: string): readonly HistoryEvent[] {
   );
 }
 
-/** Writes events as JSON lines that {@link parseHistory} reads, each with its line end. */
+/** Formats events as newline-terminated JSON lines for {@link parseHistory}. */
 export function formatHistory(events: readonly HistoryEvent[]): string {
   return events.map((event) => {
     const { process, f, key, value, result, time } = event;
@@ -79,16 +78,16 @@ function parseEvent(text: string, line: number): HistoryEvent {
   if (!operationKinds.includes(f as OperationKind)) {
     throw expected("f", `one of ${operationKinds.join(", ")}`);
   }
-  if (typeof key !== "string") throw expected("key", "a text");
+  if (typeof key !== "string") throw expected("key", "a string");
   if (!Number.isFinite(time)) throw expected("time", "a finite number");
   const reads = isRead(f as OperationKind);
   if (value === undefined) {
-    if (type === (reads ? "ok" : "invoke")) throw expected("value", "there");
+    if (type === (reads ? "ok" : "invoke")) throw expected("value", "present");
   } else if (f === "cas") {
     if (!Array.isArray(value) || value.length !== 2 || !value.every(isValue)) {
-      throw expected("value", "a pair of texts, numbers or null");
+      throw expected("value", "a pair of strings, numbers or null");
     }
-  } else if (!isValue(value)) throw expected("value", "a text, a number or null");
+  } else if (!isValue(value)) throw expected("value", "a string, a number or null");
   const replacedNothing = f === "cas" && type === "fail" && result === false;
   if (result !== undefined && !replacedNothing) {
     const fits = type === "ok" && (f === "cas" ? typeof result === "boolean" : f === "append");

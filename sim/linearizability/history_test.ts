@@ -11,7 +11,7 @@ import { Recorder } from "./recorder.ts";
 const write = { f: "write", key: "x", value: 1 } as const;
 
 describe("operationsOf()", () => {
-  it("pairs invocations with returns, leaves failures out and unknown ones open", () => {
+  it("pairs invocations with responses, omits failures and leaves unknown outcomes open", () => {
     const operations = operationsOf([
       { ...write, process: 0, type: "invoke", time: 0 },
       { ...write, process: 1, type: "invoke", time: 1 },
@@ -30,15 +30,15 @@ describe("operationsOf()", () => {
 
   const invoke = { ...write, process: 0, type: "invoke", time: 5 } as const;
   const impossible: Readonly<Record<string, readonly HistoryEvent[]>> = {
-    "has an operation under way": [invoke, invoke],
-    "has no operation under way": [{ ...invoke, type: "ok" }],
+    "has an operation in progress": [invoke, invoke],
+    "has no operation in progress": [{ ...invoke, type: "ok" }],
     "unknown outcome": [invoke, { ...invoke, type: "info" }, invoke],
-    "time fell": [invoke, { ...invoke, type: "ok", time: 4 }],
+    "time decreased": [invoke, { ...invoke, type: "ok", time: 4 }],
     "was invoked": [invoke, { ...invoke, type: "ok", key: "y" }],
     "not that of the invocation": [invoke, { ...invoke, type: "ok", value: 2 }],
   };
   for (const [problem, events] of Object.entries(impossible)) {
-    it(`refuses a history: ${problem}`, () => {
+    it(`rejects an ill-formed history: ${problem}`, () => {
       const error = assertThrows(() => operationsOf(events), HistoryError, problem);
       assertEquals((error as HistoryError).position, events.length - 1);
     });
@@ -60,7 +60,7 @@ describe("inOrder()", () => {
 });
 
 describe("Recorder", () => {
-  it("continues a client of unknown outcome as a new process", () => {
+  it("assigns a new process to a client after an unknown outcome", () => {
     const recorder = new Recorder();
     recorder.invoke("a", "write", "x", 1, 0).unknown(1);
     recorder.invoke("b", "read", "x", null, 1).ok(2, 1);
@@ -72,7 +72,7 @@ describe("Recorder", () => {
 });
 
 describe("parseHistory()", () => {
-  it("reads what formatHistory() writes", () => {
+  it("round-trips with formatHistory()", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const { events } = atomicHistory(new Streams(seed).named("lines"), {
@@ -94,7 +94,7 @@ describe("parseHistory()", () => {
     recorder.invoke("a", "cas", "x", [1, 2], 0).ok(1, false);
     recorder.invoke("a", "cas", "x", [null, 2], 2).ok(3, true);
     const text = formatHistory(recorder.events);
-    // Whoever reads the documented fields only, as Knossos or Porcupine, must not take it for done.
+    // Tools that ignore `result`, such as Knossos and Porcupine, must not treat it as successful.
     const types = text.trim().split("\n").map((line) => JSON.parse(line).type);
     assertEquals(types, ["invoke", "fail", "invoke", "ok"]);
     assertEquals(operationsOf(parseHistory(text)), operationsOf(recorder.events));
@@ -114,10 +114,13 @@ describe("parseHistory()", () => {
     ["'f' must be", JSON.stringify({ ...line, f: "delete" })],
     ["'key' must be", JSON.stringify({ ...line, key: 1 })],
     ["'time' must be", JSON.stringify({ ...line, time: null })],
-    ["'value' must be there", JSON.stringify({ ...line, value: undefined })],
-    ["'value' must be there", JSON.stringify({ ...line, f: "read", type: "ok", value: undefined })],
-    ["'value' must be a text", JSON.stringify({ ...line, value: [1, 2] })],
-    ["'value' must be a text", JSON.stringify({ ...line, value: true })],
+    ["'value' must be present", JSON.stringify({ ...line, value: undefined })],
+    [
+      "'value' must be present",
+      JSON.stringify({ ...line, f: "read", type: "ok", value: undefined }),
+    ],
+    ["'value' must be a string", JSON.stringify({ ...line, value: [1, 2] })],
+    ["'value' must be a string", JSON.stringify({ ...line, value: true })],
     ["'value' must be a pair", JSON.stringify({ ...line, f: "cas" })],
     ["'value' must be a pair", JSON.stringify({ ...line, f: "cas", value: [1, 2, 3] })],
     ["'result' must be", JSON.stringify({ ...line, result: true })],
@@ -133,7 +136,7 @@ describe("parseHistory()", () => {
     ],
   ];
   for (const [problem, text] of wrong) {
-    it(`refuses a line with its number: ${problem}: ${text}`, () => {
+    it(`reports the number of an invalid line: ${problem}: ${text}`, () => {
       const whole = `${JSON.stringify(line)}\n\n${text}\n`;
       const error = assertThrows(() => parseHistory(whole), HistoryFormatError, problem);
       assertEquals((error as HistoryFormatError).line, 3);

@@ -1,6 +1,6 @@
 /**
- * Whether a history of clients of a key-value store is linearizable: by search where only the clients are known, by replay where the
- * order of the log is.
+ * Checks key-value histories for linearizability: by search if only the clients' observations are
+ * known, or by replay if the log order is known too.
  *
  * @module
  */

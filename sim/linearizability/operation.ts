@@ -2,11 +2,12 @@
 export type Value = string | number | null;
 
 /**
- * Ways to read. They have one meaning for the checker, except for `staleRead`, and are told apart so that a violation names the
- * feature: `leaderRead` and `followerRead` go through ReadIndex, `leaseRead` relies on the leader's lease, `read` is any.
+ * The kinds of read. The checker treats all but `staleRead` alike, and uses the kind to name the
+ * faulty feature: `leaderRead` and `followerRead` use ReadIndex, `leaseRead` uses the leader's
+ * lease, and `read` is unspecified.
  *
- * A `staleRead` is not linearizable. What it promises is a monotonic prefix: it shows the register as it was at some moment not
- * after its return and not before the moment that the same process's previous stale read of that key showed.
+ * A `staleRead` guarantees only a monotonic prefix. It observes a state no later than its response,
+ * and no earlier than the state seen by the process's previous stale read of that key.
  */
 export type ReadKind = "read" | "leaderRead" | "followerRead" | "leaseRead" | "staleRead";
 
@@ -16,7 +17,6 @@ export type ReadKind = "read" | "leaderRead" | "followerRead" | "leaseRead" | "s
  */
 export type OperationKind = ReadKind | "write" | "cas" | "append";
 
-/** All kinds. */
 export const operationKinds: readonly OperationKind[] = Object.freeze([
   "read",
   "leaderRead",
@@ -28,7 +28,6 @@ export const operationKinds: readonly OperationKind[] = Object.freeze([
   "append",
 ]);
 
-/** Whether a kind changes nothing. */
 export function isRead(kind: OperationKind): kind is ReadKind {
   return kind.endsWith("ead");
 }
@@ -68,8 +67,8 @@ export interface Operation {
 }
 
 /**
- * The sequential specification of one register: what `operation` leaves behind when it finds `state`, or `undefined` if what it
- * answered is impossible then. What did not answer constrains nothing.
+ * The sequential specification of a register. Returns the state after `operation`, or `undefined`
+ * if its result is impossible in `state`. An unknown outcome is possible in any state.
  */
 export function step(state: Value, operation: Operation): { readonly next: Value } | undefined {
   const { kind, argument, result, returned } = operation;
@@ -92,12 +91,12 @@ export function step(state: Value, operation: Operation): { readonly next: Value
   }
 }
 
-/** The value that `append` makes. */
+/** Returns the value after an `append`. */
 export function appended(state: Value, text: Value): string {
   return `${state ?? ""}${text ?? ""}`;
 }
 
-/** One line for a human: `process 3: leaseRead x → 1 [12, 15]`. */
+/** Formats an operation, as in `process 3: leaseRead x → 1 [12, 15]`. */
 export function describeOperation(operation: Operation): string {
   const { process, kind, key, argument, result, returned, invokedAt, returnedAt } = operation;
   const given = isRead(kind)

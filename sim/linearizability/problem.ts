@@ -1,7 +1,7 @@
 import { appended, isRead, type Operation, type Value } from "./operation.ts";
 import { settle } from "./settle.ts";
 
-/** Stands for a value that no operation of the key mentions. What is appended to it is such a value again. */
+/** Represents any value that no operation mentions. Appending to it yields `unseen` again. */
 export const unseen: unique symbol = Symbol("unseen");
 
 /** A register's value before the first operation. */
@@ -13,20 +13,20 @@ export const UNSEEN = 0;
 /** The operation codes used by the search. */
 export const Code = Object.freeze(
   {
-    /** Needs the state `a`, changes nothing. */
+    /** Requires state `a`. */
     read: 0,
-    /** Needs any state but `a`, changes nothing. */
+    /** A failed `cas`, which requires any state but `a`. */
     refused: 1,
-    /** Makes `a`. */
+    /** Sets the state to `a`. */
     write: 2,
-    /** Needs `a`, makes `b`. */
+    /** Requires state `a` and sets it to `b`. */
     replace: 3,
-    /** Appends `a`; makes `b` unless that is −1. */
+    /** Appends `a`. The result must be `b`, unless `b` is −1. */
     append: 4,
   } as const,
 );
 
-/** The operations of one key as flat arrays, one element an operation, in the order of invocation. */
+/** The operations of one key as parallel arrays, in invocation order. */
 export interface Problem {
   readonly operations: readonly Operation[];
   readonly code: Uint8Array;
@@ -35,21 +35,24 @@ export interface Problem {
   /** Positions of invocation and of return. */
   readonly call: Float64Array;
   readonly ret: Float64Array;
-  /** Bit of the operation in a configuration: unique among operations under way at one time. −1: a stale read. */
+  /** The operation's bit in a configuration, unique among concurrent ones; −1 for a stale read. */
   readonly slot: Int32Array;
   readonly slots: number;
-  /** The operations that must take effect, by their return. */
+  /** The operations that must take effect, in response order. */
   readonly returns: Int32Array;
   /** The stale reads of each process, in order. */
   readonly staleChains: readonly Int32Array[];
-  /** An earlier operation without outcome that does the same, which may as well be the first to take effect; −1: none. */
+  /**
+   * An identical earlier operation with unknown outcome, or −1. By symmetry, it is linearized
+   * first.
+   */
   readonly twin: Int32Array;
-  /** Whether nothing appends: then a value comes from nowhere but the operations that make it. */
+  /** Whether there are no appends, so that the operations that can write each value are known. */
   readonly plain: boolean;
   readonly initial: number;
   /** Number of distinct values. */
   readonly values: number;
-  /** The interned value that appending `text` to `state` makes; −1 if no read allows it. */
+  /** Returns the interned result of an append, or −1 if it contradicts the reads. */
   append(state: number, text: number): number;
 }
 
@@ -122,7 +125,7 @@ export function problemOf(given: readonly Operation[], initial: Initial): Proble
   };
 }
 
-// Sweeps over the invocations: a slot is free again at the return of its holder.
+// Assigns slots in invocation order, reusing each after its operation returns.
 function slotsOf(
   operations: readonly Operation[],
 ): { readonly slot: Int32Array; readonly slots: number } {

@@ -1,13 +1,13 @@
 import type { HistoryEvent } from "./history.ts";
 import type { Argument, OperationKind, Result, Value } from "./operation.ts";
 
-/** An operation under way in a {@link Recorder}. */
+/** An operation in progress in a {@link Recorder}. */
 export interface Recording {
   /** Position of the invocation in the history: the operation's id. */
   readonly id: number;
-  /** It answered: of reads the value, of `cas` whether it replaced, of `append` the new value or nothing, of `write` nothing. */
+  /** Records a successful response; see {@link Result}. */
   ok(time: number, result?: Result): void;
-  /** It certainly did not and will not take effect. */
+  /** Records that the operation did not and will not take effect. */
   fail(time: number): void;
   /**
    * Records an unknown outcome (timeout, lost leadership). The client continues as a new process.
@@ -15,7 +15,7 @@ export interface Recording {
   unknown(time: number): void;
 }
 
-/** Writes a history down while clients run. Numbers processes, so that a client with an unknown operation continues as a new one. */
+/** Records a history. A client gets a new process number after each unknown outcome. */
 export class Recorder {
   readonly #events: HistoryEvent[] = [];
   readonly #processes = new Map<string | number, number>();
@@ -26,7 +26,7 @@ export class Recorder {
     return this.#events;
   }
 
-  /** Notes that `client`, which has no other operation under way, asks. */
+  /** Records an invocation. The client must have no other operation in progress. */
   invoke(
     client: string | number,
     f: OperationKind,

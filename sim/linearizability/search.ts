@@ -8,15 +8,15 @@ export interface SearchOptions {
   readonly initial: Initial;
   /** Maximum operations tried and configurations visited before the result is `unknown`. */
   readonly maxSteps: number;
-  /** Whether configurations that were seen are not entered again (Lowe). @default true */
+  /** Whether to skip configurations that were already visited (Lowe). @default true */
   readonly memoise?: boolean;
 }
 
 /** The result of {@link searchKey}. */
 export interface SearchResult {
-  /** Whether there is an order of the operations that explains every answer; `unknown` when the steps ran out. */
+  /** Whether a linearization exists, or `unknown` at the step limit. */
   readonly verdict: "linearizable" | "violation" | "unknown";
-  /** That order, without unknown operations that need not have taken effect. Empty unless linearizable. */
+  /** The linearization, if any, without unknown operations that need not have taken effect. */
   readonly order: readonly Operation[];
   /** Steps taken. */
   readonly steps: number;
@@ -50,13 +50,16 @@ class Search {
   readonly #memo: Configurations | undefined;
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
-  /** Heads of the rings of operations that must, and that may take effect and are not linearized. */
+  /** Heads of the circular lists of required and optional operations not yet linearized. */
   readonly #must: number;
   readonly #may: number;
   readonly #done: Uint8Array;
   readonly #observers: Int32Array;
   readonly #makers: Int32Array;
-  /** First return not passed, state, bits of the operations under way, stale reads linearized a process. */
+  /**
+   * The current configuration: the first pending response, the state, one bit per concurrent
+   * operation, and each process's count of linearized stale reads.
+   */
   readonly #now: Int32Array;
   readonly #chainsAt: number;
   #order: number[] = [];
@@ -141,14 +144,14 @@ class Search {
     return { verdict, order, steps: this.#steps };
   }
 
-  /** Position of the first return that is not passed: nothing invoked later can be next. */
+  /** Position of the first pending response. No operation invoked later can be next. */
   #limit(): number {
     const { ret, returns } = this.#problem;
     const front = this.#now[0]!;
     return front === returns.length ? Infinity : ret[returns[front]!]!;
   }
 
-  /** The first operation from `cursor` on that may be next: those that must take effect first. −1: none. */
+  /** Returns the next eligible operation from `cursor`, required ones first, or −1. */
   #candidate(cursor: number): number {
     const { call, twin } = this.#problem;
     const limit = this.#limit();
@@ -167,7 +170,7 @@ class Search {
     return this.#problem.ret[operation] === Infinity;
   }
 
-  /** The state that a change leaves behind; −1: it does not fit, or cannot lead anywhere. */
+  /** Returns the state after a write, or −1 if the write is impossible or pruned. */
   #after(operation: number): number {
     const { code, a, b, plain } = this.#problem;
     const state = this.#now[1]!;
@@ -179,7 +182,7 @@ class Search {
       }
       case Code.replace:
         if (state !== from) return -1;
-        // It is itself one of those who see the state.
+        // A required `cas` is itself counted as an observer of the state.
         return this.#observers[state]! > (this.#optional(operation) ? 0 : 1) &&
             plain && this.#makers[state] === 0
           ? -1
@@ -191,7 +194,7 @@ class Search {
     }
   }
 
-  /** Takes everything that fits the state and does not change it. */
+  /** Linearizes all eligible read-only operations that match the state. */
   #absorb(): void {
     const { code, a, call, staleChains } = this.#problem;
     const state = this.#now[1]!;
@@ -232,7 +235,7 @@ class Search {
     this.#now[0] = front;
   }
 
-  /** Undoes {@link Search.#take}, in reverse order, but for `#now`. */
+  /** Undoes the latest {@link Search.#take}. The caller restores `#now`. */
   #put(operation: number): void {
     this.#done[operation] = 0;
     if (this.#problem.plain) this.#count(operation, 1);

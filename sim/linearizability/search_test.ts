@@ -18,7 +18,7 @@ const mixes: readonly (readonly OperationKind[])[] = [
   ["staleRead", "read", "append"],
 ];
 
-/** Whether an order is one: it keeps real time, and replays. */
+/** Checks that an order respects real time and reproduces the results. */
 function explains(order: readonly Operation[], all: readonly Operation[], initial: Value): boolean {
   const must = all.filter(({ returned }) => returned !== Infinity);
   const ids = new Set(order.map(({ id }) => id));
@@ -38,7 +38,7 @@ function explains(order: readonly Operation[], all: readonly Operation[], initia
 
 describe("searchKey()", () => {
   for (const kinds of mixes) {
-    it(`agrees with all orders: ${kinds.join(", ")}`, () => {
+    it(`agrees with the exhaustive search: ${kinds.join(", ")}`, () => {
       let [linearizable, violations] = [0, 0];
       fc.assert(
         fc.property(fc.nat(), fc.integer({ min: 2, max: 7 }), (seed, length) => {
@@ -58,7 +58,7 @@ describe("searchKey()", () => {
       assert(linearizable > 20 && violations > 20, `${linearizable} and ${violations}`);
     });
 
-    it(`explains what atomic registers do: ${kinds.join(", ")}`, () => {
+    it(`linearizes atomic register histories: ${kinds.join(", ")}`, () => {
       fc.assert(
         fc.property(fc.nat(), fc.constantFrom(3, 20, Infinity), (seed, values) => {
           const random = new Streams(seed).named("atomic");
@@ -109,7 +109,7 @@ describe("searchKey()", () => {
     assert(memory!.steps * 10 < none!.steps, `${memory!.steps} against ${none!.steps}`);
   });
 
-  it("answers unknown when the steps run out", () => {
+  it("reports unknown at the step limit", () => {
     const { events } = atomicHistory(new Streams(1).named("budget"), {
       clients: 8,
       operations: 200,

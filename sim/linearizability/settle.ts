@@ -33,21 +33,21 @@ function changesNothing(kind: Operation["kind"], argument: Operation["argument"]
   return kind === "append" && (argument === "" || argument === null);
 }
 
-/** The value that an operation makes, if it takes effect and is not an append; `undefined`: none. */
+/** Returns the value that a `write` or `cas` stores if it takes effect, otherwise `undefined`. */
 export function makes({ kind, argument, result, returned }: Operation): Value | undefined {
   if (kind === "write") return argument as Value;
   if (kind !== "cas" || (result === false && returned !== Infinity)) return undefined;
   return (argument as readonly [Value, Value])[1];
 }
 
-/** The value that an operation finds, if it takes effect; `undefined`: any. */
+/** Returns the value that an operation must observe, or `undefined` if there is no single one. */
 export function finds({ kind, argument, result, returned }: Operation): Value | undefined {
   if (isRead(kind)) return result as Value;
   if (kind !== "cas" || (result === false && returned !== Infinity)) return undefined;
   return (argument as readonly [Value, Value])[0];
 }
 
-/** Whether an operation is a `cas` that found another value than it expected. */
+/** Whether an operation is a `cas` whose comparison failed. */
 export function refused({ kind, result, returned }: Operation): boolean {
   return kind === "cas" && result === false && returned !== Infinity;
 }
@@ -76,12 +76,13 @@ function withDeadlines(operations: readonly Operation[], initial: Initial): read
     const seen = firstSeen.get(made);
     if (seen === undefined || makers.get(made) !== 1 || made === initial) return operation;
     const returned = seen - 0.5;
-    // Seen before it was invoked: nothing can explain that, and the search has to find it out.
+    // A value observed before its write was invoked is a violation, which the search will report.
     return returned < operation.invoked ? operation : { ...operation, result: true, returned };
   });
 }
 
-// A text that nobody saw within a value belongs to a stretch, up to the next blind write, that nobody saw.
+// If no observed value contains a string, no state was observed from its write until the next blind
+// write.
 function withoutUnseenText(operations: readonly Operation[]): readonly Operation[] {
   if (operations.some(refused)) return operations;
   const seen = new Set<string>();

@@ -4,23 +4,23 @@ import type { Prng } from "../../kit/pure/prng.ts";
 export interface Weather {
   /** The slots that this fault may make unreachable; `undefined` means all. */
   readonly touches?: ReadonlySet<number>;
-  /** Which direction between two slots it affects; default: all. */
+  /** Selects the affected links by direction. The default is all links. */
   readonly covers?: (from: number, to: number) => boolean;
   /** Whether all traffic is dropped. */
   readonly cut?: boolean;
-  /** Share of packets lost; streams are held up by as many retransmissions. */
+  /** Fraction of packets dropped. Streams are delayed by retransmissions instead. */
   readonly loss?: number;
-  /** Share of packets that arrive twice. */
+  /** Fraction of packets duplicated. */
   readonly duplicates?: number;
   /** Extra latency of each packet and stream chunk, in microseconds. */
   readonly delayUs?: (random: Prng) => number;
-  /** Share of packets of which a copy arrives again, much later. */
+  /** Fraction of packets redelivered much later. */
   readonly echoes?: number;
-  /** Delay of that copy, in microseconds. */
+  /** Delay of a redelivery, in microseconds. */
   readonly echoUs?: (random: Prng) => number;
-  /** Share of packets that arrive changed or cut short. */
+  /** Fraction of packets altered or truncated. */
   readonly corrupts?: number;
-  /** Share of streams that are reset in mid-stream. */
+  /** Fraction of streams reset midway. */
   readonly resets?: number;
   /** Holds traffic until this time, in microseconds, then delivers it at once and in order. */
   readonly heldUntilUs?: (now: number) => number;
@@ -32,11 +32,11 @@ export interface Weather {
 export interface Fate {
   /** Whether all traffic is dropped. */
   readonly cut: boolean;
-  /** Share lost. */
+  /** Probability of loss. */
   readonly loss: number;
-  /** Share duplicated. */
+  /** Probability of duplication. */
   readonly duplicates: number;
-  /** Microseconds added. */
+  /** Extra latency in microseconds. */
   readonly delayUs: number;
   /** Minimum time until delivery, in microseconds. */
   readonly heldUs: number;
@@ -44,7 +44,7 @@ export interface Fate {
   readonly echoUs: number;
   /** Whether it is corrupted. */
   readonly corrupted: boolean;
-  /** Share of streams reset. */
+  /** Probability of a stream reset. */
   readonly resets: number;
 }
 
@@ -169,7 +169,7 @@ export class Skies {
     return fate;
   }
 
-  /** A packet reaches a slot now. @returns Whether it is the first of a burst. */
+  /** Called on delivery to a slot. Returns whether the packet is the first of a burst. */
   bursts(slot: number): boolean {
     const held = this.#held.get(slot);
     if (held?.until !== this.#now()) return false;

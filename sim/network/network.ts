@@ -8,7 +8,7 @@ import { Skies } from "./conditions.ts";
 
 /** A process, as the network sees it. */
 export interface Endpoint extends Life {
-  /** Hands over a packet. */
+  /** Delivers a packet to the process. */
   packet(packet: Packet): void;
 }
 
@@ -86,7 +86,7 @@ export class Network {
     return this.#ports.get(address)?.endpoint;
   }
 
-  /** The slot that listens at an address, or was the last to; −1: none ever. */
+  /** Returns the slot that most recently listened at an address, or −1. */
   slotOf(address: Address): number {
     return this.#ports.get(address)?.slot ?? -1;
   }

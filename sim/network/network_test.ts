@@ -5,7 +5,7 @@ import { clogging } from "../faults/clogging.ts";
 
 const COUNT = 1000;
 
-describe("Network in fair weather", () => {
+describe("Network without faults", () => {
   it("send() delivers each packet once, within the latency bounds", () => {
     const { simulation, got, send, network } = link(1);
     for (let i = 0; i < COUNT; i++) send(i & 255);
@@ -27,7 +27,7 @@ describe("Network in fair weather", () => {
   });
 });
 
-describe("Network in bad weather", () => {
+describe("Network with faults", () => {
   it("drops the configured fraction of packets", () => {
     const { simulation, got, send } = link(2, { loss: 0.3 });
     for (let i = 0; i < COUNT; i++) send(1);
@@ -57,7 +57,7 @@ describe("Network in bad weather", () => {
     assertEquals(network.skies.touchedAt(0), 1e9);
   });
 
-  it("changes bytes only under a checksum; cuts any packet short", () => {
+  it("truncates any packet, but alters only those with a checksum", () => {
     for (const [first, changes] of [[12, true], [3, false]] as const) {
       const { simulation, got, send } = link(5, { corrupts: 1 });
       for (let i = 0; i < 200; i++) send(first);
@@ -81,7 +81,7 @@ describe("Network in bad weather", () => {
     assert(network.skies.fair && !network.skies.parted);
   });
 
-  it("a slow link passes its bytes one after the other", () => {
+  it("queues traffic on a bandwidth-limited link", () => {
     const { simulation, got, send } = link(7, { bytesPerSecond: 1000 });
     for (let i = 0; i < 5; i++) send(i, 100);
     simulation.run(1e9);
@@ -90,7 +90,7 @@ describe("Network in bad weather", () => {
     assert(times.every((at, i) => at >= (i + 1) * 100_000));
   });
 
-  it("a clogged link holds everything back, then delivers it at once, in order", () => {
+  it("holds traffic on a clogged link, then delivers it at once and in order", () => {
     const { simulation, network, got, send } = link(9);
     const site = { cluster: { network, now: simulation.now }, nodes: 2 };
     const details = { node: 1, other: -1, ways: 2, holdMs: 500, openMs: 100 };
@@ -101,7 +101,7 @@ describe("Network in bad weather", () => {
     }
     simulation.run(1e9);
     assertEquals(got.map(({ packet }) => packet.bytes[0]), [0, 1, 2, 3, 4, 5, 6, 7, 8]);
-    // The last one leaves at 560 ms, when the link is open.
+    // The last packet is sent at 560 ms, when the link is open.
     assertEquals(got.map(({ at }) => at).slice(0, 8), Array(8).fill(500_000));
     assert(got[8]!.at > 560_000 && got[8]!.at <= 562_000);
   });

@@ -16,11 +16,11 @@ export interface StreamEndpoint {
   readonly slot: number;
   /** Whether the process is running. */
   readonly phase: "running" | "leaving" | "ended";
-  /** A peer opens an exchange; its request follows. `undefined`: refused. */
+  /** Accepts an exchange and returns the reader for its request, or `undefined` to refuse it. */
   accept(exchange: SimulatedExchange): MessageReader | undefined;
-  /** The whole request was read. */
+  /** Called with the complete request. */
   request(exchange: SimulatedExchange, bytes: Uint8Array): void;
-  /** The request broke off. */
+  /** Called when the stream fails during the request. */
   broken(exchange: SimulatedExchange): void;
 }
 
@@ -53,7 +53,7 @@ export class SimulatedExchange {
   #openerGone = false;
   #acceptorGone = false;
 
-  /** Dials. */
+  /** Starts connecting. */
   constructor(options: SimulatedExchangeOptions) {
     this.#options = options;
     const { network, to, from } = options;
@@ -97,7 +97,7 @@ export class SimulatedExchange {
     if (this.#acceptorGone || this.#acceptor === undefined) return;
     this.#acceptorGone = true;
     this.#travel(this.#acceptor.slot, this.#options.from.slot, 0, () => {
-      this.#fail("closed without an answer");
+      this.#fail("closed without a response");
     });
   }
 
@@ -151,7 +151,7 @@ export class SimulatedExchange {
         if (whole) return end.whole(end.reader.bytes);
         if (until < stop) end.broken("reset in mid-stream");
         else if (stop < bytes.length) piece(stop, bytes.length);
-        else end.broken("the stream ended before the message was whole");
+        else end.broken("the stream ended before the message was complete");
       });
     };
     piece(0, first);

@@ -19,18 +19,18 @@ export class Audit {
   readonly subscribers: Subscriber[] = [];
   /** Entries whose calls failed with `not-done`. */
   readonly notDone: string[] = [];
-  /** Texts that an alarm has to add. */
+  /** Entries that alarms are scheduled to add. */
   readonly planned: string[] = [];
   /** The largest token of its partition that was committed. */
   token: number = 0;
-  /** The first time that it had two owners. */
+  /** Describes the first time that the ledger had two owners. */
   overlap: string | undefined;
   /** Whether its partition was lost: later responses are not audited. */
   isRetired: boolean = false;
   readonly #acknowledged = new Map<number, string>();
   readonly #texts = new Set<string>();
   readonly #world: ClusterWorld;
-  /** The memory of the latest activation. */
+  /** The in-memory entries of the latest activation. */
   #entries: readonly Entry[] = [];
   #violation: string | undefined;
   #activations = 0;
@@ -83,14 +83,14 @@ export class Audit {
     const [has, are] = [clients, open.map(({ name }) => name)].map((names) =>
       `${names.toSorted()}`
     );
-    if (has !== are) return this.#describe(`it has the sockets [${has}], and open are [${are}]`);
+    if (has !== are) return this.#describe(`it lists the sockets [${has}], but [${are}] are open`);
     const lagging = open.find(({ position }) =>
       this.kind === "close" && position !== entries.length - 1
     );
     return lagging && this.#describe(`${lagging.name} received nothing after ${lagging.position}`);
   }
 
-  /** Its partition was lost. @returns What the last activation before the loss cannot explain. */
+  /** Ends the audit after a partition loss. Returns any violation up to the last activation. */
   retire(): string | undefined {
     this.isRetired = true;
     return this.violation({ entries: this.#entries, clients: [] });

@@ -37,7 +37,7 @@ export const objectBugs: readonly ClusterBug[] = [
     '"ownerLost", true)',
     '"ownerLost", false)',
   ]),
-  bug("no-resend", "What the former owner did not finish is not given to the next.", [
+  bug("no-resend", "Unfinished messages are not resent to the next owner.", [
     "objects/gateway/route.ts",
     "socket.resend(from.link)",
     "void socket",

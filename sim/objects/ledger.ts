@@ -1,16 +1,16 @@
 import type { Handlers, Self } from "../../objects/types.ts";
 import type { Audit } from "./audit.ts";
 
-/** A text, and the token of the owner that wrote it. */
+/** A string and the fencing token of the owner that wrote it. */
 export type Entry = readonly [text: string, token: number];
 
 /** The simulated object: an append-only list that broadcasts each new entry to its sockets. */
 export interface Ledger extends Handlers {
-  /** Returns the position of the text. */
+  /** Adds an entry and returns its position. */
   add(text: string, afterMs: number): number | Promise<number>;
-  /** Has another ledger add it. */
+  /** Adds an entry by calling another ledger. */
   relay(to: number, text: string): Promise<number>;
-  /** Has an alarm add it. */
+  /** Schedules an alarm that adds an entry. */
   plan(text: string, afterMs: number): void;
   read(): { readonly entries: readonly Entry[]; readonly clients: readonly unknown[] };
 }

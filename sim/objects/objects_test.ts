@@ -5,7 +5,7 @@ import { scenario } from "../cluster/scenarios/objects.ts";
 
 describe("simulated objects", () => {
   it(
-    "have one owner at a time, and lose or double nothing",
+    "have one owner at a time, and neither lose nor duplicate writes",
     { timeout: 300_000 },
     async () => {
       let audits = 0;

@@ -176,8 +176,8 @@ export class User implements LedgerHost {
   }
 
   /**
-   * The owner's lease expires with writes that no replica has received, and the store's heartbeat notices it before the object does. Left to
-   * the timers, that order is rare.
+   * Expires the owner's lease while it has unreplicated writes, and lets the store's heartbeat
+   * detect that before the object does. The timers rarely produce this order.
    */
   async #strandWrite(audit: Audit): Promise<void> {
     const { world } = this.#shared;

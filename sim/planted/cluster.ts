@@ -1,6 +1,6 @@
 import type { PlantedBug } from "./patch.ts";
 
-/** A bug in whole clusters. */
+/** A planted bug for the full-cluster simulation. */
 export interface ClusterBug extends Omit<PlantedBug, "caughtBy"> {
   /** Only a violation that contains this string counts: the bug tests one particular check. @default {any violation counts} */
   readonly trips?: string;
@@ -75,7 +75,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "ending-session-renewed",
-    what: "A session is renewed though its end is under way.",
+    what: "A session is renewed while its expiry is being committed.",
     patches: [{
       file: "coordination/core/session_expiry.ts",
       search: "if (timer.expired) return false;",
@@ -84,7 +84,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "session-inherited",
-    what: "A process gets the session of the one before it.",
+    what: "A restarted process inherits its predecessor's session.",
     patches: [{
       file: "coordination/core/controller_term.ts",
       search: "record.session.start !== requester.start",
@@ -304,7 +304,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   // Settings
   {
     name: "update-repeated",
-    what: "An update of a setting whose response was lost happens again.",
+    what: "A setting update is applied again after its response is lost.",
     patches: [{
       file: "coordination/core/reduce.ts",
       search: "sequence >= id[1]",
@@ -313,7 +313,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   },
   {
     name: "update-unconditional",
-    what: "An update of a setting overwrites one that came between.",
+    what: "A setting update overwrites a concurrent one.",
     patches: [{
       file: "coordination/core/reduce.ts",
       search: "on !== (before?.number ?? 0)",

@@ -22,8 +22,8 @@ describe("planted bugs of clusters", needs("read", "write"), () => {
     }
   });
 
-  // `deno task sim:cluster --planted` looks for all of them.
-  it("one that leads for too long is caught", { timeout: 300_000 }, async () => {
+  // `deno task sim:cluster --planted` covers all planted bugs.
+  it("are detected when a leader overruns its lease", { timeout: 300_000 }, async () => {
     const play = await plantInCluster(
       clusterBugs.find(({ name }) => name === "release-while-leading")!,
     );

@@ -3,7 +3,7 @@ import { campaign, drawn, type Failure } from "../campaign/campaign.ts";
 import type { AnyProtocol } from "../protocol.ts";
 import type { PlantedBug } from "./patch.ts";
 
-/** Bugs are found in worlds that take no time. */
+/** Small clusters run quickly and are enough to expose the bugs. */
 const MOST_NODES = 20;
 
 /** Options of {@link hunt}. */
@@ -13,8 +13,8 @@ export interface HuntOptions {
   /** Number of independent searches, each with different seeds. @default {5} */
   readonly rounds?: number;
   /**
-   * Seeds of one round at most. Whatever changes in the protocol shifts what seeds do, and a hunt must not end in vain by chance: this is
-   * three times what the slowest bug took when all were last looked for, ten times the next (`docs/testing.md`).
+   * Maximum seeds per round. Any protocol change alters every seed's run, so the default leaves a
+   * margin: three times the seeds that the rarest bug needed, and ten times those of the next.
    *
    * @default {2000}
    */
@@ -24,19 +24,19 @@ export interface HuntOptions {
 /** The result of searching for a planted bug. */
 export interface Caught {
   readonly bug: string;
-  /** Seeds that each round took; `undefined`: it was not found. */
+  /** Number of seeds that each round needed, or `undefined` for a miss. */
   readonly seeds: readonly (number | undefined)[];
-  /** Of the seeds that found it, the one whose run was over after the fewest events; `undefined`: none did. */
+  /** The seed that exposed the bug in the fewest events, if any. */
   readonly quickest: number | undefined;
-  /** The median of the seeds that rounds took, those in vain counted as endless. */
+  /** The median of `seeds`, counting a miss as infinite. */
   readonly median: number;
-  /** Which invariants told, and in how many rounds. */
+  /** The number of rounds in which each invariant detected the bug. */
   readonly invariants: ReadonlyMap<string, number>;
   /** Whether every round found it, by an invariant that it was expected to break. */
   readonly caught: boolean;
 }
 
-/** Plays seeds with a bug in the protocol until an invariant tells, some times over. */
+/** Runs seeds against a planted bug until an invariant fails, for several rounds. */
 export function hunt(buggy: AnyProtocol, bug: PlantedBug, options: HuntOptions): Caught {
   const { from, rounds = 5, maxSeeds = 2000 } = options;
   const seeds: (number | undefined)[] = [];
@@ -70,12 +70,12 @@ export function hunt(buggy: AnyProtocol, bug: PlantedBug, options: HuntOptions):
   };
 }
 
-/** The heads of the columns of {@link describeCaught}. */
+/** The column headers for {@link describeCaught}. */
 export const CAUGHT_HEADS: string = `${
   "planted bug".padEnd(38)
-}  median  seeds of each round      told by`;
+}  median  seeds of each round      detected by`;
 
-/** One line about a hunt. */
+/** Formats a search result as one table row. */
 export function describeCaught({ bug, median, seeds, invariants, caught }: Caught): string {
   const each = seeds.map((count) => count ?? "–").join(" ");
   return `${bug.padEnd(38)}  ${String(median).padStart(6)}  ${each.padEnd(23)}  ` +

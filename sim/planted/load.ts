@@ -1,5 +1,6 @@
 /**
- * Builds the protocol with a bug in it: a patched copy of its sources under `.runtimes/`, imported from there. What ships is not touched.
+ * Plants bugs by importing a patched copy of the sources from `.runtimes/`. The original sources
+ * are not modified.
  *
  * @module
  */
@@ -18,14 +19,14 @@ const NO_SOURCES = /^(\.|(bench|dist|docs|examples|node_modules|tasks|tests)$)/;
 /**
  * Plants a bug.
  *
- * @returns The protocol with it, for `play` and `campaign`.
- * @throws {RangeError} When a patch does not fit the source any more.
+ * @returns The patched protocol, for `runPlan` and `campaign`.
+ * @throws {RangeError} When a patch no longer applies.
  */
 export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<AnyProtocol> {
   const { name } = protocol;
   const label = `${name}-${bug.name}`;
   if ("play" in protocol) {
-    // The world comes along: it is what imports the core.
+    // Copy the simulator too, because it imports the core.
     const rooms = ["kit", "raft", "sim", "gossip", "shard", "membership"];
     const folder = await patchedSources(label, bug.patches, { rooms, patchedRoom: name });
     const module = await import(new URL(`sim/protocols/${name}.ts`, folder).href) as {
@@ -41,7 +42,11 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
   return { ...protocol, strategy: protocol.made?.(make) ?? make };
 }
 
-/** Plants a bug into whole clusters. @returns What plays them. @throws {RangeError} When a patch does not fit the source any more. */
+/**
+ * Plants a bug in the full-cluster simulation and returns the function that runs a seed.
+ *
+ * @throws {RangeError} When a patch no longer applies.
+ */
 export async function plantInCluster(
   { name, patches, trips = "" }: ClusterBug,
   scenarioName: string = DEFAULT_SCENARIO,
@@ -69,7 +74,7 @@ export async function sourceFolders(): Promise<readonly string[]> {
     .map(({ name }) => name).sort();
 }
 
-/** Which sources are copied, and in which of them the patches' files are. */
+/** The modules to copy, and the one that patch paths are relative to. */
 export interface PatchedRooms {
   readonly rooms: readonly string[];
   readonly patchedRoom: string;
@@ -78,8 +83,8 @@ export interface PatchedRooms {
 /**
  * Writes a patched copy of the sources of the protocols.
  *
- * @returns Its folder.
- * @throws {RangeError} When a patch does not fit.
+ * @returns The folder of the copy.
+ * @throws {RangeError} When a patch does not apply.
  */
 export async function patchedSources(
   name: string,

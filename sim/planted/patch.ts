@@ -1,8 +1,8 @@
 /** One replacement in one source file of the protocol. */
 export interface Patch {
-  /** Path below `gossip/`, or `raft/` for a bug of Raft, or `cluster/`. */
+  /** Path relative to `gossip/`, to `raft/` for Raft bugs, or to the root for cluster bugs. */
   readonly file: string;
-  /** Text that occurs there exactly once. */
+  /** A string that occurs exactly once in the file. */
   readonly search: string;
   /** The replacement text. */
   readonly replace: string;
@@ -14,7 +14,7 @@ export interface PlantedBug {
   readonly name: string;
   /** A one-sentence description of the bug. */
   readonly what: string;
-  /** The invariant expected to tell; others may be first. */
+  /** The invariants that are expected to detect the bug. */
   readonly caughtBy: readonly string[];
   readonly patches: readonly Patch[];
 }
@@ -22,7 +22,7 @@ export interface PlantedBug {
 /**
  * Applies a patch.
  *
- * @throws {RangeError} When the text does not occur exactly once: the source has moved on, and the bug has to follow.
+ * @throws {RangeError} When `search` does not occur exactly once. Update the patch to the source.
  */
 export function patched(source: string, patch: Patch): string {
   const first = source.indexOf(patch.search);

@@ -1,6 +1,6 @@
 import type { PlantedBug } from "./patch.ts";
 
-/** What tells when logs or leaders come to differ; which one is first depends on the run. */
+/** The invariants that detect diverging logs or leaders. The first to fail depends on the run. */
 const DIVERGENCE = Object.freeze([
   "log-matching",
   "leader-completeness",
@@ -25,11 +25,11 @@ const TWO_LEADERS = Object.freeze([
   ...DIVERGENCE,
 ]);
 
-/** The bugs of Raft that the simulator must find. Files are those below `raft/`. */
+/** The Raft bugs that the simulator must find. Paths are relative to `raft/`. */
 export const raftBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "vote-asked-before-durable",
-    what: "A candidate asks for votes before its term and its own vote are on its disk.",
+    what: "A candidate requests votes before its term and vote are durable.",
     caughtBy: ["durable-before-sent"],
     patches: [{
       file: "core/election.ts",
@@ -39,7 +39,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "vote-not-written",
-    what: "A vote within a known term is given without being written.",
+    what: "A vote in the current term is granted without being persisted.",
     caughtBy: ["durable-before-sent", ...TWO_LEADERS],
     patches: [{
       file: "core/outbox.ts",
@@ -59,7 +59,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "stale-log-elected",
-    what: "A vote is given whatever the candidate's log holds (§5.4.1).",
+    what: "A vote is granted without checking the candidate's log (§5.4.1).",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/election.ts",
@@ -80,7 +80,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "follower-over-commits",
-    what: "A follower commits up to its own last entry, and not what the append compared.",
+    what: "A follower commits beyond the entries that the append verified.",
     caughtBy: ["commits-compared", ...DIVERGENCE],
     patches: [{
       file: "core/following.ts",
@@ -90,7 +90,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "heartbeat-commit-unclipped",
-    what: "Heartbeats carry the commit index beyond what is known to match.",
+    what: "Heartbeats carry a commit index beyond the follower's match index.",
     caughtBy: ["converges", ...DIVERGENCE],
     patches: [{
       file: "core/leader/sending.ts",
@@ -110,7 +110,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "read-round-unbound",
-    what: "Any answer to a heartbeat confirms a read, whenever its round began.",
+    what: "A response to an earlier heartbeat round confirms a read.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/leader/replication.ts",
@@ -140,7 +140,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "lease-not-shortened",
-    what: "A lease lasts for T, as if all clocks ran alike.",
+    what: "A lease lasts a full election timeout, ignoring clock drift.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{
       file: "core/lease.ts",
@@ -150,13 +150,13 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "lease-kept-in-transfer",
-    what: "A leader goes on reading by its lease after it told a successor to campaign.",
+    what: "A leader keeps serving lease reads after sending TimeoutNow.",
     caughtBy: ["read-covers-commits", "history-real-time", "linearizable"],
     patches: [{ file: "core/lease.ts", search: "this.#isEnded = true;", replace: "" }],
   },
   {
     name: "joint-left-before-committed",
-    what: "A joint phase is left before it is committed.",
+    what: "A joint configuration is left before it is committed.",
     caughtBy: ["one-config-at-a-time", "quorums-overlap", ...TWO_LEADERS],
     patches: [{
       file: "core/leader/committing.ts",
@@ -176,7 +176,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "snapshot-acknowledged-early",
-    what: "A snapshot is acknowledged before the log durably begins with it.",
+    what: "A snapshot is acknowledged before the log reset is durable.",
     caughtBy: ["durable-before-sent", "progress-is-sound", "committed-is-durable"],
     patches: [{
       file: "core/snapshots.ts",
@@ -188,7 +188,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "log-not-synced",
-    what: "The log is written and called durable without a sync.",
+    what: "A write is reported as durable without a sync.",
     caughtBy: ["disk-keeps", "starts-again"],
     patches: [{
       file: "wal/core/core.ts",
@@ -270,7 +270,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "learner-counted",
-    what: "Learners count towards what is committed.",
+    what: "Learners count towards the commit quorum.",
     caughtBy: [...DIVERGENCE],
     patches: [{
       file: "core/group/tracker.ts",
@@ -280,7 +280,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "outgoing-half-ignored",
-    what: "Elections in a joint phase are won in the incoming half alone.",
+    what: "Elections in a joint configuration ignore the outgoing voters.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/election.ts",
@@ -290,7 +290,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "change-over-change",
-    what: "A change of the group begins while another is not committed.",
+    what: "A configuration change starts while another is uncommitted.",
     caughtBy: ["one-config-at-a-time", "quorums-overlap", ...TWO_LEADERS],
     patches: [{
       file: "core/leader/reconfiguration.ts",
@@ -310,7 +310,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "candidacy-over-candidacy",
-    what: "A further term begins while the last candidacy is not on the disk.",
+    what: "A candidate starts another term before its previous vote is durable.",
     caughtBy: ["converges"],
     patches: [{
       file: "core/core.ts",
@@ -330,7 +330,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "damage-taken-for-torn",
-    what: "A batch that later ones call durable is cut off as if it had been torn (§6.3).",
+    what: "A corrupt durable batch is truncated as if it were a torn write.",
     caughtBy: ["rot-refused", "disk-keeps", "starts-again"],
     patches: [{
       file: "wal/core/recover.ts",
@@ -360,7 +360,7 @@ export const raftBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "old-append-accepted",
-    what: "An append of a former term is taken for one of this term.",
+    what: "An append from an earlier term is accepted.",
     caughtBy: [...TWO_LEADERS],
     patches: [{
       file: "core/core.ts",

@@ -7,15 +7,15 @@ import { roundPauseMs, shuffled, someMissing } from "../../membership/lifecycle/
 export interface JoiningLoopOptions {
   readonly clock: Clock;
   readonly random: Prng;
-  /** Time between rounds, ± 10 %; `Infinity`: none. */
+  /** Time between rejoin rounds, with 10 % jitter. `Infinity` disables them. */
   readonly intervalMs: number;
-  /** Addresses joined at a time. */
+  /** Maximum addresses per join attempt. */
   readonly maxJoinPeers: number;
-  /** Where the cluster may be, right now. */
+  /** Returns the currently discovered addresses. */
   readonly discover: () => readonly Address[];
-  /** Addresses believed alive, the own one included. */
+  /** Returns the addresses of live members, including the local one. */
   readonly known: () => ReadonlySet<Address>;
-  /** Joins; `ended` hears whether anybody answered. */
+  /** Starts a join and reports whether any peer responded. */
   readonly join: (addresses: readonly Address[], ended: (joined: boolean) => void) => void;
 }
 
@@ -26,15 +26,16 @@ export class JoiningLoop {
   #started = false;
   #closed = false;
 
-  /** Creates a loop at rest. */
   constructor(options: JoiningLoopOptions) {
     this.#options = options;
   }
 
-  /** Whether the first join is under way. */
+  /** Whether the first join is in progress. */
   joining = false;
 
-  /** Joins through addresses and what is discovered, some at a time until one answers; then goes on in the background. */
+  /**
+   * Tries given and discovered addresses in batches until one responds, then starts rejoin rounds.
+   */
   start(given: readonly Address[]): void {
     const { discover, random, maxJoinPeers, join } = this.#options;
     const order = shuffled([...new Set([...given, ...discover()])], random);

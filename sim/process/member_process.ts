@@ -24,7 +24,7 @@ import type { SimulatedExchange, StreamEndpoint } from "../network/streams.ts";
 import { ViolationError } from "../violation.ts";
 import { Wakefulness } from "./wakefulness.ts";
 
-/** As `NodeLimits`. */
+/** Matches `NodeLimits`. */
 const LEAVE_TIMEOUT_MS = 5_000;
 
 export interface MemberProcessOptions {
@@ -41,11 +41,13 @@ export interface MemberProcessOptions {
   readonly clockRate: number;
   /** Finds addresses of the cluster. */
   readonly discover: () => readonly Address[];
-  /** The process ended. */
+  /** Called when the process exits. */
   readonly ended: (process: MemberProcess, how: Ending) => void;
 }
 
-/** One life of one node: a gossip core driven as the driver of `membership/` drives it, in virtual time. */
+/**
+ * One process of a node. Drives a gossip core in virtual time, as `membership/` does in real time.
+ */
 export class MemberProcess implements Endpoint, StreamEndpoint {
   readonly slot: number;
   readonly id: number;
@@ -57,9 +59,8 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   endedAt: number = Infinity;
   phase: "running" | "leaving" | "ended" = "running";
   observed: readonly Peer[] | undefined;
-  /** When above zero: the process dies after so many more effects. */
+  /** If positive, the process crashes after this many more effects. */
   effectsToLive = 0;
-  /** Its clock. */
   readonly clock: ProcessClock;
   readonly #options: MemberProcessOptions;
   readonly #core: GossipCore;
@@ -123,7 +124,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
       lives: () => this.phase !== "ended",
       perform: (effect) => {
         this.#perform(effect);
-        // Nothing outside hears of SWIM's events: recorded seeds count its effects without them.
+        // SWIM events have no external effect, and recorded seeds rely on their not being counted.
         if (effect.type === "event" && settings.strategy.name === "swim") return;
         if (this.effectsToLive > 0 && --this.effectsToLive === 0) this.crash();
       },
@@ -188,26 +189,28 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   get pendingOperations(): number {
     return this.#stepped.pending;
   }
-  /** Whether the cluster has, or had, the wanted size. */
+  /** Whether the cluster has ever reached `minClusterSize`. */
   get admitted(): boolean {
     return this.#admission.admitted;
   }
-  /** Whether the first join is under way. */
+  /** Whether the first join is in progress. */
   get joining(): boolean {
     return this.#joining.joining;
   }
 
-  /** Follows the view. Returns what ends that. */
+  /** Subscribes to view changes and returns a function that unsubscribes. */
   observe(observer: Observer): () => void {
     return this.#view.observe(observer);
   }
 
-  /** Joins through addresses and what is discovered, and goes on looking for members that are missing. */
+  /**
+   * Joins through the given and discovered addresses, then periodically rejoins missing members.
+   */
   start(addresses: readonly Address[]): void {
     this.#wakefulness.arrival(() => this.#joining.start(addresses));
   }
 
-  /** Joins through addresses, once. */
+  /** Makes a single join attempt. */
   join(addresses: readonly Address[], ended: (joined: boolean) => void = () => {}): void {
     this.#stepped.operate(
       (operation) => ({ type: "join", operation, addresses }),
@@ -215,7 +218,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     );
   }
 
-  /** Declares a state. */
+  /** Announces a new state. */
   changeState(state: PeerState, ended: (done: boolean) => void = () => {}): void {
     this.#stepped.operate(
       (operation) => ({ type: "changeState", operation, state }),
@@ -223,12 +226,12 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     );
   }
 
-  /** Does something with the core that is no input: what the node's own program calls. Later, while the process sleeps. */
+  /** Calls the core directly, as the application would. Deferred while the process is paused. */
   local(run: (core: GossipCore, now: number) => void): void {
     this.#wakefulness.arrival(() => run(this.#core, this.clock.now()));
   }
 
-  /** Says goodbye, for a while, and ends. */
+  /** Broadcasts a leave message, and exits when that completes or times out. */
   leave(): void {
     if (this.phase !== "running") return;
     this.phase = "leaving";
@@ -243,12 +246,12 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     );
   }
 
-  /** Dies without a word. */
+  /** Exits without notifying peers. */
   crash(): void {
     this.#end("crash");
   }
 
-  /** Sleeps: timers fire late and all at once, what arrives waits. */
+  /** Blocks the event loop, so that timers fire late and input queues up. */
   pause(ms: number): void {
     const { simulation, hub } = this.#options;
     if (this.phase === "ended") return;
@@ -347,7 +350,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     if (!this.#view.take(peers)) return;
     const { hub, simulation } = this.#options;
     if (this.phase === "leaving") {
-      // Nobody is left to be told.
+      // Exit early if no peer remains to notify.
       if (!peers.some(({ self }) => !self)) simulation.at(0, () => this.#end("leave"));
       return;
     }

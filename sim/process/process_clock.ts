@@ -7,13 +7,12 @@ export interface ProcessClockOptions {
   readonly simulation: Simulation;
   /** The initial clock reading. */
   readonly startMs: number;
-  /** Local milliseconds a real one. */
+  /** Local milliseconds per simulated millisecond. */
   readonly rate: number;
-  /** Whether the process sleeps, and then what its timers do has to wait. @default {never} */
+  /** Defers timers while the process is paused. @default {never} */
   readonly wakefulness?: Pick<Wakefulness, "paused" | "timer">;
 }
 
-/** A timer that was set. */
 class Pending implements Task {
   readonly dueMs: number;
   readonly #clock: ProcessClock;
@@ -41,7 +40,6 @@ export class ProcessClock implements Clock {
   #originMs: number;
   #rate: number;
 
-  /** Starts at the simulation's instant. */
   constructor(options: ProcessClockOptions) {
     this.#wakefulness = options.wakefulness;
     this.#simulation = options.simulation;
@@ -76,7 +74,7 @@ export class ProcessClock implements Clock {
     }
   }
 
-  /** Takes all timers back: the process is gone. */
+  /** Cancels all timers when the process exits. */
   stop(): void {
     for (const pending of this.#pending) {
       pending.over = true;
@@ -85,14 +83,14 @@ export class ProcessClock implements Clock {
     this.#pending.clear();
   }
 
-  /** An own timer is due. */
+  /** Fires a due timer, or defers it while the process is paused. */
   due(timer: Pending): void {
     const wakefulness = this.#wakefulness;
     if (wakefulness?.paused) wakefulness.timer(() => this.#expire(timer));
     else this.#expire(timer);
   }
 
-  // Rounded up: a timer may be late, never early; and a rest that rounding left takes a microsecond, not none.
+  // Round up, so that a timer is never early and a tiny remaining delay still advances time.
   #instant(afterMs: number): number {
     return this.#simulation.now + Math.ceil(afterMs * 1000 / this.#rate);
   }

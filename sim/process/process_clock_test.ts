@@ -8,7 +8,7 @@ function clockIn(simulation: Simulation, rate = 1): ProcessClock {
 }
 
 describe("ProcessClock", () => {
-  it("setTimer() fires once, at its instant, never early", () => {
+  it("setTimer() fires once at its deadline, never early", () => {
     const simulation = new Simulation(1);
     const clock = clockIn(simulation);
     const fired: number[] = [];
@@ -28,7 +28,7 @@ describe("ProcessClock", () => {
     assertEquals([at, clock.now()], [80_000, 1250]);
   });
 
-  it("change() moves timers with a jump and a new rate, and never back", () => {
+  it("change() reschedules timers after a jump or rate change, and keeps time monotonic", () => {
     const simulation = new Simulation(1);
     const clock = clockIn(simulation);
     const fired: number[] = [];
@@ -44,7 +44,7 @@ describe("ProcessClock", () => {
     assertEquals(fired, [50_000, 60_000 + (5000 - 1060) * 2000]);
   });
 
-  it("a cancelled timer does not fire, nor one of a stopped clock, nor one put off meanwhile", () => {
+  it("does not fire cancelled or stopped timers, even if they were deferred", () => {
     const simulation = new Simulation(1);
     const waiting: (() => void)[] = [];
     const clock = new ProcessClock({

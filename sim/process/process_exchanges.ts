@@ -14,7 +14,7 @@ import type { Simulation } from "../simulation.ts";
 import { SimulatedExchange, type StreamEndpoint } from "../network/streams.ts";
 import type { Wakefulness } from "./wakefulness.ts";
 
-/** As `NodeLimits`. */
+/** These limits match `NodeLimits`. */
 const MAX_ACCEPTED = 128;
 const REQUEST_TIMEOUT_MS = 2_000;
 
@@ -34,11 +34,11 @@ export interface ProcessExchangesOptions {
   readonly owner: StreamEndpoint & Life;
   /** Returns the listener at an address. */
   readonly listener: (address: Address) => StreamEndpoint | undefined;
-  /** Takes what came of them. */
+  /** Passes requests, responses and failures to the core. */
   readonly feed: (input: GossipInput) => void;
 }
 
-/** The exchanges that one process opened and accepted, with the limits of the driver. */
+/** The outbound and inbound exchanges of a process, with the real driver's limits. */
 export class ProcessExchanges {
   readonly #options: ProcessExchangesOptions;
   readonly #own = new Map<number, Open>();
@@ -46,12 +46,11 @@ export class ProcessExchanges {
   readonly #acceptedIds = new Map<SimulatedExchange, number>();
   #lastAccepted = 0;
 
-  /** None yet. */
   constructor(options: ProcessExchangesOptions) {
     this.#options = options;
   }
 
-  /** Opens one. */
+  /** Opens an outbound exchange. */
   open(effect: Extract<GossipEffect, { readonly type: "exchange" }>): void {
     const { simulation, network, hub, random, clock, core, owner, listener } = this.#options;
     const { exchange: id, to, bytes, timeoutMs } = effect;
@@ -77,7 +76,7 @@ export class ProcessExchanges {
     this.#own.set(id, { exchange, cancel });
   }
 
-  /** Answers one that was accepted. */
+  /** Responds to an inbound exchange. */
   reply(id: number, bytes: Uint8Array): void {
     const { simulation, hub, owner, wakefulness, feed } = this.#options;
     const exchange = this.forget(id);
@@ -90,7 +89,7 @@ export class ProcessExchanges {
     });
   }
 
-  /** Closes one that was accepted. */
+  /** Closes an inbound exchange. */
   hangUp(id: number): void {
     this.forget(id)?.hangUp();
   }
@@ -122,7 +121,7 @@ export class ProcessExchanges {
     this.forget(this.#acceptedIds.get(exchange) ?? 0);
   }
 
-  /** Forgets one that was accepted. */
+  /** Stops tracking an inbound exchange and returns it. */
   forget(id: number): SimulatedExchange | undefined {
     const accepted = this.#accepted.get(id);
     if (accepted === undefined) return undefined;
@@ -132,7 +131,7 @@ export class ProcessExchanges {
     return accepted.exchange;
   }
 
-  /** The process is gone: the other ends are closed. */
+  /** Closes all exchanges when the process exits. */
   end(): void {
     for (const { exchange } of this.#own.values()) exchange.abandon();
     for (const { exchange } of this.#accepted.values()) exchange.hangUp();

@@ -8,6 +8,8 @@ export interface ProcessSettings {
   readonly rejoinIntervalMs: number;
   readonly maxJoinPeers: number;
   readonly minClusterSize: number;
-  /** Packets that may wait while the process sleeps: what a driver and its transport hold. */
+  /**
+   * Maximum packets queued for a paused process, modelling the driver's and transport's buffers.
+   */
   readonly maxWaitingPackets: number;
 }

@@ -12,15 +12,15 @@ export interface SteppedCoreOptions {
   readonly wakefulness: Wakefulness;
   /** The node's name. */
   readonly name: string;
-  /** Whether the process lives. */
+  /** Whether the process is still running. */
   readonly lives: () => boolean;
-  /** Performs an effect. The process may die of it. */
+  /** Performs an effect, which may crash the process. */
   readonly perform: (effect: GossipEffect) => void;
-  /** A step is over. */
+  /** Called after each step. */
   readonly stepped: () => void;
 }
 
-/** The core of a process, fed one input after the other: what effects cause waits for the last of them. */
+/** Serializes a core's inputs. An input caused by an effect waits until the step has finished. */
 export class SteppedCore {
   readonly #options: SteppedCoreOptions;
   readonly #timer: DeadlineTimer;
@@ -29,7 +29,6 @@ export class SteppedCore {
   #inbox: GossipInput[] = [];
   #isStepping = false;
 
-  /** Takes no step yet. */
   constructor(options: SteppedCoreOptions) {
     this.#options = options;
     this.#timer = new DeadlineTimer({
@@ -39,12 +38,12 @@ export class SteppedCore {
     });
   }
 
-  /** Operations that have not ended. */
+  /** Number of operations in progress. */
   get pending(): number {
     return this.#operations.size;
   }
 
-  /** Takes an input, now or after those before it. */
+  /** Processes an input, or queues it during a step. */
   feed(input: GossipInput): void {
     const { core, lives } = this.#options;
     if (!lives()) return;
@@ -62,7 +61,7 @@ export class SteppedCore {
     if (lives()) this.#timer.arm(core.deadline);
   }
 
-  /** Begins an operation; `ended` hears of its end. */
+  /** Starts an operation and calls `ended` with its outcome. */
   operate(input: (operation: number) => GossipInput, ended: (outcome: Outcome) => void): void {
     this.#options.wakefulness.arrival(() => {
       const operation = ++this.#lastOperation;
@@ -71,7 +70,7 @@ export class SteppedCore {
     });
   }
 
-  /** An operation ended. @returns Whether it was under way. */
+  /** Completes an operation and returns whether it was in progress. */
   ended(outcome: Outcome): boolean {
     const ended = this.#operations.get(outcome.operation);
     this.#operations.delete(outcome.operation);
@@ -79,7 +78,7 @@ export class SteppedCore {
     return ended !== undefined;
   }
 
-  /** The process died. */
+  /** Discards pending work when the process exits. */
   end(): void {
     this.#inbox = [];
     this.#timer.cancel();

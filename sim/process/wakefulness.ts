@@ -1,12 +1,12 @@
 import type { Simulation } from "../simulation.ts";
 
-/** Inputs that one turn of the event loop reads after a sleep, before timers are looked at again. */
+/** Maximum inputs read per event loop turn after a pause, before timers can run again. */
 const TURN_INPUTS = 256;
 
 /**
- * Whether a process's event loop turns. While it does not, timers are put off and arrivals wait; when it does again, what is due runs as
- * the runtimes do it: timers first, all at once, then what arrived, a turn at a time. (A late timer gives the sockets a turn before it
- * counts: `DeadlineTimer`.)
+ * A process's event loop, which defers timers and input while paused. Like the real runtimes, it
+ * resumes with all due timers and then reads input in batches. `DeadlineTimer` compensates for that
+ * order by yielding to I/O after a late timer.
  */
 export class Wakefulness {
   readonly #simulation: Simulation;
@@ -16,7 +16,7 @@ export class Wakefulness {
   #timers: (() => void)[] = [];
   #arrivals: (() => void)[] = [];
 
-  /** Awake at first. `woke` is called at the end of a sleep, before anything runs. */
+  /** `woke` is called at the end of each pause, before any deferred work. */
   constructor(simulation: Simulation, woke: () => void) {
     this.#simulation = simulation;
     this.#woke = woke;
@@ -25,33 +25,32 @@ export class Wakefulness {
   /** Number of queued packets, maintained by the caller that defers them. */
   waitingPackets = 0;
 
-  /** Whether it sleeps. */
   get paused(): boolean {
     return this.#pausedUntil >= 0;
   }
 
-  /** Runs what a timer does, now or later. */
+  /** Runs a timer callback, or defers it while paused. */
   timer(run: () => void): void {
     if (this.#ended) return;
     if (this.paused) this.#timers.push(run);
     else run();
   }
 
-  /** Runs what arrived, now or later. */
+  /** Runs an input callback, or defers it while paused. */
   arrival(run: () => void): void {
     if (this.#ended) return;
     if (this.paused) this.#arrivals.push(run);
     else run();
   }
 
-  /** Sleeps until an instant, microseconds; one before another sleep's end changes nothing. */
+  /** Pauses until a time in microseconds. Never shortens an existing pause. */
   pause(until: number): void {
     if (this.#ended || until <= this.#pausedUntil) return;
     this.#pausedUntil = until;
     this.#simulation.at(until, () => this.#wake());
   }
 
-  /** The process is gone: nothing runs any more. */
+  /** Stops permanently and discards deferred work. */
   end(): void {
     this.#ended = true;
     this.#pausedUntil = -1;

@@ -5,7 +5,7 @@ import { playRaft } from "./raft/play_raft.ts";
 import { drawSettings } from "./raft/settings.ts";
 import { RAFT_SITUATIONS } from "./raft/situations.ts";
 
-/** Raft: the shipped core over the shipped log, on machines and disks that fail. */
+/** Simulates the production Raft core and write-ahead log on faulty machines and disks. */
 export const raft: WorldProtocol = Object.freeze(
   {
     name: "raft",

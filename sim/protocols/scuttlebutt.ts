@@ -22,16 +22,16 @@ import { Replicas } from "./scuttlebutt/replicas.ts";
 import { SCUTTLEBUTT_SITUATIONS, ScuttlebuttSituations } from "./scuttlebutt/situations.ts";
 import { Wiretap } from "./scuttlebutt/wiretap.ts";
 
-/** The default: below it, nodes that are merely slow are called down now and then. */
+/** The default suspicion threshold. Lower ones occasionally mark slow nodes as down. */
 const PATIENT = 20;
-/** About what a node takes in a digest here. */
+/** Approximate size of a digest entry with the simulator's node names. */
 const ENTRY_BYTES = 16;
 
 type Make = (settings: Settings) => GossipStrategy;
 
 const CHARTED: Settings = Object.freeze({ gossipIntervalMs: 500, maxPacketBytes: 16_384 });
 
-/** Scuttlebutt with φ accrual, as Kite has it. */
+/** Scuttlebutt with a φ accrual failure detector, as in Kite. */
 export const scuttlebutt: Protocol = Object.freeze(
   {
     name: "scuttlebutt",
@@ -44,7 +44,7 @@ export const scuttlebutt: Protocol = Object.freeze(
     },
     draw: (random: Prng, nodes: number) => {
       const settings = settingsOf(random, nodes);
-      // As many rounds as there is time for.
+      // Larger clusters run fewer rounds, to bound the run time.
       const rounds = nodes > 40
         ? 60
         : nodes > 16
@@ -77,7 +77,7 @@ export const scuttlebutt: Protocol = Object.freeze(
       const common = { facts: cluster, bounds: boundsOf(settings) };
       return [
         owners,
-        // What occurred is counted before it is judged.
+        // Count situations before an invariant can throw.
         counter,
         tap,
         ...invariants.filter((one) => one !== bounded && one !== noBlamelessDeath)
@@ -89,7 +89,9 @@ export const scuttlebutt: Protocol = Object.freeze(
         agreement(cluster, tap, settings.gossipIntervalMs),
       ];
 
-      /** Where digests go by pages, heartbeats come too seldom for the detector to be sure. */
+      /**
+       * Skips views that need paged digests, where heartbeats are too rare for reliable detection.
+       */
       function patient(watcher: Watcher): Watcher {
         const { maxPacketBytes, otherPacketBytes = maxPacketBytes } = plain;
         const bytes = Math.min(Number(maxPacketBytes), Number(otherPacketBytes));
@@ -106,8 +108,8 @@ export const scuttlebutt: Protocol = Object.freeze(
 );
 
 /**
- * After the faults a death takes a silence of `threshold` gaps, each as long as the detector lets it be at most; a return takes a rejoin
- * round of each side, a raise of the generation that was put off, and a sync.
+ * After the faults, detecting a crash takes up to `suspicionThreshold` maximum heartbeat intervals.
+ * A return takes a rejoin round on each side, a deferred generation increase and a sync.
  */
 function boundsOf(settings: ScuttlebuttSettings): Bounds {
   const { gossipIntervalMs, suspicionThreshold } = settings;
@@ -116,9 +118,9 @@ function boundsOf(settings: ScuttlebuttSettings): Bounds {
     recoveryMs: ({ rejoinIntervalMs }) =>
       suspicionThreshold * longestGapMs + 2.2 * rejoinIntervalMs + 180_000,
     drainMs: (names) => (120 + 2 * names) * gossipIntervalMs + 120_000,
-    // A heartbeat that was late or lost is followed by others within few rounds.
+    // Another heartbeat follows a late or lost one within a few rounds.
     blameMs: () => 3 * suspicionThreshold * gossipIntervalMs,
-    // That a node is down is an opinion, which nobody takes over from another.
+    // Failure detection is local, so false suspicions are never gossiped.
     wrongMs: () => 0,
   };
 }
@@ -129,7 +131,7 @@ function settingsOf(random: Prng, nodes: number): Settings {
     ? oneOf(random, [1400, 16_384, 16_384])
     : oneOf(random, [512, 512, 700, 1400, 1400, 16_384]);
   const gossipIntervalMs = large ? 500 : oneOf(random, [200, 500, 500, 1000]);
-  // Short lives: what is down is removed within the run, and graves are forgotten.
+  // Use short expiries, so that down nodes and their tombstones are removed within the run.
   const short = !large && chance(random, 0.4)
     ? {
       suspicionThreshold: 5,
@@ -152,7 +154,7 @@ function settingsOf(random: Prng, nodes: number): Settings {
   });
 }
 
-/** Every second name has packets of another length, where the settings say so. */
+/** Gives every second node the packet limit `otherPacketBytes`, if it is set. */
 function mixed(make: Make, plain: Settings): GossipStrategy {
   const { otherPacketBytes, ...settings } = plain;
   const one = make(settings);

@@ -29,7 +29,7 @@ import { Wiretap } from "./scuttlebutt/wiretap.ts";
 const LONG = { timeout: 120_000 };
 
 describe("scuttlebutt in the simulator", () => {
-  it("draws every fault, small worlds and large ones", () => {
+  it("generates every fault, and both small and large clusters", () => {
     const names = new Set<string>();
     let most = 0;
     for (let seed = 0; seed < 600; seed++) {
@@ -65,7 +65,7 @@ describe("scuttlebutt in the simulator", () => {
     });
   }
 
-  it("gives every second name packets of the other length", () => {
+  it("applies otherPacketBytes to every second node", () => {
     const lengths: unknown[] = [];
     const strategy = scuttlebutt.made!((settings) => ({
       name: "scuttlebutt",
@@ -121,7 +121,7 @@ function state(id: string, fields: Partial<NodeState> = {}): NodeState {
   };
 }
 
-/** A life that holds what a test says. */
+/** A fake process whose state the test controls. */
 class Holder {
   readonly life: FakeLife;
   held: NodeState[];
@@ -147,7 +147,7 @@ class Holder {
   }
 }
 
-/** Node `a`, whose keys are the truth, as `b` sees it. */
+/** Sets up the owner `a` and its replica on `b`. */
 function scene(...truth: Entry[]): {
   readonly owner: Holder;
   readonly viewer: Holder;
@@ -190,7 +190,7 @@ describe("invariants of scuttlebutt", () => {
     hold({ entries: [x, y] });
   });
 
-  it("prefix: a hole, a stale value, a key that is gone", () => {
+  it("prefix: detects a gap, a stale value and a leftover key", () => {
     const hole = scene(x, y);
     hole.tell({ type: "join" });
     hole.tell({ type: "upsertKey", key: "y", value: "2" });
@@ -285,7 +285,7 @@ describe("invariants of scuttlebutt", () => {
     breaks("own-keys", () => watcher.stepped!(life));
   });
 
-  it("memory and deadline: too many records, graves and rounds, a digest too long, no next step", () => {
+  it("memory and deadline: detect exceeded bounds and a missing deadline", () => {
     const look = (stats: object, fields: Partial<FakeLife> = {}, deadline = 1): void => {
       const { life } = new Holder("a", 0);
       const watcher = memory(settings);
@@ -319,7 +319,7 @@ describe("invariants of scuttlebutt", () => {
     assertEquals(unsettled!()?.invariant, "falls-silent");
   });
 
-  it("canonical: a packet too long, or one that no decoder takes", () => {
+  it("canonical: detects oversized and undecodable packets", () => {
     const { life } = new Holder("a", 0);
     const tap = new Wiretap(fakeFacts([life]), () => 40, []);
     const source = { id: "a", generation: 1, addr: "10.0.0.1:80" };

@@ -33,7 +33,7 @@ const LABELLED = 244;
 
 const CHARTED: Settings = Object.freeze({ preset: "lan", compression: false });
 
-/** SWIM with Lifeguard, as memberlist and ckit speak it. */
+/** SWIM with Lifeguard, compatible with memberlist and ckit. */
 export const swim: Protocol = Object.freeze(
   {
     name: "swim",
@@ -52,9 +52,8 @@ export const swim: Protocol = Object.freeze(
       base: CHARTED,
       sensitivity: {
         xLabel: "suspicionMult (lines: suspicionMaxTimeoutMult)",
-        coincide:
-          "The lines all but lie on each other: the maximum is what an unconfirmed suspicion " +
-          "lasts, and here the others confirm it at once",
+        coincide: "The lines overlap because the maximum applies only to unconfirmed suspicions, " +
+          "and here peers confirm them immediately",
         points: [1, 2, 6].flatMap((most) =>
           [1, 2, 3, 4, 6].map((mult) => ({
             line: `max ×${most}`,
@@ -69,7 +68,7 @@ export const swim: Protocol = Object.freeze(
       const context = { facts: cluster, tap, settings: swimSettings(settings as SwimOptions) };
       const common = { facts: cluster, bounds: boundsOf(context.settings) };
       return [
-        // What occurred is counted before it is judged.
+        // Count situations before an invariant can throw.
         new SwimSituations(cluster, tap, situations),
         ...invariants.map((invariant) => invariant(common)),
         ...[incarnationsGrow, viewsGrow, noReturn, suspectedFirst].map((invariant) =>
@@ -93,11 +92,12 @@ function boundsOf(settings: SwimSettings): Bounds {
       slowestProbesMs + suspicionMs(names) +
       2 * pushPullIntervalMs(names, settings.pushPullIntervalMs) + 2.2 * rejoinIntervalMs +
       settings.gossipToTheDeadMs + 60_000,
-    // Some broadcasts are told to one node a round only.
+    // Some broadcasts reach only one node per round.
     drainMs: (names) => names * 64 * settings.gossipIntervalMs + 60_000,
-    // A suspicion at its longest, probes at their slowest before and after it.
+    // The maximum suspicion timeout, plus the slowest probes before and after it.
     blameMs: (nodes) => suspicionMs(2 * nodes) + slowestProbesMs,
-    // Gossip may miss one, who then tells in its next push/pull whom it holds for dead; and once more those who accuse again.
+    // A node that misses a refutation spreads the death in its next push/pull. Allow a second
+    // interval for the suspicions that this causes.
     wrongMs: (nodes) => 2 * pushPullIntervalMs(2 * nodes, settings.pushPullIntervalMs),
   };
 }

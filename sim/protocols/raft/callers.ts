@@ -6,7 +6,7 @@ import type { Answer, KeyValue } from "./key_value.ts";
 /** The outcome of a command or a read. */
 export type Reply =
   | { readonly type: "done"; readonly answer: Answer; readonly at: number }
-  /** It did not and will not take effect. */
+  /** The request did not and will not take effect. */
   | { readonly type: "refused"; readonly leader: NodeId | undefined; readonly reason: string }
   | { readonly type: "unknown" };
 
@@ -50,23 +50,22 @@ export class Callers {
     this.#reads.set(read, reading);
   }
 
-  /** A command stands in the log. */
+  /** Handles a proposal that was appended to the log. */
   proposed({ proposal, firstIndex, term }: Effect<"proposed">): void {
     const reply = this.#proposals.get(proposal);
     this.#proposals.delete(proposal);
     if (reply === undefined) return;
-    // A place that is written again has lost what waited there: whether it is committed elsewhere is not known here.
+    // This overwrites any earlier proposal at the index, which another leader may still commit.
     this.#waiting.get(firstIndex)?.reply({ type: "unknown" });
     this.#waiting.set(firstIndex, { term, reply });
   }
 
-  /** It does not. */
   rejected({ proposal, leader, reason }: Effect<"rejected">): void {
     this.#proposals.get(proposal)?.({ type: "refused", leader, reason });
     this.#proposals.delete(proposal);
   }
 
-  /** A read may be answered. @throws {ViolationError} When it would miss what was committed before it was asked. */
+  /** Queues a confirmed read. @throws {ViolationError} When its read index is stale. */
   readReady({ read, index }: Effect<"readReady">): void {
     const reading = this.#reads.get(read);
     this.#reads.delete(read);
@@ -74,13 +73,12 @@ export class Callers {
     if (index < reading.commit) {
       throw new ViolationError(
         "read-covers-commits",
-        `${this.#id} reads at ${index}, ${reading.commit} was committed before it was asked`,
+        `${this.#id} reads at ${index}, but ${reading.commit} was committed before the request`,
       );
     }
     this.#ready.push({ index, reading });
   }
 
-  /** It may not. */
   readFailed({ read, reason }: Effect<"readFailed">): void {
     this.#reads.get(read)?.reply({ type: "refused", leader: this.#leader(), reason });
     this.#reads.delete(read);
@@ -99,7 +97,7 @@ export class Callers {
     return false;
   }
 
-  /** A snapshot took the place of all up to an index. */
+  /** Reports an unknown outcome for the proposals that a restored snapshot covers. */
   restored(through: Index): void {
     for (const [index, { reply }] of this.#waiting) {
       if (index > through) continue;
@@ -108,7 +106,7 @@ export class Callers {
     }
   }
 
-  /** Answers reads that the registers have got to. */
+  /** Serves the reads whose read index has been applied. */
   serve(applied: Index): void {
     if (this.#ready.length === 0) return;
     const due = this.#ready.filter(({ index }) => index <= applied);

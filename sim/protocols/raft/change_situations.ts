@@ -8,24 +8,24 @@ import type { RaftProcess } from "./process/raft_process.ts";
 interface AppendedChange {
   /** The leader. */
   readonly id: NodeId;
-  /** Whether the network is cut anywhere. */
+  /** Whether any link is partitioned. */
   readonly isParted: boolean;
   readonly before: ClusterConfig;
   readonly after: ClusterConfig;
 }
 
-/** The configurations that one life adopts. */
+/** Tracks the configurations that one process adopts. */
 export class Changes {
   #before: { readonly config: ClusterConfig; readonly index: Index };
   readonly #world: Surroundings;
 
-  /** Begins with what a start found. */
+  /** Starts from the recovered configuration. */
   constructor({ config, configIndex }: RaftStatus, world: Surroundings) {
     this.#before = { config, index: configIndex };
     this.#world = world;
   }
 
-  /** Another one is in force. */
+  /** Handles a newly active configuration. */
   changed(
     { config, index }: { readonly config: ClusterConfig; readonly index: Index },
     { id, status: { term, role }, machine, issued }: RaftProcess,

@@ -15,16 +15,16 @@ const ATTEMPTS = 4;
 /** Maximum delay between a request and its cancellation. */
 const CANCELLED_WITHIN_US = 30_000;
 
-/** Clients of a group: each asks one thing at a time, and writes down what came of it. */
+/** Simulated clients. Each sends one request at a time and records its outcome. */
 export class Clients {
   readonly recorder = new Recorder();
-  /** By the id of an answered read: commands that its registers had seen. */
+  /** For each completed read's ID, the number of commands applied when it was served. */
   readonly readAt = new Map<number, number>();
-  /** Operations under way. */
+  /** Number of operations in progress. */
   pending = 0;
-  /** Whether they go on. */
+  /** Whether clients start new operations. */
   isOpen = true;
-  /** Operations that were answered. */
+  /** Number of successful operations. */
   answered = 0;
   readonly #group: Group;
   readonly #settings: Settings;
@@ -33,7 +33,7 @@ export class Clients {
   readonly #cancelled = new Set<number>();
   #value = 0;
 
-  /** Begins with all clients, one after the other. */
+  /** Starts all clients. */
   constructor(group: Group, settings: Settings) {
     this.#group = group;
     this.#settings = settings;
@@ -87,7 +87,7 @@ export class Clients {
       ? [chance(random, 0.5) ? null : `${between(random, 1, this.#value)}`, value] as const
       : kind === "append"
       ? `${value.at(-1)}`
-      // Now and then more than an entry may hold.
+      // Occasionally exceed `maxEntryBytes`.
       : chance(random, 0.02)
       ? value.padEnd(400, "x")
       : value;
@@ -108,7 +108,7 @@ export class Clients {
         if (isMaybe) recording.unknown(simulation.now);
         else recording.fail(simulation.now);
       });
-    // Of what was cancelled nobody knows what becomes.
+    // A cancelled operation has an unknown outcome.
     if (this.#group.cancelPercent > 0 && this.#cancels() * 100 < this.#group.cancelPercent) {
       simulation.at(
         simulation.now + Math.ceil(this.#cancels() * CANCELLED_WITHIN_US),
@@ -150,7 +150,7 @@ export class Clients {
         isMaybe = true;
         again(undefined);
       };
-      // The answer takes its way, and may come after the next attempt.
+      // The response is delayed, so it may arrive after the next attempt.
       const later = (reply: Reply): void => {
         simulation.at(simulation.now + 500, () => came(reply));
       };
@@ -163,7 +163,7 @@ export class Clients {
       });
     };
     if (first !== undefined) return send(first);
-    // Whoever believes that it leads: one that was deposed is asked as well.
+    // Include deposed leaders that have not stepped down yet.
     const leaders = this.#group.running.filter(({ seen }) => seen.role === "leader");
     const leader = leaders.length === 0 ? undefined : oneOf(random, leaders).slot;
     const isDirect = kind !== "followerRead" && leader !== undefined && chance(random, 0.9);

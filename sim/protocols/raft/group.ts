@@ -17,7 +17,7 @@ import { Rules } from "./rules.ts";
 import { foundingEntry, storagesAmong, Stray } from "./faults/strays.ts";
 import { coreOptionsOf, leaseDriftOf, numberIn, withTiming, worldOptionsOf } from "./settings.ts";
 
-/** Machines that wait to be taken into the group. */
+/** Number of spare machines that can be added to the group. */
 export const SPARES = 3;
 
 /** All machines of a run, and the network between them. */
@@ -28,7 +28,7 @@ export class Group {
   readonly machines: readonly Machine[];
   /** Occurrences of each situation. */
   readonly situations = new Map<string, number>();
-  /** Founding machines: slots 0 and up. */
+  /** Number of initial voters, whose slots start at 0. */
   readonly founders: number;
   readonly #processes: (RaftProcess | undefined)[];
   readonly #plan: Plan;
@@ -36,10 +36,10 @@ export class Group {
   readonly #world: Surroundings;
   readonly #losses: Prng;
   #stray: Stray | undefined;
-  /** Percent of operations that their clients do not wait for. */
+  /** Percentage of operations that clients cancel. */
   cancelPercent = 0;
 
-  /** Creates the machines; none runs. */
+  /** Creates the machines without starting them. */
   constructor(plan: Plan) {
     this.#plan = plan;
     const simulation = this.simulation = new Simulation(plan.seed);
@@ -98,7 +98,7 @@ export class Group {
     if (drift !== undefined) this.#wander(drift, simulation.random("clocks"));
   }
 
-  /** The instant, microseconds. */
+  /** The current time in microseconds. */
   get now(): number {
     return this.simulation.now;
   }
@@ -127,7 +127,7 @@ export class Group {
     this.situations.set(situation, (this.situations.get(situation) ?? 0) + 1);
   }
 
-  /** Starts a machine that does not run. */
+  /** Starts a process, unless the machine is already running or lost. */
   start(slot: number): void {
     const machine = this.machines[slot]!;
     if (this.#processes[slot] !== undefined || machine.lost !== undefined) return;
@@ -151,7 +151,7 @@ export class Group {
     }
   }
 
-  /** Kills a process; unless `soft`, the machine stops with it, and what was not synced is lost in a drawn way. */
+  /** Kills a process. Unless `soft` is set, the machine also loses random unsynced writes. */
   crash(slot: number, soft = false): void {
     const process = this.#processes[slot];
     if (process === undefined) return;
@@ -169,12 +169,12 @@ export class Group {
     this.#processes[slot] = undefined;
   }
 
-  /** Whether a machine does not come back under its name. */
+  /** Whether a node has permanently lost its storage. */
   isLost(id: NodeId): boolean {
     return this.machines[slotOf(id)]!.lost !== undefined;
   }
 
-  /** Whether the rest decides without a machine, in every configuration that any log names: a group may lose no more than that. */
+  /** Whether the other nodes form a quorum in every configuration found in any log. */
   canLose(slot: number): boolean {
     const stays = (id: NodeId): boolean => !this.isLost(id) && slotOf(id) !== slot;
     const logs = [
@@ -186,7 +186,7 @@ export class Group {
         .every((config) => config.voters.length === 0 || isQuorum(config, stays));
   }
 
-  /** A machine stops, and a bit of what its disk holds is turned: it must not start again. @returns Whether it was. */
+  /** Crashes a machine and corrupts its log, which must not reopen. Returns whether a bit flipped. */
   rot(slot: number): boolean {
     const machine = this.machines[slot]!;
     this.crash(slot);
@@ -233,7 +233,7 @@ export class Group {
     return undefined;
   }
 
-  /** Clocks set their pace anew: it goes to their machines in the order of their slots. */
+  /** Sets the clock rates, indexed by slot. */
   setRates(rates: readonly number[]): void {
     rates.forEach((rate, slot) => {
       this.machines[slot]!.clock.setRate(rate, this.now);

@@ -9,7 +9,7 @@ import {
 export interface Command {
   /** Identifies the client session. */
   readonly client: number;
-  /** Its number within the session: a command may come twice. */
+  /** Sequence number within the session, for deduplication. */
   readonly sequence: number;
   /** Id of the operation in the history. */
   readonly operation: number;
@@ -29,21 +29,20 @@ interface Session {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** A command's bytes. */
 export function encodeCommand(command: Command): Uint8Array {
   return encoder.encode(JSON.stringify(command));
 }
 
-/** Registers with sessions: what the group replicates. */
+/** The replicated state machine: registers with client sessions. */
 export class KeyValue {
-  /** Digest of the content: equal contents have equal ones, by whatever way they came about. */
+  /** A hash of the state that does not depend on how it was reached. */
   digest = 0;
-  /** Commands that took effect. */
+  /** Number of commands applied, excluding duplicates. */
   effective = 0;
   #registers = new Map<string, Value>();
   #sessions = new Map<number, Session>();
 
-  /** Applies a command. @returns The answer, and whether it took effect now; `undefined` for one whose session has gone on. */
+  /** Applies a command unless it is a duplicate. Returns `undefined` if its session has a newer one. */
   apply(data: Uint8Array):
     | { readonly command: Command; readonly answer: Answer; readonly isFresh: boolean }
     | undefined {
@@ -75,12 +74,12 @@ export class KeyValue {
     return this.#registers.get(key) ?? null;
   }
 
-  /** All of it. */
+  /** Returns a snapshot of the state. */
   serialize(): string {
     return JSON.stringify([[...this.#registers], [...this.#sessions], this.effective]);
   }
 
-  /** Replaces all of it. */
+  /** Replaces the state with a snapshot. */
   restore(text: string): void {
     const [registers, sessions, effective] = JSON.parse(text) as [
       [string, Value][],

@@ -74,7 +74,7 @@ export class Ledger {
     votes.set(term, candidate);
   }
 
-  /** Whether a node is known to have given its vote of a term to a candidate. */
+  /** Whether a node has sent its vote for a candidate in a term. */
   voted(node: NodeId, term: Term, candidate: NodeId): boolean {
     return this.#votes.get(node)?.get(term) === candidate;
   }
@@ -89,7 +89,7 @@ export class Ledger {
     } else if (known.prevTerm !== prevTerm || !isEqual(known.entry, entry)) {
       throw new ViolationError(
         "log-matching",
-        `${node} holds another entry ${entry.index} of term ${entry.term} than somebody else did` +
+        `${node} differs from a peer at entry ${entry.index} of term ${entry.term}` +
           (known.prevTerm === prevTerm ? "" : `, after term ${prevTerm} and not ${known.prevTerm}`),
       );
     }
@@ -105,7 +105,7 @@ export class Ledger {
       if (known.entry.term !== term || !isEqual(known.entry, entry)) {
         throw new ViolationError(
           "state-machine-safety",
-          `${node} commits ${index} of term ${term}, which is committed of term ${known.entry.term}`,
+          `${node} commits ${index} with term ${term}, but it was committed with term ${known.entry.term}`,
         );
       }
       return false;
@@ -147,7 +147,7 @@ export class Ledger {
     if (at !== configIndex) {
       throw new ViolationError(
         "snapshot-config",
-        `${node} names the configuration at ${configIndex} in a snapshot at ${index}, in force is that at ${at}`,
+        `the snapshot of ${node} at ${index} has configuration ${configIndex}, expected ${at}`,
       );
     }
   }

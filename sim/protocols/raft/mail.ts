@@ -12,17 +12,17 @@ import type { RaftProcess } from "./process/raft_process.ts";
 import { numberIn } from "./settings.ts";
 import { corrupted, overTheWire } from "./wire.ts";
 
-/** Messages that are kept to be heard again. */
+/** Maximum number of messages recorded for replay. */
 const HOARD = 300;
 
-/** A message on its way. */
+/** A message in flight. */
 export interface Sent {
   readonly message: Message;
-  /** The sender's disk, and what it knows of those of others. */
+  /** The sender's storage identity, followed by those that it knows for its peers. */
   readonly storage: string;
   readonly storages: MemberStorages;
   readonly atUs: number;
-  /** The lives of the sender and of the receiver at that instant. */
+  /** The incarnations of the sender and the receiver at send time. */
   readonly lives: readonly [string, string | undefined];
 }
 
@@ -43,7 +43,7 @@ export function slotOf(id: NodeId): number {
 /** The network of a group. */
 export class Mail {
   readonly skies: Skies;
-  /** Messages that are heard again at some other time, while there is one. */
+  /** Messages recorded for replay, or `undefined` while recording is off. */
   hoard: Sent[] | undefined;
   readonly #simulation: Simulation;
   readonly #who: Addressees;
@@ -55,12 +55,11 @@ export class Mail {
   #latePercent: number;
   readonly #latestUs: number;
 
-  /** Begins fair. */
   constructor(plan: Plan, simulation: Simulation, who: Addressees) {
     this.#simulation = simulation;
     this.#who = who;
     this.#latencyMs = plan.latencyMs;
-    // They stop with all else that is bad.
+    // Late responses end with the fault phase.
     this.#latePercent = numberIn(plan.settings, "lateReplies");
     this.#latestUs = numberIn(plan.settings, "electionTimeoutMs") * 4000;
     simulation.at(plan.quietAtMs * 1000, () => this.#latePercent = 0);
@@ -75,7 +74,6 @@ export class Mail {
     return between(this.#random, least * 1000, most * 1000);
   }
 
-  /** A message leaves. */
   send(from: RaftProcess, sent: Message): void {
     const { storage, storages } = from.machine;
     const message = this.#isEncoded ? overTheWire(sent) : sent;
@@ -104,7 +102,7 @@ export class Mail {
     if (skies.fair) return this.#deliver(packet, this.#latencyUs());
     const fate = skies.fate(from.slot, to, bytes);
     const random = this.#random;
-    // What is changed on its way is refused by the frame's checksum.
+    // The frame checksum must reject a corrupted message.
     if (fate.corrupted && this.#isEncoded) {
       corrupted(message, random);
       this.#who.count("message corrupted");
@@ -134,12 +132,12 @@ export class Mail {
     return Math.ceil(this.#random() * this.#latestUs);
   }
 
-  /** Keeps some of what is sent. */
+  /** Records a sample of the messages for replay. */
   #hoards(packet: Sent): void {
     const { hoard } = this;
     if (hoard === undefined) return;
     const { message } = packet;
-    // What changes logs is kept rather than what does not.
+    // Prefer messages that modify the log.
     const isHeavy = message.type === "append" && message.entries.length > 0;
     if (!isHeavy && this.#hoarding() < 0.8) return;
     if (hoard.length < HOARD) hoard.push(packet);
@@ -161,7 +159,7 @@ export class Mail {
     if (receiver === undefined) return;
     if (this.skies.bursts(to)) this.#who.count("burst released");
     const { machine, status, issued } = receiver;
-    // The transport opens no stream to who is not who it was, and reads none of it.
+    // The transport rejects streams to and from a peer whose storage identity has changed.
     if (
       machine.storages.refuses(message.from, storage) !== undefined ||
       storages.refuses(message.to, machine.storage) !== undefined
@@ -182,7 +180,6 @@ export class Mail {
     receiver.feed({ type: "message", message });
   }
 
-  /** A snapshot leaves. */
   sendSnapshot(
     from: RaftProcess,
     { node, term }: Parameters<Surroundings["sendSnapshot"]>[1],
@@ -195,7 +192,7 @@ export class Mail {
         if (!from.isDead) from.feed({ type: "snapshotSent", node, ok });
       });
     };
-    // A stream: it is late rather than lost, or reset in the middle.
+    // Snapshots use a stream, which is delayed or reset but not silently dropped.
     const fate = this.skies.fate(from.slot, to, state.length);
     if (fate.cut || this.#random() < fate.loss / 2) {
       this.#who.count("snapshot interrupted");

@@ -5,7 +5,7 @@ import { draw } from "../../campaign/swarm.ts";
 import { raft } from "../raft.ts";
 import { Group } from "./group.ts";
 
-/** Sends a snapshot from n0 to n1, whose disk takes a second to keep it. @returns The group, and what n0 is told of its end. */
+/** Sends a snapshot from n0 to n1, which takes 1 s to store it, and records the reports to n0. */
 function sending() {
   const group = new Group(draw(raft, { seed: 1, nodes: 3 }));
   for (const { slot } of group.machines) group.start(slot);
@@ -21,8 +21,8 @@ function sending() {
   return { group, told };
 }
 
-describe("Mail: the sender of a snapshot learns", () => {
-  it("that it is kept, and not before", () => {
+describe("snapshot transfer", () => {
+  it("reports success only after the snapshot is stored", () => {
     const { group, told } = sending();
     group.simulation.run(900_000);
     assertEquals(told, []);
@@ -30,7 +30,7 @@ describe("Mail: the sender of a snapshot learns", () => {
     assertEquals(told, [{ type: "snapshotSent", node: "n1", ok: true }]);
   });
 
-  it("that the receiver died before it was kept", () => {
+  it("reports failure if the receiver crashes before storing the snapshot", () => {
     const { group, told } = sending();
     group.simulation.run(900_000);
     group.crash(1);

@@ -17,12 +17,12 @@ export function overlapFault(before: ClusterConfig, after: ClusterConfig): strin
     after.voters.includes(id) || after.votersOutgoing.includes(id)
   );
   if (twice !== undefined) return `${twice} is voter and learner`;
-  if (after.voters.length === 0) return "nobody votes";
+  if (after.voters.length === 0) return "no voter remains";
   const all = [...new Set([...membersOf(before), ...membersOf(after)])];
   for (let some = 0; some < 1 << all.length; some++) {
     const within = (id: NodeId): boolean => (some >> all.indexOf(id) & 1) === 1;
     if (isQuorum(before, within) && isQuorum(after, (id) => !within(id))) {
-      return `quorums that share nobody, as ${
+      return `quorums can be disjoint when ${
         JSON.stringify([before.voters, before.votersOutgoing])
       } ` +
         `becomes ${JSON.stringify([after.voters, after.votersOutgoing])}`;

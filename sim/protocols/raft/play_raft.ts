@@ -15,13 +15,13 @@ import { leaseDriftOf, numberIn } from "./settings.ts";
 
 /** One in this many seeds also gets a linearizability search that ignores the commit order. */
 const SEARCH_EVERY = 4;
-/** Steps of that search, for each key. */
+/** Step limit of that search, per key. */
 const SEARCH_STEPS = 300_000;
 
 /**
  * Runs a Raft plan to completion.
  *
- * @param prepare Called with the machines before anything happens, to watch them.
+ * @param prepare Called before the first event, to attach watchers.
  */
 export function playRaft(plan: Plan, prepare?: (group: Group) => void): Outcome {
   const group = new Group(plan);
@@ -70,7 +70,7 @@ function runFaults(plan: Plan, group: Group): void {
   for (const action of plan.actions) {
     const fault = raftFaults.find(({ name }) => name === action.fault);
     if (fault === undefined) {
-      throw new RangeError(`Cannot play a plan as there is no fault ${action.fault}`);
+      throw new RangeError(`Cannot run the plan as the fault ${action.fault} is unknown`);
     }
     site.later(action.atMs, () => {
       let end = fault.begin(site, action);
@@ -111,18 +111,16 @@ function recover(plan: Plan, group: Group, clients: Clients): number {
   clients.askOnceMore();
   const electionMs = numberIn(plan.settings, "electionTimeoutMs");
   simulation.run(simulation.now + 40 * electionMs * 1000, () => clients.pending === 0);
-  if (clients.pending > 0) throw new ViolationError("answers", "operations wait", "liveness");
+  if (clients.pending > 0) {
+    throw new ViolationError("answers", "operations are still pending", "liveness");
+  }
   if (clients.answered === answered) {
     throw new ViolationError("answers", "no operation succeeds", "liveness");
   }
   return recoveredMs;
 }
 
-/**
- * Waits for convergence that lasts ten election timeouts. Returns the milliseconds to converge.
- *
- * @returns Milliseconds that it took them to agree.
- */
+/** Waits for convergence that lasts ten election timeouts. Returns the milliseconds to converge. */
 function settle(
   plan: Plan,
   group: Group,
@@ -138,7 +136,7 @@ function settle(
   const late = (invariant: string, what: string): never => {
     throw new ViolationError(
       invariant,
-      `not within ${boundUs / 1000} ms of quiet: ${what}`,
+      `not within ${boundUs / 1000} ms after the faults: ${what}`,
       "liveness",
     );
   };
@@ -158,7 +156,9 @@ function settle(
       !lasting.excused.has(id) && isMember(config, id) && status.term !== term
     );
     isCalm = moved === undefined;
-    if (!isCalm && simulation.now - quietAt > boundUs) late("calm", `${moved!.id} moves on`);
+    if (!isCalm && simulation.now - quietAt > boundUs) {
+      late("calm", `${moved!.id} changed its term`);
+    }
   }
   return recoveredMs;
 }
@@ -173,7 +173,7 @@ function disagreement(
 ): string {
   const { leader } = group;
   if (leader === undefined) {
-    return `nobody leads: ${
+    return `no leader: ${
       group.running.map(({ status: { id, role, term, lastIndex } }) =>
         `${id} ${role} ${term} last ${lastIndex}`
       ).join(", ")
@@ -189,11 +189,11 @@ function disagreement(
     const strangers = group.running.filter(({ id }) => !isMember(config, id));
     for (const { slot } of strangers) group.crash(slot, true);
     // Their messages may still be in flight.
-    if (strangers.length > 0) return `${strangers.length} strangers ran`;
+    if (strangers.length > 0) return `${strangers.length} non-members were running`;
   }
   if (config.votersOutgoing.length > 0) {
     if (!config.autoLeave) leader.change({ change: { type: "leaveJoint" } });
-    return `${leader.id} is in a joint phase`;
+    return `${leader.id} is in a joint configuration`;
   }
   if (!isConfigCommitted || commitIndex < lastIndex) {
     return `${leader.id} committed ${commitIndex} of ${lastIndex}`;
@@ -207,7 +207,7 @@ function disagreement(
       return `${id} applied ${status.appliedIndex} of ${commitIndex}`;
     }
   }
-  return clients.pending > 0 ? `${clients.pending} operations wait` : "";
+  return clients.pending > 0 ? `${clients.pending} operations are pending` : "";
 }
 
 function checkHistory(plan: Plan, group: Group, clients: Clients): void {

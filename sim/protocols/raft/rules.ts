@@ -55,13 +55,13 @@ export class Rules {
     const { issued, seen, status, id } = life;
     const reigns = seen.role === "leader" && status.role === "leader" && seen.term === status.term;
     if (reigns && (effect.truncateFrom !== undefined || effect.resetLog)) {
-      throw new ViolationError("leader-append-only", `${id} cuts its log while it leads`);
+      throw new ViolationError("leader-append-only", `${id} truncates its log as leader`);
     }
     const { entries, truncateFrom, resetLog, snapshot } = effect;
     if (truncateFrom !== undefined && truncateFrom <= seen.commit) {
       throw new ViolationError(
         "commit-kept",
-        `${id} cuts ${truncateFrom}, ${seen.commit} is committed`,
+        `${id} truncates from ${truncateFrom}, but ${seen.commit} is committed`,
       );
     }
     const first = entries[0];
@@ -85,7 +85,7 @@ export class Rules {
       if (configs > 1) {
         throw new ViolationError(
           "one-config-at-a-time",
-          `${id} appends ${configs} that are not committed`,
+          `${id} has ${configs} uncommitted configuration changes`,
         );
       }
     }
@@ -100,20 +100,20 @@ export class Rules {
     const unsafe = (claim: string): never => {
       throw new ViolationError(
         "durable-before-sent",
-        `${id} says ${claim} to ${m.to} in term ${m.term}`,
+        `${id} sends ${claim} to ${m.to} in term ${m.term} before it is durable`,
       );
     };
     if (m.type === "vote" && !m.preVote) {
       this.#ledger.votes(id, m.term, id);
-      if (term < m.term || (term === m.term && votedFor !== id)) unsafe("that it is a candidate");
+      if (term < m.term || (term === m.term && votedFor !== id)) unsafe("a vote request");
     } else if (m.type === "voteReply" && !m.preVote && m.granted) {
       this.#ledger.votes(id, m.term, m.to);
-      if (term < m.term || (term === m.term && votedFor !== m.to)) unsafe("that it voted");
+      if (term < m.term || (term === m.term && votedFor !== m.to)) unsafe("a vote");
     } else if (m.type === "appendReply") {
-      if (term < m.term) unsafe("that it is there");
+      if (term < m.term) unsafe("an append response");
       if (m.rejected || m.index === 0) return;
       if (claimed !== undefined && !durable.holds(m.index, claimed)) {
-        unsafe(`that it holds ${m.index}`);
+        unsafe(`an acknowledgement of entry ${m.index}`);
       }
     }
   }
@@ -183,7 +183,9 @@ export class Rules {
       if (commitIndex > Math.max(seen.commit, compared)) {
         throw new ViolationError(
           "commits-compared",
-          `${id} commits ${commitIndex} on an append that compares ${prevIndex + entries.length}`,
+          `${id} commits ${commitIndex} on an append that verifies only ${
+            prevIndex + entries.length
+          }`,
         );
       }
     }
@@ -240,7 +242,10 @@ export class Rules {
         durable !== undefined && durable.hard.term <= status.term &&
         !durable.holds(match, issued.term(match)!)
       ) {
-        throw new ViolationError("progress-is-sound", `${id} believes that ${peer} holds ${match}`);
+        throw new ViolationError(
+          "progress-is-sound",
+          `${id} has match index ${match} for ${peer}, which lacks that entry`,
+        );
       }
     }
   }
@@ -251,13 +256,15 @@ export class Rules {
     const over = (what: string): never => {
       throw new ViolationError("bounded", `${id}: ${what}`);
     };
-    if (pendingReads > settings.maxPendingReads) over(`${pendingReads} reads wait`);
+    if (pendingReads > settings.maxPendingReads) over(`${pendingReads} pending reads`);
     for (const { inflightMessages, inflightBytes } of progress) {
-      if (inflightMessages > settings.maxInflightMessages) over(`${inflightMessages} on their way`);
+      if (inflightMessages > settings.maxInflightMessages) {
+        over(`${inflightMessages} appends in flight`);
+      }
       if (
         inflightBytes > settings.maxInflightBytes + Math.max(settings.maxAppendBytes, ONE_ENTRY)
       ) {
-        over(`${inflightBytes} bytes on their way`);
+        over(`${inflightBytes} bytes in flight`);
       }
     }
   }

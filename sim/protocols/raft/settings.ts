@@ -22,7 +22,7 @@ const CORE = [
   "maxEntryBytes",
 ];
 
-/** Draws the settings of a run. Limits that are rarely met in the field are drawn small: rare paths become common. */
+/** Generates a run's settings. Limits are small, so that rare code paths run often. */
 export function drawSettings(
   random: Prng,
 ): { readonly settings: Settings; readonly runMs: number } {
@@ -53,26 +53,27 @@ export function drawSettings(
     thinkMs: oneOf(random, [5, 20, 60, 150]),
     readShare: oneOf(random, [0, 0.2, 0.5, 0.8]),
     encoded: chance(random, 0.3),
-    // Percent of answers that take up to some election timeouts: rounds and acknowledgements of the past arrive in the present.
+    // Percentage of responses delayed by up to several election timeouts, so that they arrive
+    // stale.
     lateReplies: oneOf(random, [0, 0, 0, 5, 30]),
     lasting: oneOf(random, ["", "", "", "slowDisk", "crashed", "oneWay"]),
   };
   const runMs = 5000 + electionTimeoutMs * between(random, 4, 20);
-  // The more clocks may run apart, the more often a lease that is too long is met by who makes use of it.
+  // A larger drift bound makes it likelier that a read exposes an overlong lease.
   const drift = settings["leaseReads"] === true
     ? { maxClockDrift: oneOf(random, [0.1, 0.1, 0.3, 0.5]) }
     : {};
   return { settings: Object.freeze({ ...settings, ...drift }), runMs };
 }
 
-/** Those of the core. */
+/** Extracts the settings of the Raft core. */
 export function coreOptionsOf(settings: Settings): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     CORE.flatMap((name) => settings[name] === undefined ? [] : [[name, settings[name]]]),
   );
 }
 
-/** The same with other timing: of the election timeout and the heartbeats so many times as much. */
+/** Scales the election timeout and the heartbeat interval. */
 export function withTiming(
   options: Readonly<Record<string, unknown>>,
   { election, heartbeat }: { readonly election: number; readonly heartbeat: number },
@@ -82,7 +83,7 @@ export function withTiming(
   return { ...options, electionTimeoutMs, heartbeatMs };
 }
 
-/** Those of the machines. */
+/** Extracts the settings of the simulated machines. */
 export function worldOptionsOf(
   settings: Settings,
 ): { readonly snapshotEvery: number; readonly applyUs: number; readonly segmentBytes: number } {
@@ -93,13 +94,13 @@ export function worldOptionsOf(
   };
 }
 
-/** By how much clocks may run apart in a run whose leaders have leases; `undefined` where they have none. */
+/** Returns the clock drift bound, or `undefined` without lease reads. */
 export function leaseDriftOf(settings: Settings): number | undefined {
   if (settings["leaseReads"] !== true) return undefined;
   return raftSettings(coreOptionsOf(settings)).maxClockDrift;
 }
 
-/** A setting that is a number. */
+/** Reads a numeric setting, defaulting to 0. */
 export function numberIn(settings: Settings, name: string): number {
   const value = settings[name];
   return typeof value === "number" ? value : 0;

@@ -3,12 +3,12 @@ import type { ProtocolWatcher } from "../../protocol.ts";
 import { coreOf } from "./core_of.ts";
 import type { Wiretap } from "./wiretap.ts";
 
-/** Rounds without an entry in any packet after which nothing is left to be told. */
+/** Number of rounds without a delta after which gossip counts as idle. */
 const SILENT_ROUNDS = 10;
 
 /**
- * In the end all hold the same of all, versions and lives alike (`maps-agree`), and no packet carries entries any more
- * (`falls-silent`).
+ * Eventually all nodes agree on every node's generation and version (`maps-agree`), and packets
+ * carry no more entries (`falls-silent`).
  */
 export function agreement(
   cluster: Cluster,
@@ -27,7 +27,7 @@ export function agreement(
           return {
             invariant: "maps-agree",
             detail: `${life.name} holds ${owner.name} at ${held?.generation}/${held?.version}, ` +
-              `it is at ${generation}/${version}`,
+              `but the owner is at ${generation}/${version}`,
           };
         }
       }

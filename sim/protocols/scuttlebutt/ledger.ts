@@ -10,7 +10,7 @@ export function ledgerOf(life: Life): ReadonlyMap<string, string> {
   return written.get(life) ?? NOTHING;
 }
 
-/** Writes a key as the node's own program does, unless it leaves; without a value it deletes it. */
+/** Sets a key as the application would, or deletes it for `undefined`. Ignored after a leave. */
 export function write(process: MemberProcess, key: string, value: string | undefined): void {
   process.local((_core, now) => {
     const core = coreOf(process);

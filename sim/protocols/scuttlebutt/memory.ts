@@ -3,16 +3,17 @@ import type { Life, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 import { coreOf } from "./core_of.ts";
 
-/** Steps between two looks at a process. */
+/** Number of steps between checks of a process. */
 const EVERY = 64;
-/** Bytes of a digest entry at most, where names are as short as here. */
+/** Maximum size of a digest entry with the simulator's node names. */
 const ENTRY_BYTES = 40;
-/** Rounds after waking, and for clocks that run fast. */
+/** Allowance for extra rounds after a pause or with a fast clock. */
 const SPARE_ROUNDS = 3;
 
 /**
- * Invariant `memory`: records grow with the names there were, graves with their limit, tombstones with theirs, digests with the records,
- * and rounds with time. Invariant `deadline`: there is always a next one.
+ * Invariant `memory`: records are bounded by the number of names, node tombstones by `maxGraves`,
+ * digests by the records and rounds by elapsed time. Invariant `deadline`: the next deadline is
+ * always finite.
  */
 export function memory(settings: ScuttlebuttSettings): Watcher {
   const names = new Map<string, Set<string>>();
@@ -27,7 +28,7 @@ export function memory(settings: ScuttlebuttSettings): Watcher {
     stepped(life) {
       const core = coreOf(life);
       if (!Number.isFinite(core.deadline)) {
-        throw new ViolationError("deadline", `${life.name} waits for ${core.deadline}`);
+        throw new ViolationError("deadline", `${life.name} has the deadline ${core.deadline}`);
       }
       const step = (steps.get(life) ?? 0) + 1;
       steps.set(life, step);
@@ -40,7 +41,7 @@ export function memory(settings: ScuttlebuttSettings): Watcher {
       const count = names.get(life.clusterName)!.size;
       if (records > count) fail(`holds ${records} records of ${count} names`);
       const stats = core.scuttlebuttStats;
-      if (stats.graves > settings.maxGraves) fail(`remembers ${stats.graves} lives`);
+      if (stats.graves > settings.maxGraves) fail(`keeps ${stats.graves} node tombstones`);
       if (stats.digestBytes > ENTRY_BYTES * records) {
         fail(`has a digest of ${stats.digestBytes} bytes for ${records} records`);
       }

@@ -3,7 +3,9 @@ import { ViolationError } from "../../violation.ts";
 import { coreOf } from "./core_of.ts";
 import { ledgerOf } from "./ledger.ts";
 
-/** Invariant `own-keys`: the own keys are what was written, whatever was compacted or heard since. */
+/**
+ * Invariant `own-keys`: local keys match the application's writes, despite compaction and gossip.
+ */
 export function ownKeys(): Watcher {
   const versions = new WeakMap<Life, number>();
   return {
@@ -21,7 +23,7 @@ export function ownKeys(): Watcher {
         if (internal || deleted) continue;
         live++;
         if (written.get(key) === value) continue;
-        throw new ViolationError("own-keys", `${life.name} has ${key}, which was not written so`);
+        throw new ViolationError("own-keys", `${life.name} has an unexpected value for ${key}`);
       }
       if (live === written.size) return;
       throw new ViolationError(

@@ -12,14 +12,17 @@ export class Owners implements Watcher {
     this.#add(life, life.generation);
   }
 
-  /** See {@link Watcher.effect}: a life that raises its generation says so before it speaks as the new one. */
+  /** Records a raised generation. A process emits this event before it gossips that generation. */
   effect(life: Life, effect: GossipEffect): void {
     if (effect.type !== "event") return;
     const event = effect.event as ScuttlebuttEvent;
     if (event.type === "conflict" && event.id === life.name) this.#add(life, event.generation);
   }
 
-  /** The lives that had a generation. More than one: two processes that took it by mistake, and until one knows, both are right. */
+  /**
+   * Returns the processes that used a generation. If two collided, both are valid until one detects
+   * the conflict.
+   */
   of(clusterName: string, id: string, generation: number): ReadonlySet<Life> {
     return this.#owners.get(clusterName)?.get(id)?.get(generation) ?? NOBODY;
   }

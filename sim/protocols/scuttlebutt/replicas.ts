@@ -11,7 +11,7 @@ import { ViolationError } from "../../violation.ts";
 import { coreOf } from "./core_of.ts";
 import type { Owners } from "./owners.ts";
 
-/** Below so many records a process is looked at after each step, with more after every so many. */
+/** Average records checked per step. Processes with more records are checked less often. */
 const RECORDS_PER_STEP = 16;
 
 /** A peer's state, reconstructed from the events that one process emitted. */
@@ -21,7 +21,7 @@ interface Replica {
   heartbeat: number;
   left: boolean;
   down: boolean;
-  /** When it was removed; -1: it was not. */
+  /** Removal time in microseconds, or -1 if still present. */
   goneAt: number;
   readonly keys: Map<string, string>;
 }
@@ -41,7 +41,6 @@ export class Replicas implements Watcher {
   readonly #held = new WeakMap<Life, Map<string, Replica>>();
   readonly #steps = new WeakMap<Life, number>();
 
-  /** Nothing seen yet. */
   constructor(options: ReplicasOptions) {
     this.#options = options;
   }
@@ -69,7 +68,7 @@ export class Replicas implements Watcher {
     const held = this.#heldBy(life);
     const known = held.get(id);
     if (event.type === "join") {
-      if (known !== undefined && known.goneAt < 0) fail("though it is held");
+      if (known !== undefined && known.goneAt < 0) fail("although it is already known");
       if (known?.generation === generation) this.#risen(life, id, known);
       held.set(id, {
         generation,
@@ -102,25 +101,25 @@ export class Replicas implements Watcher {
         known.goneAt = this.#options.facts.now;
         break;
       case "upsertKey":
-        if (known.keys.get(event.key) === event.value) fail(`changes nothing of ${event.key}`);
+        if (known.keys.get(event.key) === event.value) fail(`does not change ${event.key}`);
         known.keys.set(event.key, event.value);
         break;
       case "deleteKey":
-        if (!known.keys.delete(event.key)) fail(`${event.key}, which is not there`);
+        if (!known.keys.delete(event.key)) fail(`${event.key}, which does not exist`);
     }
   }
 
-  /** A removed life may only come back with a new sign of life, as long as its grave is remembered. */
+  /** While its tombstone exists, a removed generation may return only with a newer heartbeat. */
   #risen(life: Life, id: string, known: Replica): void {
     const { facts, settings } = this.#options;
-    // Few graves are forgotten early, and the clock that they are kept by may be off by a fifth.
+    // A small `maxGraves` evicts tombstones early, and the local clock may be off by 20 %.
     const remembered = settings.maxGraves >= 1024 &&
       facts.now - known.goneAt < settings.graveyardMs * 800;
     if (!remembered) return;
     const fail = (why: string): never => {
-      throw new ViolationError("no-ghosts", `${life.name} takes ${id} in again ${why}`);
+      throw new ViolationError("no-ghosts", `${life.name} readmits ${id} ${why}`);
     };
-    if (known.left) fail("though that life left");
+    if (known.left) fail("although that generation left");
     const record = coreOf(life).node(id);
     if (record?.generation === known.generation && record.heartbeat <= known.heartbeat) {
       fail(`with heartbeat ${record.heartbeat}, which it had before it was removed`);
@@ -147,7 +146,7 @@ export class Replicas implements Watcher {
     }
     for (const [id, { goneAt }] of records === held.size ? [] : held) {
       if (goneAt >= 0 || core.node(id) !== undefined) continue;
-      throw new ViolationError("events-replay", `${life.name} removed ${id} without a word`);
+      throw new ViolationError("events-replay", `${life.name} removed ${id} without an event`);
     }
     const { peers } = core;
     if (up.length === peers.length && peers.every(({ name }, i) => name === up[i])) return;
@@ -166,7 +165,10 @@ export class Replicas implements Watcher {
       );
     }
     if (version < known.version || heartbeat < known.heartbeat) {
-      throw new ViolationError("versions-grow", `${life.name} went back in what it holds of ${id}`);
+      throw new ViolationError(
+        "versions-grow",
+        `the version or heartbeat of ${id} decreased on ${life.name}`,
+      );
     }
     const moved = version !== known.version;
     if (!moved && heartbeat === known.heartbeat) return;
@@ -176,7 +178,7 @@ export class Replicas implements Watcher {
     if (truth !== undefined && (version > truth.version || heartbeat > truth.heartbeat)) {
       throw new ViolationError(
         "versions-grow",
-        `${life.name} holds ${id} at version ${version}, heartbeat ${heartbeat}, which ${truth.version} and ${truth.heartbeat} are at`,
+        `${life.name} has ${id} at version ${version}, heartbeat ${heartbeat}, but the owner is at ${truth.version} and ${truth.heartbeat}`,
       );
     }
     if (!moved) return;
@@ -188,7 +190,10 @@ export class Replicas implements Watcher {
   #truth(life: Life, { id, generation }: NodeMetadata): NodeState | undefined {
     const owners = this.#options.owners.of(life.clusterName, id, generation);
     if (owners.size === 0) {
-      throw new ViolationError("versions-grow", `${life.name} holds ${id} ${generation}: no life`);
+      throw new ViolationError(
+        "versions-grow",
+        `${life.name} has ${id} at the unknown generation ${generation}`,
+      );
     }
     if (owners.size > 1) return undefined;
     for (const owner of owners) return coreOf(owner).localNode;
@@ -202,7 +207,7 @@ export class Replicas implements Watcher {
   }
 }
 
-/** The events, replayed, give the keys that are held. */
+/** Checks that replaying the events yields the replica's keys. */
 function checkEvents(life: Life, state: NodeState, keys: ReadonlyMap<string, string>): void {
   let live = 0;
   let last = 0;
@@ -216,17 +221,20 @@ function checkEvents(life: Life, state: NodeState, keys: ReadonlyMap<string, str
     if (keys.get(key) === value) continue;
     throw new ViolationError(
       "events-replay",
-      `${life.name} holds ${key} of ${state.id}, of which its events say otherwise`,
+      `${life.name} has a value for ${key} of ${state.id} that differs from its events`,
     );
   }
   if (live === keys.size) return;
   throw new ViolationError(
     "events-replay",
-    `${life.name} holds ${live} keys of ${state.id}, its events leave ${keys.size}`,
+    `${life.name} has ${live} keys of ${state.id}, but its events yield ${keys.size}`,
   );
 }
 
-/** Each key whose version at the owner is held at all is held as it is; who holds the last version holds nothing else. */
+/**
+ * Checks that a replica has all of the owner's entries up to its version, and no others once it has
+ * caught up.
+ */
 function checkPrefix(life: Life, state: NodeState, truth: NodeState): void {
   const mine = new Map(state.entries.map((entry) => [entry.key, entry]));
   for (const entry of truth.entries) {

@@ -40,7 +40,6 @@ export class ScuttlebuttSituations implements Watcher, Listener {
   readonly #gone = new WeakMap<Life, Map<string, number>>();
   readonly #compactions = new WeakMap<Life, number>();
 
-  /** Watches a cluster. */
   constructor(cluster: Cluster, counter: SituationCounter) {
     this.#cluster = cluster;
     this.#counter = counter;

@@ -10,25 +10,25 @@ import { sameBytes } from "../../../gossip/swim/members/address.ts";
 import type { Facts, Message, Packet, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 
-/** Every so many messages one is encoded again, of those that are longer than others one of more. */
+/** One in this many messages is re-encoded. Long messages are sampled less often. */
 const EVERY = 4;
 const SHORT = 2048;
 const LONG_EVERY = 16;
 
 /** Receives the messages that a {@link Wiretap} decodes. */
 export interface Listener {
-  /** A packet, as its sender means it. */
+  /** Called with each packet as it was sent. */
   packet?(said: Said, packet: Packet): void;
-  /** The messages of a request or reply by stream. */
+  /** Called with the messages of each stream request or response. */
   stream?(said: readonly StreamMessage[], message: Message): void;
 }
 
 /**
- * Reads along what Scuttlebutt nodes say, with the codec of the tests. Invariant `canonical`: whatever is sent is read as it was meant,
- * and no packet is longer than the limit.
+ * Decodes Scuttlebutt traffic with the test codec. Invariant `canonical`: messages round-trip to
+ * the same bytes, and no packet exceeds the size limit.
  */
 export class Wiretap implements Watcher {
-  /** When a packet last carried entries, microseconds. */
+  /** The last time that a packet carried entries, in microseconds. */
   lastBlockAt = -Infinity;
   readonly #facts: Facts;
   readonly #limitOf: (name: string) => number;
@@ -37,7 +37,7 @@ export class Wiretap implements Watcher {
   #short = 0;
   #long = 0;
 
-  /** `limitOf`: the longest packet that a node may send. */
+  /** `limitOf` returns a node's maximum packet size in bytes. */
   constructor(
     facts: Facts,
     limitOf: (name: string) => number,
@@ -86,11 +86,11 @@ function read<T>(name: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    throw new ViolationError("canonical", `${name} sends what cannot be read: ${error}`);
+    throw new ViolationError("canonical", `${name} sent an undecodable message: ${error}`);
   }
 }
 
 function check(name: string, sent: Uint8Array, again: Uint8Array): void {
   if (sameBytes(sent, again)) return;
-  throw new ViolationError("canonical", `${name} sends what is not encoded as it should be`);
+  throw new ViolationError("canonical", `${name} sent a non-canonical encoding`);
 }

@@ -2,7 +2,7 @@ import type { PacketMessage } from "../../../gossip/swim/messages.ts";
 import { MessageType } from "../../../gossip/swim/wire/message_type.ts";
 import { decodeMessage } from "../../../gossip/swim/wire/messages_codec.ts";
 
-/** Slots: a power of two. Two messages of one slot push each other out. */
+/** Size of the direct-mapped cache. Must be a power of two. */
 const SLOTS = 8192;
 /** The message types that are retransmitted as gossip. Others are sent once. */
 const NEWS: ReadonlySet<number> = new Set([
@@ -18,8 +18,8 @@ interface Heard {
 }
 
 /**
- * Decodes messages that come again and again: in a cluster of n nodes every piece of news is sent some n log n times, byte for byte the
- * same. Equal bytes give the same frozen message.
+ * Caches decoded gossip, since a cluster of n nodes sends each update about n log n times. Equal
+ * bytes yield the same frozen message.
  */
 export class HeardBefore {
   readonly #slots: (Heard | undefined)[] = new Array(SLOTS).fill(undefined);

@@ -11,7 +11,7 @@ interface Issued {
 interface Highest {
   ofAll: number;
   readonly of: Map<number, number>;
-  /** The generation that was announced last, of which nearly all news is, and its incarnation. */
+  /** The last announced generation and its incarnation, cached because most updates refer to it. */
   latest: number;
   ofLatest: number;
 }
@@ -47,7 +47,8 @@ export function incarnationsGrow({ tap, settings }: Tapped): Watcher {
     most.ofLatest = Math.max(most.of.get(generation) ?? 0, incarnation);
     most.of.set(generation, most.ofLatest);
   };
-  // The own departure tells an incarnation, too, and may be the first to: it replaces a refutation that is still queued.
+  // A leave message can be the first to announce an incarnation, if it replaces a queued
+  // refutation.
   const depart = ({ name }: Life, incarnation: number): void => {
     const known = highest.get(name);
     if (known !== undefined) known.ofAll = Math.max(known.ofAll, incarnation);
@@ -97,7 +98,7 @@ export function incarnationsGrow({ tap, settings }: Tapped): Watcher {
     written(written) {
       const message = tap.message(written);
       if (message.type !== "pushPull") return;
-      // The own entry comes first: who is told of it may read the others.
+      // Record the sender's own entry before checking the others.
       for (const node of message.nodes) {
         if (node.name === written.from.name) alive(written.from, node.name, node);
       }

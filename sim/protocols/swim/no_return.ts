@@ -12,13 +12,13 @@ const UNSAID = -1;
 
 /** One process's view of a peer, and the time at which it removed that peer. */
 interface Belief {
-  /** As it said last; {@link UNSAID}: nothing yet. */
+  /** The generation that the process last gossiped, or {@link UNSAID}. */
   generation: number;
   incarnation: number;
   gone: boolean;
-  /** When the name left its view, by its own clock. */
+  /** The local time at which the peer was removed from the view. */
   lostAtMs: number;
-  /** Whether a packet of that name came since. */
+  /** Whether a packet from the peer has arrived since its removal. */
   heard: boolean;
 }
 
@@ -66,7 +66,7 @@ export function noReturn({ facts, tap, settings }: Tapped): Watcher {
     ) {
       throw new ViolationError(
         "no-return",
-        `${life.name} believes ${name} alive again at ${generation}/${incarnation}`,
+        `${life.name} revived ${name} at ${generation}/${incarnation}`,
       );
     }
     belief.generation = generation;
@@ -81,7 +81,8 @@ export function noReturn({ facts, tap, settings }: Tapped): Watcher {
         belief.lostAtMs = life.localMs;
         belief.heard = false;
       }
-      // A permitted return begins a new record, maybe at an older incarnation, and a death may replace its broadcast before it is sent.
+      // A permitted return creates a new record, possibly at an older incarnation. A dead message
+      // may replace its broadcast before it is sent.
       for (const { name } of gained(change)) {
         const belief = beliefs(life).get(name);
         if (belief?.gone === true && mayReturn(life, name, belief)) belief.incarnation = 0;

@@ -34,7 +34,6 @@ export class SwimSituations implements Watcher {
   readonly #indirect = new WeakMap<Life, Map<number, Asked>>();
   readonly #accusers = new Map<string, Set<string>>();
 
-  /** Watches a cluster. */
   constructor(cluster: Cluster, tap: Wiretap, counter: SituationCounter) {
     this.#cluster = cluster;
     this.#tap = tap;
@@ -105,7 +104,7 @@ export class SwimSituations implements Watcher {
     }
   }
 
-  // Generations of former lives of the name.
+  // Returns the highest generation of the other processes with this name.
   #oldest(life: Life): number {
     let most = 0;
     for (const { generation, id } of this.#cluster.livesOf(life.name)) {

@@ -3,7 +3,7 @@ import type { Life, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 import type { Tapped } from "./tapped.ts";
 
-/** Broadcasts among which a suspicion may wait for its turn until it is a death. */
+/** Broadcast queue length at which a suspicion may expire before it is sent. */
 const CROWD = 50;
 /** Extra delay allowed before a node is declared dead. */
 const GRACE_MS = 10_000;
@@ -34,7 +34,7 @@ export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
           if (message.from === from.name && awake(from) && from.stats.queuedBroadcasts < CROWD) {
             throw new ViolationError(
               "suspected-first",
-              `${from.name} declares ${node} dead at incarnation ${incarnation}, suspected it was up to ${most}`,
+              `${from.name} declares ${node} dead at incarnation ${incarnation}, but it was suspected only up to ${most}`,
             );
           }
           suspect(node, incarnation);

@@ -4,7 +4,7 @@ import type { Wiretap } from "./wiretap.ts";
 
 /** The inputs of an invariant that inspects SWIM messages. */
 export interface Tapped {
-  /** The truth. */
+  /** The actual state of the simulation. */
   readonly facts: Facts;
   readonly tap: Wiretap;
   readonly settings: SwimSettings;

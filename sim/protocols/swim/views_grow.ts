@@ -13,7 +13,10 @@ interface Entry {
 
 const UNKNOWN = -1;
 
-/** A record of a dead one may be collected, and another one begun with older news of a node that was asked: see `no_return.ts`. */
+/**
+ * Resets a dead node's entry. Its record may be collected and then recreated from an older update
+ * after direct contact; see `no_return.ts`.
+ */
 function forget(entry: Entry): void {
   entry.generation = UNKNOWN;
   entry.incarnation = 0;
@@ -60,7 +63,7 @@ export function viewsGrow({ tap, settings }: Tapped): Watcher {
     sent(packet) {
       const { from } = packet;
       for (const message of tap.packet(packet)) {
-        // Of itself a node may say two things at a time: what it began with, and an objection.
+        // Skip the sender, whose initial announcement and refutation may be queued together.
         if (message.type === "alive" && message.node !== from.name) {
           hold(from, message.node, message);
         }

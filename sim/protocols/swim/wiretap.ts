@@ -22,8 +22,8 @@ interface Codecs {
 }
 
 /**
- * Reads along what SWIM nodes say, with codecs of its own. What all watchers ask for one after the other, as it is said, is decoded
- * once.
+ * Decodes SWIM traffic with separate codecs. Caches the latest result, since each watcher requests
+ * it in turn.
  */
 export class Wiretap {
   readonly #codecs = new Map<string, Codecs>();
@@ -33,7 +33,7 @@ export class Wiretap {
   #streamBytes: Uint8Array | undefined;
   #streamMessage: StreamMessage | undefined;
 
-  /** The messages of a packet, as its sender means them. */
+  /** Decodes a packet as it was sent. */
   packet({ from, bytes }: Packet): readonly PacketMessage[] {
     if (bytes !== this.#packetBytes) {
       const { headerBytes, packets } = this.#codecsOf(from.clusterName);
@@ -43,7 +43,7 @@ export class Wiretap {
     return this.#packetMessages;
   }
 
-  /** The message of a stream. */
+  /** Decodes a stream message. */
   message({ from, kind, bytes }: Message): StreamMessage {
     if (bytes !== this.#streamBytes || this.#streamMessage === undefined) {
       const { streams } = this.#codecsOf(from.clusterName);
@@ -53,7 +53,7 @@ export class Wiretap {
     return this.#streamMessage;
   }
 
-  /** The messages of a packet in plain layers, as nearly all are; `undefined`: it has others, or is broken. */
+  /** The fast path. Returns `undefined` for compressed, nested or malformed packets. */
   #plain(bytes: Uint8Array, headerBytes: number): readonly PacketMessage[] | undefined {
     let at = headerBytes;
     if (headerBytes > 0 && bytes[0] !== MessageType.label) return undefined;
@@ -102,7 +102,7 @@ export class Wiretap {
   }
 }
 
-/** Whether it is the type of a layer with something else inside, or of nothing at all. */
+/** Whether a message type is missing or wraps other messages. */
 function isLayer(type: number | undefined): boolean {
   return type === undefined || type === MessageType.compound || type === MessageType.compress;
 }

@@ -24,7 +24,7 @@ const message: fc.Arbitrary<PacketMessage> = fc.tuple(fc.nat({ max: 5 }), fc.nat
 );
 
 describe("Wiretap", () => {
-  it("reads what the codec reads, in whatever layers, and whole or not", () => {
+  it("agrees with the codec for all layers and for truncated packets", () => {
     const taps = new Map(["", "sim"].map((label) => [label, new Wiretap()]));
     fc.assert(
       fc.property(
@@ -48,7 +48,7 @@ describe("Wiretap", () => {
     );
   });
 
-  it("hands out one message for equal bytes", () => {
+  it("returns the same object for equal bytes", () => {
     const codec = new PacketCodec({ label: "sim", compression: false, random: () => 0.5 });
     const dead = encodeMessage({ type: "dead", node: "b", incarnation: 1, from: "c" });
     const suspect = encodeMessage({ type: "suspect", node: "b", incarnation: 1, from: "c" });

@@ -5,8 +5,8 @@ import type { Group } from "../group.ts";
 import { type GroupFault, repeated } from "./group_site.ts";
 
 /**
- * A disk loses what it has promised: a bit of it is turned, or all of it is gone. The node must not come back under its name, and an operator
- * puts another in its place. No more is lost than the rest can decide without.
+ * Flips a bit of durable data or wipes a disk. The node must not rejoin under its old name, so an
+ * operator replaces it. The fault is skipped unless the other nodes form a quorum.
  */
 export const diskLoss: GroupFault = {
   name: "diskLoss",

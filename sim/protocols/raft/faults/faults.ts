@@ -43,7 +43,7 @@ const crash: GroupFault = {
   },
 };
 
-/** Dies between two effects of one step, again and again. */
+/** Repeatedly crashes processes between two effects of one step. */
 const crashMidStep: GroupFault = {
   name: "crashMidStep",
   weight: 4,
@@ -88,7 +88,7 @@ const pause: GroupFault = {
     forMs: between(random, 100, longestMs),
     details: { node: between(random, 0, nodes - 1), leader: between(random, 0, 1) },
   }),
-  // A lease bears it: the clock of who stands still goes on.
+  // Pauses are safe with leases, because a paused process's clock keeps running.
   begin: ({ cluster, nodes, leaseDrift }, { details }) => {
     const leader = leaseDrift !== undefined || numberOf(details, "leader") === 1
       ? cluster.leader
@@ -141,7 +141,7 @@ const slowDisk: GroupFault = {
   },
 };
 
-/** The disk fails, once: the node must stop, and finds what it may on its return. */
+/** Injects an I/O error or a full disk. The node must stop, and recover its log on restart. */
 const diskError: GroupFault = {
   name: "diskError",
   weight: 2,
@@ -254,7 +254,7 @@ function changeSomething({ cluster, random }: GroupSite): void {
     any.change({ change: { type: "leaveJoint" } });
     return;
   }
-  // As long as a member is lost nothing else is changed: the others may all be needed.
+  // Make no other change until a lost member is replaced, since the quorum may need all the rest.
   if (membersOf(config).some((id) => cluster.isLost(id))) return;
   const machines = cluster.machines.filter(({ lost }) => lost === undefined);
   const add = (type: "addVoter" | "addLearner"): MemberChange => {
@@ -287,7 +287,7 @@ function changeSomething({ cluster, random }: GroupSite): void {
   });
 }
 
-/** All faults. A new one goes to the end: plans are drawn by position. */
+/** All Raft faults. Append new ones, because seeds select them by position. */
 export const raftFaults: readonly GroupFault[] = Object.freeze([
   loss,
   duplication,

@@ -2,22 +2,21 @@ import type { Prng } from "../../../../kit/pure/prng.ts";
 import type { Fault, WeatherSite } from "../../../fault.ts";
 import type { Group } from "../group.ts";
 
-/** Where a fault of a group strikes. */
+/** The target of a Raft fault. */
 export interface GroupSite extends WeatherSite {
   readonly cluster: Group;
   readonly random: Prng;
-  /** Does something later, unless the faults are over by then. */
+  /** Schedules a callback, which is skipped if the fault phase has ended. */
   readonly later: (ms: number, run: () => void) => void;
-  /** The drift that leases bear, where they are read by: clocks run apart by less, and do not jump. */
+  /** With lease reads, the drift bound. Faults must then stay within it and not jump clocks. */
   readonly leaseDrift: number | undefined;
-  /** The election timeout of all, milliseconds. */
+  /** The configured election timeout. */
   readonly electionMs: number;
 }
 
-/** A fault of a group. */
 export type GroupFault = Fault<GroupSite>;
 
-/** Does something again and again until it is ended. */
+/** Repeats an action at jittered intervals until the returned function is called. */
 export function repeated(site: GroupSite, everyMs: number, act: () => void): () => void {
   let isOver = false;
   const once = (): void => {

@@ -11,9 +11,9 @@ export const isolatedLeaders: GroupFault = {
     forMs: between(random, 2000, longestMs),
     details: {
       everyMs: oneOf(random, [500, 1000, 3000]),
-      // Both ways, what it says, or what it hears.
+      // Both directions, outbound only or inbound only.
       ways: between(random, 0, 2),
-      // Alone, or with one other.
+      // Whether one peer is isolated together with the leader.
       company: between(random, 0, 1),
     },
   }),
@@ -56,7 +56,7 @@ function temptLease(site: GroupSite, slot: number, leaseDrift: number): void {
   if (others.length === 0) return;
   const { id, slot: candidate } = oneOf(random, others);
   if (chance(random, 0.3)) leader.feed({ type: "transferLeadership", to: id });
-  // A campaign more often than this would cut the one before short.
+  // More frequent campaigns would interrupt each other.
   for (let at = 1; at < 20; at++) {
     later(at * electionMs / 10, () => cluster.at(candidate)?.feed({ type: "campaign" }));
   }

@@ -67,7 +67,7 @@ export class LastingFault {
     this.heal();
   }
 
-  /** Ends the fault and returns whether it was active. @returns Whether it was there. */
+  /** Ends the fault and returns whether it was active. */
   heal(): boolean {
     if (this.#heal === undefined) return false;
     this.#heal();

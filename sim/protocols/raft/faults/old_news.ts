@@ -12,7 +12,8 @@ export const oldMessages: GroupFault = {
     details: {
       everyMs: oneOf(random, [2, 10, 50]),
       count: oneOf(random, [1, 3]),
-      // Leaders are cut off one after the other, with one that follows, or hear nothing: logs are cut, and grow again.
+      // Whether to isolate successive leaders with one follower, so that logs are truncated and
+      // regrow.
       apart: oneOf(random, [0, 1, 1]),
       ways: oneOf(random, [0, 2]),
     },
@@ -38,7 +39,7 @@ export const oldMessages: GroupFault = {
   },
 };
 
-/** Clients end their waits: what they asked for may happen all the same. */
+/** Makes clients cancel requests, which may still take effect. */
 export const cancellations: GroupFault = {
   name: "cancellations",
   weight: 2,

@@ -5,7 +5,10 @@ import { numberOf } from "../../../fault.ts";
 import { type GroupFault, type GroupSite, repeated } from "./group_site.ts";
 import type { RaftProcess } from "../process/raft_process.ts";
 
-/** Voters are demoted, promoted and replaced, the leader as often as not, with the network cut and with leaders that die in mid-change. */
+/**
+ * Demotes, promotes and replaces voters, half of the time the leader, during network partitions and
+ * leader crashes.
+ */
 export const replacements: GroupFault = {
   name: "replacements",
   weight: 4,
@@ -35,7 +38,7 @@ export const replacements: GroupFault = {
       }
       changeOne(site, leader);
       if (!chance(random, numberOf(details, "crashPercent") / 100)) return;
-      // The joint phase is there, and its end may be.
+      // Crash during the joint configuration or just after it.
       later(random() * 20, () => {
         if (cluster.at(leader.slot) !== leader) return;
         cluster.crash(leader.slot, chance(random, 0.5));

@@ -2,7 +2,10 @@ import { between, chance, oneOf } from "../../../draw.ts";
 import { listOf, numberOf } from "../../../fault.ts";
 import type { GroupFault } from "./group_site.ts";
 
-/** All nodes restart, one after the other, each with other timing: they are as patient as before or more, and no leader is more silent. */
+/**
+ * Restarts all nodes in turn with new timing. Election timeouts are never shorter than configured,
+ * and heartbeat intervals never longer.
+ */
 export const rollingRestart: GroupFault = {
   name: "rollingRestart",
   weight: 2,
@@ -31,7 +34,7 @@ export const rollingRestart: GroupFault = {
         cluster.crash(slot, numberOf(details, "hard") === 0);
         const election = (elections[slot] ?? 100) / 100;
         const heartbeat = (heartbeats[slot] ?? 100) / 100;
-        // Leases are reckoned with the timeout that all have.
+        // Leases require the same election timeout on all nodes.
         if (leaseDrift === undefined && (election !== 1 || heartbeat !== 1)) {
           cluster.machines[slot]!.timing = { election, heartbeat };
           cluster.count("restart with other timing");

@@ -12,15 +12,15 @@ import type { Machine } from "../process/machine.ts";
 import { walOptionsOf } from "../process/process_disk.ts";
 
 const CHECKSUMS = [ieee, castagnoli];
-/** Bits that are tried: most of a segment is empty, and what is turned there changes nothing. */
+/** Maximum bit flips to try. Most of a segment is unused, and flips there have no effect. */
 const TRIES = 40;
 
 /**
- * Turns one bit of what a log has synced, on a machine that is down. One that no log can tell is left alone: damage to batches at the very
- * end, which no later one calls durable, looks like a write that was torn.
+ * Flips one bit in the synced log of a stopped machine. Undetectable flips are reverted: damage to
+ * trailing batches that no later batch marks as durable is indistinguishable from a torn write.
  *
- * @returns Whether the log will have to refuse to start; if not, nothing was changed.
- * @throws {ViolationError} The log would start all the same, with other content or with less.
+ * @returns Whether the log is now corrupt. Otherwise it is unchanged.
+ * @throws {ViolationError} When the log opens with altered or missing data.
  */
 export function rot(machine: Machine, segmentBytes: number, random: Prng): boolean {
   const { disk, id } = machine;
@@ -68,7 +68,7 @@ function recovered(
   }
 }
 
-/** The last batch that a later one calls durable. */
+/** Returns the last batch that a later batch marks as durable. */
 function lastClaimed(
   disk: SimDisk,
   names: readonly string[],

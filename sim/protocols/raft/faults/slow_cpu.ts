@@ -2,7 +2,7 @@ import { between, oneOf } from "../../../draw.ts";
 import { numberOf } from "../../../fault.ts";
 import type { GroupFault } from "./group_site.ts";
 
-/** A machine whose every step takes long: what its process does is done late, its inbox grows, its timers are late. */
+/** Slows each step on one machine, which delays its effects and timers and fills its inbox. */
 export const slowCpu: GroupFault = {
   name: "slowCpu",
   weight: 2,

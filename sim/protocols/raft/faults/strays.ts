@@ -34,7 +34,7 @@ export class Stray {
   readonly process: RaftProcess;
   readonly machine: Machine;
 
-  /** Starts it. */
+  /** Starts the process. */
   constructor(
     wiped: Machine,
     options: Readonly<Record<string, unknown>>,
@@ -59,7 +59,7 @@ export class Stray {
     this.process = new RaftProcess(this.machine, options, {
       ...world,
       ledger,
-      // A founder that was the only one needs no other disk than its own: it is a group again, of which nobody else knows.
+      // A sole initial voter is a quorum by itself, so it forms a separate group on its new disk.
       rules: new Rules(ledger, (id) => id === wiped.id ? this.machine.durable : undefined),
       count: () => {},
       send: (_, message) => world.sends(this, message),

@@ -2,7 +2,7 @@ import type { Scheduled } from "../../../../kit/pure/event_heap.ts";
 import type { Simulation } from "../../../simulation.ts";
 import type { MachineClock } from "./machine_clock.ts";
 
-/** The one timer of a process, by the clock of its machine. */
+/** The single timer of a process, driven by its machine's clock. */
 export class Alarm {
   readonly #clock: MachineClock;
   readonly #simulation: Simulation;
@@ -10,14 +10,13 @@ export class Alarm {
   #timer: Scheduled | undefined;
   #atMs = Infinity;
 
-  /** Begins without an instant. */
   constructor(clock: MachineClock, simulation: Simulation, fire: () => void) {
     this.#clock = clock;
     this.#simulation = simulation;
     this.#fire = fire;
   }
 
-  /** Fires at an instant of the machine's, in place of any before; `Infinity`: never. */
+  /** Replaces the deadline, in local milliseconds. `Infinity` disables the timer. */
   set(atMs: number): void {
     if (atMs === this.#atMs) return;
     this.cancel();
@@ -32,7 +31,6 @@ export class Alarm {
     });
   }
 
-  /** Does not fire. */
   cancel(): void {
     if (this.#timer !== undefined) this.#simulation.cancel(this.#timer);
     this.#timer = undefined;

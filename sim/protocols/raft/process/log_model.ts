@@ -15,17 +15,15 @@ import type { Recovered } from "../../../../raft/core/contract.ts";
  * core.
  */
 export class LogModel {
-  /** Term, vote, commit. */
   hard: HardState;
-  /** The latest mark. */
+  /** The latest snapshot marker. */
   snapshot: SnapshotMeta | undefined;
   /** The index before the first entry. */
   base: Index;
-  /** Its term, if known. */
+  /** The term at `base`, or 0 if unknown. */
   #baseTerm: Term;
   #entries: Entry[];
 
-  /** Begins with what a store gave back. */
   constructor({ hardState, snapshot, entries }: Recovered) {
     this.hard = hardState;
     this.snapshot = snapshot;
@@ -55,19 +53,19 @@ export class LogModel {
     return this.#entries[index - this.base - 1];
   }
 
-  /** Whether an entry is held, as itself or within a snapshot. */
+  /** Whether the log contains an entry, or its snapshot covers the index. */
   holds(index: Index, term: Term): boolean {
     return this.term(index) === term || (this.snapshot?.index ?? 0) >= index;
   }
 
-  /** All configurations that it names. */
+  /** All configurations in the snapshot and the entries. */
   get configs(): readonly ClusterConfig[] {
     const entries = this.#entries.filter(({ kind }) => kind === "config");
     const placed = entries.map(({ data }) => decodeConfig(data));
     return this.snapshot === undefined ? placed : [this.snapshot.config, ...placed];
   }
 
-  /** Performs a write. @returns Whether its entries connect. */
+  /** Applies a write and returns whether its entries are contiguous with the log. */
   write(effect: Persist): boolean {
     if (effect.resetLog && effect.snapshot !== undefined) {
       this.#entries = [];
@@ -84,7 +82,7 @@ export class LogModel {
     return connects;
   }
 
-  /** Drops what is before. */
+  /** Discards the entries up to and including an index. */
   compact(through: Index): void {
     if (through <= this.base || through > this.last) return;
     this.#baseTerm = this.term(through)!;
@@ -92,7 +90,6 @@ export class LogModel {
     this.base = through;
   }
 
-  /** The same again. */
   copy(): LogModel {
     const copy = new LogModel({
       hardState: this.hard,

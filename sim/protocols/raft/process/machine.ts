@@ -26,30 +26,29 @@ export interface Machine {
   snapshots: StoredSnapshot[];
   /** The log acknowledged as durable, or `undefined` before the first start. */
   durable: LogModel | undefined;
-  /** Where its log was cut, the last times. */
+  /** The most recent log truncations. */
   readonly cuts: { readonly atUs: number; readonly from: Index }[];
-  /** Writes under way when it died. */
+  /** The writes that were not yet durable at the last crash. */
   torn: readonly Persist[];
   lives: number;
-  /** Which disk it is. A wiped machine comes with another one. */
+  /** The storage identity, which changes when the disk is wiped. */
   readonly storage: string;
   /** The persisted storage identities of its peers. */
   readonly storages: MemberStorages;
-  /** Why it does not start any more: its disk is damaged, or gone. */
+  /** Set when the machine cannot restart because its disk is corrupt or wiped. */
   lost: "rotten" | "wiped" | undefined;
   /** Multipliers of the election timeout and heartbeat interval. */
   timing: { readonly election: number; readonly heartbeat: number };
   readonly clock: MachineClock;
   /** Processing time of one step. */
   stepUs: number;
-  /** Times of the disk, microseconds. */
+  /** Disk latencies in microseconds. */
   readonly diskUs: { write: number; sync: number; readonly usualSync: number };
 }
 
-/** Cuts of a log that are remembered. */
+/** Number of log truncations to remember. */
 const CUTS = 50;
 
-/** The log of a machine is cut. */
 export function noteCut({ cuts }: Machine, cut: Machine["cuts"][number]): void {
   cuts.push(cut);
   if (cuts.length > CUTS) cuts.shift();
@@ -63,25 +62,23 @@ export interface Surroundings {
   readonly random: Prng;
   /** Counts a situation. */
   readonly count: (situation: string) => void;
-  /** A message leaves. */
   readonly send: (from: RaftProcess, message: Message) => void;
-  /** A snapshot is to be sent. */
   readonly sendSnapshot: (
     from: RaftProcess,
     to: { readonly node: NodeId; readonly term: Term },
     snapshot: StoredSnapshot,
   ) => void;
-  /** Machines, each with the disk that it began with: all have met. */
+  /** Each machine's original storage identity, as if all had exchanged handshakes. */
   readonly met: readonly (readonly [NodeId, string])[];
-  /** Whether the network is cut anywhere. */
+  /** Whether any link is partitioned. */
   readonly isParted: () => boolean;
-  /** The process is dead: its disk failed. */
+  /** Called when a disk failure or an injected crash ends the process. */
   readonly died: (process: RaftProcess) => void;
-  /** Entries after the last snapshot that make the next one. */
+  /** Number of applied entries between snapshots. */
   readonly snapshotEvery: number;
-  /** Time of applying a page, microseconds at most. */
+  /** Maximum time to apply a batch of entries, in microseconds. */
   readonly applyUs: number;
-  /** Founders; others start blank. */
+  /** The nodes that bootstrap the group. The others start with an empty log. */
   readonly founders: readonly NodeId[];
   readonly segmentBytes: number;
 }

@@ -1,18 +1,17 @@
 import type { Prng } from "../../../../kit/pure/prng.ts";
 import { oneOf } from "../../../draw.ts";
 
-/** The clock of a machine: it goes on whatever becomes of the processes, faster or slower than true time. */
+/** A machine's clock, which can drift and keeps running across process pauses and crashes. */
 export class MachineClock {
   #rate = 1;
   #atUs = 0;
   #localMs: number;
 
-  /** Begins with true time's pace. */
   constructor(localMs: number) {
     this.#localMs = localMs;
   }
 
-  /** Milliseconds that it counts in a true one. */
+  /** Local milliseconds per simulated millisecond. */
   get rate(): number {
     return this.#rate;
   }
@@ -22,14 +21,14 @@ export class MachineClock {
     return this.#localMs + (nowUs - this.#atUs) / 1000 * this.#rate;
   }
 
-  /** It goes at another pace from now on. */
+  /** Changes the rate without changing the current reading. */
   setRate(rate: number, nowUs: number): void {
     this.#localMs += (nowUs - this.#atUs) / 1000 * this.#rate;
     this.#atUs = nowUs;
     this.#rate = rate;
   }
 
-  /** It is set forward. */
+  /** Moves the clock forward. */
   jump(ms: number): void {
     this.#localMs += ms;
   }
@@ -38,16 +37,16 @@ export class MachineClock {
 /**
  * The permitted clock rates: within the drift bound with lease reads, and within 20 % otherwise.
  *
- * @param leaseDrift By how much clocks may run apart; `undefined` without leases.
- * @returns The rate of a clock, by the share of what is possible, from -1 to 1, that it is off.
+ * @param leaseDrift Maximum relative drift between clocks, or `undefined` without leases.
+ * @returns A function that maps -1 (slowest) through 1 (fastest) to a clock rate.
  */
 export function clockRates(leaseDrift: number | undefined): (share: number) => number {
-  // Clocks at 1 + x and 1 - x run apart by a share of d where x is d / (2 - d); nine tenths of that are within it.
+  // Rates 1 + x and 1 - x have relative drift d when x = d / (2 - d). Use 90 % of that bound.
   const most = leaseDrift === undefined ? 0.2 : 0.9 * leaseDrift / (2 - leaseDrift);
   return (share) => 1 + share * most;
 }
 
-/** Rates of so many clocks that differ as far as leases bear. */
+/** Chooses `count` clock rates, each nominal or at an extreme of the permitted range. */
 export function drawRates(random: Prng, leaseDrift: number, count: number): readonly number[] {
   const rateOf = clockRates(leaseDrift);
   return Array.from({ length: count }, () => rateOf(oneOf(random, [-1, 0, 1])));

@@ -14,17 +14,16 @@ type Lane = LogOnDisk["lanes"][number];
 
 /** Callbacks from a disk to its process. */
 export interface DiskOwner {
-  /** Whether it has died. */
   readonly isDead: boolean;
-  /** Does something after some time, unless it dies before. */
+  /** Schedules a task, which is skipped if the process crashes first. */
   readonly later: (us: number, task: () => void) => void;
-  /** Does something after what it is doing. */
+  /** Runs a task after the current one. */
   readonly run: (task: () => void) => void;
-  /** A write is about to be on the disk. */
+  /** Called just before a write is recorded as durable. */
   readonly durable: (write: Persist) => void;
-  /** Performs what stood behind a write. */
+  /** Performs an effect that was waiting for a write. */
   readonly act: (effect: RaftEffect) => void;
-  /** A write, and all that stood behind it, is done. */
+  /** Called after a write and its dependent effects have completed. */
   readonly persisted: (token: number) => void;
   /** Called when the disk has failed permanently. */
   readonly poisoned: () => void;
@@ -37,8 +36,8 @@ export function walOptionsOf({ slot }: Machine, segmentBytes: number): WalOption
 }
 
 /**
- * The log and the snapshots of one life: the shipped log on a simulated disk, beside a model of what was written and of what of it was
- * promised to last.
+ * The storage of one process: its snapshots, the production log on a simulated disk, and models of
+ * the issued and durable writes.
  */
 export class ProcessDisk {
   /** The state recovered at startup. */
@@ -55,13 +54,13 @@ export class ProcessDisk {
   /** Completed writes that did not require a sync. */
   #unsynced: Persist[] = [];
   readonly #lanes = new Set<Lane>();
-  /** Those who send a snapshot that is not kept yet. */
+  /** Completion callbacks of the inbound snapshots that are not stored yet. */
   readonly #senders = new Set<(isKept: boolean) => void>();
 
   /**
-   * Opens what the machine holds.
+   * Recovers the machine's storage.
    *
-   * @throws {ViolationError} When it is not what was promised.
+   * @throws {ViolationError} When durable data is missing or altered.
    */
   constructor(machine: Machine, world: Surroundings, owner: DiskOwner) {
     this.#machine = machine;
@@ -79,7 +78,7 @@ export class ProcessDisk {
     machine.torn = [];
   }
 
-  /** Begins a write. @returns Where to put what stands behind it. */
+  /** Starts a write. Effects pushed to the returned array run after it completes. */
   write(effect: Persist): RaftEffect[] {
     const then: RaftEffect[] = [];
     this.#writes.push({ effect, then });
@@ -87,7 +86,7 @@ export class ProcessDisk {
     return then;
   }
 
-  /** Lets what was written begin to become durable. */
+  /** Starts flushing the issued writes. */
   flush(): void {
     this.#onLog(this.#log.step({ type: "flush" }));
   }
@@ -99,7 +98,7 @@ export class ProcessDisk {
     this.#onLog(this.#log.step({ type: "compact", through }));
   }
 
-  /** Lets the disk go on. */
+  /** Schedules the next disk step of each idle lane. */
   perform(): void {
     const { diskUs } = this.#machine;
     for (const lane of this.#log.lanes) {
@@ -115,13 +114,13 @@ export class ProcessDisk {
     }
   }
 
-  /** The process died: of what is under way the next life may find a beginning. */
+  /** Records the unfinished writes at a crash. Recovery may find any prefix of them. */
   tear(): void {
     this.#machine.torn = [...this.#unsynced, ...this.#writes.map(({ effect }) => effect)];
     for (const ended of this.#senders) ended(false);
   }
 
-  /** Keeps a snapshot that a stream brings. @param ended Told whether it is kept; it is not when the process dies before. */
+  /** Stores an inbound snapshot. `ended` receives `false` if the process crashes first. */
   receive(snapshot: StoredSnapshot, ended: (isKept: boolean) => void): void {
     this.#senders.add(ended);
     this.#owner.later(this.#machine.diskUs.sync * 2, () => {
@@ -131,7 +130,7 @@ export class ProcessDisk {
     });
   }
 
-  /** Puts a snapshot into the store; those before the one that the log names, but for two, are dropped. */
+  /** Stores a snapshot, retaining at most two that precede the one that the log references. */
   keep(snapshot: StoredSnapshot): void {
     const machine = this.#machine;
     const all = [...machine.snapshots, snapshot].sort((a, b) => a.meta.index - b.meta.index);
@@ -160,12 +159,12 @@ export class ProcessDisk {
       model.write(effect);
       isKnown = model.signature === found;
     }
-    // A snapshot is used even if the log did not come to name it.
+    // Recovery uses a snapshot even if the crash preceded its marker in the log.
     const snapshotIndex = opened.snapshot?.index ?? 0;
     if (!isKnown || snapshotIndex < (machine.durable.snapshot?.index ?? 0)) {
       throw new ViolationError(
         "disk-keeps",
-        `${machine.id} finds ${found} after ${snapshotIndex}, was promised ${machine.durable.signature}`,
+        `${machine.id} recovered ${found} after snapshot ${snapshotIndex}, but ${machine.durable.signature} was durable`,
       );
     }
     if (unmarked !== undefined) this.#writeNow({ entries: [], snapshot: unmarked });

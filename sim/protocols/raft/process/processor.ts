@@ -1,8 +1,8 @@
 import type { Simulation } from "../../../simulation.ts";
 
-/** Messages that wait for a process, about; more are lost. */
+/** Inbox length at which further messages are dropped. */
 const BACKLOG = 2000;
-/** So many inputs that wait for a slow process are more than it keeps up with. */
+/** Inbox length at which a slow process counts as lagging. */
 const BEHIND = 10;
 
 export interface ProcessorOptions<Sight> {
@@ -14,7 +14,7 @@ export interface ProcessorOptions<Sight> {
   readonly count: (situation: string) => void;
 }
 
-/** Runs what one life has to do: at once, one task after the other on a slow machine, or not as long as it stands still. */
+/** Runs a process's tasks immediately, or queues them while it is slow or paused. */
 export class Processor<Sight> {
   readonly #options: ProcessorOptions<Sight>;
   #inbox: (() => void)[] = [];
@@ -23,12 +23,10 @@ export class Processor<Sight> {
   #isOver = false;
   #sight: Sight | undefined;
 
-  /** Begins idle. */
   constructor(options: ProcessorOptions<Sight>) {
     this.#options = options;
   }
 
-  /** Whether it stands still. */
   get isPaused(): boolean {
     return this.#isPaused;
   }
@@ -38,7 +36,7 @@ export class Processor<Sight> {
     return this.#sight ?? this.#options.look();
   }
 
-  /** Does something as soon as it comes to it. What can be lost is, when too much waits. */
+  /** Runs or queues a task. With `canBeLost`, it is dropped if the inbox is full. */
   enter(task: () => void, canBeLost = false): void {
     if (this.#isOver) return;
     const { machine, count } = this.#options;
@@ -50,18 +48,17 @@ export class Processor<Sight> {
     this.#work();
   }
 
-  /** Stands still: what happens waits. */
+  /** Queues all tasks until `resume()`. */
   pause(): void {
     this.#isPaused = true;
   }
 
-  /** Goes on, with all that waited. */
   resume(): void {
     this.#isPaused = false;
     this.#work();
   }
 
-  /** The process is gone. */
+  /** Stops permanently and discards queued tasks. */
   end(): void {
     this.#isOver = true;
     this.#inbox = [];
@@ -77,7 +74,7 @@ export class Processor<Sight> {
       return;
     }
     this.#isBusy = true;
-    // A step reads the clock as it begins, and what it does is done as it ends: nothing else happens to the process in between.
+    // A step reads the clock at its start and takes effect at its end, with no task in between.
     const sight = this.#options.look();
     simulation.at(simulation.now + machine.stepUs, () => {
       this.#isBusy = false;

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Simulation } from "../../../simulation.ts";
 import { Processor } from "./processor.ts";
 
-/** A processor, and what it did: which task, when, and when it had looked at the clock, milliseconds. */
+/** Creates a processor that logs each task with its run time and clock reading, in milliseconds. */
 function processorAt(stepMs: number) {
   const simulation = new Simulation(1);
   const machine = { stepUs: stepMs * 1000 };
@@ -66,7 +66,7 @@ describe("Processor", () => {
     assertEquals(did, [["a", 110, 100], ["b", 120, 110]]);
   });
 
-  it("does nothing once the process is gone", () => {
+  it("runs no tasks after the process exits", () => {
     const { simulation, processor, did, enter } = processorAt(10);
     enter("a");
     processor.end();

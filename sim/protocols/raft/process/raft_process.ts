@@ -16,7 +16,7 @@ import { ProcessDisk } from "./process_disk.ts";
 import { Processor } from "./processor.ts";
 import type { Seen, WatchedLife } from "../rules.ts";
 
-/** One life of a node: the shipped core over the shipped log on a simulated disk, with registers above. */
+/** One incarnation of a node: the production core and log, a simulated disk and a state machine. */
 export class RaftProcess implements WatchedLife {
   readonly id: NodeId;
   readonly slot: number;
@@ -25,9 +25,8 @@ export class RaftProcess implements WatchedLife {
   readonly settings: RaftSettings;
   readonly registers = new KeyValue();
   seen: Seen;
-  /** Whether it has died. */
   isDead = false;
-  /** Effects until it dies by itself; 0: it does not. */
+  /** If positive, the process crashes after this many more effects. */
   effectsToLive = 0;
   readonly #core: RaftCore;
   #status: RaftStatus | undefined;
@@ -50,9 +49,9 @@ export class RaftProcess implements WatchedLife {
   readonly #claims = new WeakMap<Message, Term | undefined>();
 
   /**
-   * Starts from what the machine holds.
+   * Starts from the machine's persisted state.
    *
-   * @throws {ViolationError} When the disk does not hold what it promised.
+   * @throws {ViolationError} When durable data is missing or altered.
    */
   constructor(machine: Machine, options: Readonly<Record<string, unknown>>, world: Surroundings) {
     this.machine = machine;
@@ -103,22 +102,20 @@ export class RaftProcess implements WatchedLife {
     return this.#status ??= this.#core.status;
   }
 
-  /** Whether it stands still. */
   get isPaused(): boolean {
     return this.#processor.isPaused;
   }
 
-  /** Stands still: what happens waits. */
+  /** Queues all input until `resume()`. */
   pause(): void {
     this.#processor.pause();
   }
 
-  /** Goes on, with all that waited. */
   resume(): void {
     this.#processor.resume();
   }
 
-  /** Dies at once. */
+  /** Crashes the process immediately. */
   kill(): void {
     if (this.isDead) return;
     this.isDead = true;
@@ -128,7 +125,7 @@ export class RaftProcess implements WatchedLife {
     this.#callers.end();
   }
 
-  /** Takes an input of the world's. */
+  /** Passes an external input to the core. */
   feed(input: RaftInput): void {
     this.#processor.enter(() => this.#run(() => this.#step(input)), input.type === "message");
   }
@@ -142,7 +139,7 @@ export class RaftProcess implements WatchedLife {
     });
   }
 
-  /** Changes the group. */
+  /** Proposes a configuration change. */
   change(input: Omit<Extract<RaftInput, { type: "changeConfig" }>, "proposal" | "type">): void {
     this.#processor.enter(() => {
       const proposal = ++this.#number;
@@ -150,7 +147,7 @@ export class RaftProcess implements WatchedLife {
     });
   }
 
-  /** Reads through the group. */
+  /** Starts a linearizable read. */
   read(
     key: string,
     { byRound }: { readonly byRound: boolean },
@@ -164,7 +161,7 @@ export class RaftProcess implements WatchedLife {
     });
   }
 
-  /** A snapshot has arrived: keeps it, then tells the core. Its sender learns whether it did, or died before. */
+  /** Stores an inbound snapshot, reports the outcome to its sender and notifies the core. */
   received(message: SnapshotMessage, state: string, ended: (isKept: boolean) => void): void {
     this.#disk.receive({ meta: message.meta, state }, (isKept) => {
       ended(isKept);
@@ -172,14 +169,14 @@ export class RaftProcess implements WatchedLife {
     });
   }
 
-  /** Takes a snapshot of the registers, and keeps it. */
+  /** Takes and stores a snapshot of the state machine. */
   takeSnapshot(): void {
     const index = this.#applied;
     const { status } = this;
     if (this.#isTakingSnapshot || index <= this.#snapshotAt || status.appliedIndex !== index) {
       return;
     }
-    // A later snapshot takes the place of the registers.
+    // Skip it if a newer snapshot is about to replace the state machine.
     if (status.isHalted || status.snapshotIndex >= index) return;
     this.#isTakingSnapshot = true;
     const meta = this.#core.snapshotMeta(
@@ -197,13 +194,13 @@ export class RaftProcess implements WatchedLife {
     });
   }
 
-  /** The timer is set anew: its clock was changed. */
+  /** Rearms the timer after a clock jump or rate change. */
   clockChanged(): void {
     this.#alarm.cancel();
     this.#alarm.set(this.#core.deadline);
   }
 
-  /** A timer that is due waits once, however long. */
+  /** Queues a timeout. Steps do not rearm the timer until it has been processed. */
   #timeout(): void {
     this.#isTimeoutDue = true;
     this.#processor.enter(() => {
@@ -272,7 +269,7 @@ export class RaftProcess implements WatchedLife {
         if (!this.issued.write(effect)) {
           throw new ViolationError(
             "log-contiguous",
-            `${this.id} writes entries that do not connect`,
+            `${this.id} writes non-contiguous entries`,
           );
         }
       } else if (effect.type !== "send") rules.told(this, effect);
@@ -285,7 +282,8 @@ export class RaftProcess implements WatchedLife {
       }
       if (this.isDead) return;
       if (effect.type === "send" && effect.message.type === "appendReply") {
-        // What it claims is what the log is after this step, wherever in it the write stands: later steps may cut it before this leaves.
+        // Capture the acknowledged term after all of this step's writes. Later steps may truncate
+        // the log before the response is sent.
         this.#claims.set(effect.message, this.issued.term(effect.message.index));
       }
       if (effect.type === "persist") {
@@ -311,7 +309,7 @@ export class RaftProcess implements WatchedLife {
         this.#pages = [];
         this.#restoring = effect.meta;
         this.#later(world.applyUs, () => {
-          // A later one has come meanwhile.
+          // A newer snapshot has superseded this one.
           if (this.#restoring !== effect.meta) return;
           this.#restore(effect.meta);
           this.#run(() => this.#step({ type: "restored", index: effect.meta.index }));

@@ -2,7 +2,10 @@ import { between } from "../../../draw.ts";
 import { type Fault, numberOf } from "../../../fault.ts";
 import { write } from "../ledger.ts";
 
-/** A node dies and begins anew at its address at once, again and again, while all write: answers to its former life reach the new one. */
+/**
+ * Repeatedly restarts a node at the same address during writes, so that it receives responses meant
+ * for its previous generation.
+ */
 export const amnesia: Fault = {
   name: "amnesia",
   weight: 2,

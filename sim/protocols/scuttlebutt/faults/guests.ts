@@ -2,7 +2,7 @@ import { between } from "../../../draw.ts";
 import { type Fault, numberOf } from "../../../fault.ts";
 import { write } from "../ledger.ts";
 
-/** Nodes with names of their own come, write, and leave or die, one after the other: graves fill, digests must not. */
+/** Runs short-lived nodes with unique names. Tombstones accumulate, but digests must not grow. */
 export const guests: Fault = {
   name: "guests",
   weight: 2,

@@ -24,7 +24,7 @@ export const keyWrites: Fault = {
       const node = only < 0 ? between(random, 0, nodes - 1) : only % nodes;
       const key = `k${between(random, 0, numberOf(details, "keys") - 1)}`;
       const deletes = between(random, 0, 99) < numberOf(details, "deletePercent");
-      // The empty value, too: it is not the same as none.
+      // Include the empty string, which differs from a deleted key.
       const value = between(random, 0, numberOf(details, "values"));
       const process = cluster.running(node);
       if (process?.phase === "running") {

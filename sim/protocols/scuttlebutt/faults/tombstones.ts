@@ -2,7 +2,9 @@ import { between, oneOf } from "../../../draw.ts";
 import { type Fault, numberOf } from "../../../fault.ts";
 import { write } from "../ledger.ts";
 
-/** A node sets many keys and deletes most of them, some times over: it compacts, while others are halfway through what it said. */
+/**
+ * Repeatedly sets many keys and deletes most, so that a node compacts while its peers are lagging.
+ */
 export const tombstones: Fault = {
   name: "tombstones",
   weight: 8,
